@@ -39,7 +39,6 @@ import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
 import type { Step } from './regrouping.js';
 import { Devices } from './serverless/devices.js';
-import { Unpromised } from './serverless/histories.js';
 import { Move } from './serverless/move.js';
 import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
@@ -97,16 +96,15 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   world.trace(`swarm ${JSON.stringify(swarm)}`);
   const run = new Run({ world, random, swarm });
   let violation: string | undefined;
-  const resultOf = (more?: Deeds): RunResult => {
+  const resultOf = (): RunResult => {
     const { figures } = run;
     const { traceHash, events, log } = world;
-    return { seed, violation, traceHash, events, log, ...figures, deeds: { ...figures.deeds, ...more } };
+    return { seed, violation, traceHash, events, log, ...figures };
   };
   try {
     run.play();
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    if (error instanceof Unpromised) return resultOf({ 'run that ended early': 1 });
     violation = error instanceof Violation ? error.message : error.stack ?? error.message;
     // Trace the message without the stack. The stack depends on the caller of `runSeed`, and two
     // runs of one seed must have the same trace.
@@ -181,7 +179,6 @@ class Run {
         this.#programs.switchOff(device, meanMs);
         this.#browsers.switchOff(device);
       },
-      newStore: (device) => this.#programs.devices.find(({ name }) => name === device)?.startAnew(),
     });
   }
 

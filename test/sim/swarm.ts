@@ -757,12 +757,17 @@ function drawWithoutServer(random: Random, scene: Scene): Swarm {
   const few = keepingFew(dice, 0.7);
   // A member that lacks a space can pass on only a part of an update over several spaces.
   const hasGifts = scene.faults?.money === undefined && dice.fork('gifts').chance(0.5);
+  const upgrade = dice.fork('upgrade');
   return {
     ...all, ...(hasGifts && { spaces: ['team', 'other'] }), serverless: drawServerless(random.fork('serverless')),
     // To a device, each new view is a server that was restored. People decide when that happens.
     restore: { backupAtMs: Infinity, restoreAfterMs: 0, deaf: 0 },
     outage: scene.outage !== 'none' && (scene.outage !== undefined || dice.chance(0.4)) ? 'node' : undefined,
-    app: { ...STEADY_APP, pins: all.app.pins },
+    // Each device gets the new version of the app at its next start.
+    app: {
+      ...STEADY_APP, pins: all.app.pins,
+      ...(upgrade.chance(0.3) && { upgradeAtMs: upgrade.int(0, Math.floor(turmoilMs * 0.6)), serverAtMs: 0, newer: 1, restarts: 1 }),
+    },
     money: hasGifts ? GROUP_MONEY : { ...all.money, swapEveryMs: 0, countEveryMs: 0, few: 0 },
     mutateEveryMs: 1_000, burst: Math.min(all.burst, 3), titleChars: 0,
     network: { ...all.network, carriedChars: 0 },

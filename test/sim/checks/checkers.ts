@@ -10,6 +10,7 @@ import {
   isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { Transacted } from '../../../packages/sdk/src/api/features.js';
+import { PARTNER_TABLE } from '../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
@@ -92,6 +93,8 @@ export class Truth {
    */
   formers: readonly { readonly history: string; readonly truth: Truth }[] = [];
   hasBranches = false;
+  /** The commits that a forced take-over has kept without their other parts, and has reported. */
+  readonly reportedHalves = new Set<number>();
   /** True while an import writes commits, which stand for updates of another history. */
   isImporting = false;
 
@@ -122,6 +125,7 @@ export class Truth {
     }
     restored.formers = [{ history, truth: this }, ...this.formers];
     restored.doneAgain = this.doneAgain;
+    for (const half of this.reportedHalves) if (half <= csn) restored.reportedHalves.add(half);
     return restored;
   }
 
@@ -391,7 +395,7 @@ function mustBeSame(a: CommitEntry, b: CommitEntry, promise: string): void {
 /**
  * Checks a commit that a replica has received: it must be the one that the servers chose. Otherwise
  * an acknowledged commit was lost or changed. Only the details of rejections and the ids of
- * `transact` may be left out.
+ * `transact` may be left out, and a take-over may lower the numbers of partners.
  */
 export function checkLearned(truth: Truth, client: string, entry: CommitEntry): void {
   const known = truth.entries[entry.csn - 1];
@@ -414,7 +418,7 @@ const withoutDetail = <T extends object>(fields: T): T =>
 
 const withoutDetails = ({ csn, at, id, lamport, user, outcome, effects }: CommitEntry): CommitEntry => ({
   csn, at, id, lamport, user, outcome: withoutDetail(outcome),
-  effects: effects.filter(({ table }) => table !== TRANSACTED_TABLE).map((effect) =>
+  effects: effects.filter(({ table }) => table !== TRANSACTED_TABLE && table !== PARTNER_TABLE).map((effect) =>
     (effect.table === OUTCOME_TABLE && effect.row !== null ? { ...effect, row: withoutDetail(effect.row) } : effect)),
 });
 
@@ -551,7 +555,7 @@ export function checkRolledBack(
 
 export type RowsByTable = Readonly<Record<string, readonly (readonly [key: string, row: unknown])[]>>;
 
-const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, IMPORT_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
+const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, IMPORT_TABLE, OUTCOME_TABLE, PARTNER_TABLE, TRANSACTED_TABLE]);
 
 /** The rows that exist after these commits. */
 export function rowsAfter(entries: readonly Pick<CommitEntry, 'effects'>[]): RowsByTable {
@@ -644,9 +648,9 @@ export function checkMoney(truths: ReadonlyMap<string, Truth>): void {
       before = purse?.euros ?? before;
     }
   }
-  for (const [space, { entries }] of truths) {
+  for (const [space, { entries, reportedHalves }] of truths) {
     for (const { csn, of, parts = {}, body } of entries) {
-      if (of !== undefined) continue;
+      if (of !== undefined || reportedHalves.has(csn)) continue;
       const places = [`${space} ${csn}`, ...Object.entries(parts).map(([other, part]) => `${other} ${part}`)];
       const each = places.map((place) => changes.get(place) ?? 0);
       must(each.reduce((all, one) => all + one, 0) === 0, 'gifts neither make nor lose money', () =>

@@ -14,7 +14,7 @@ import type { LogEntry, TransactionWord } from '../../../packages/server/src/tra
 import { spaceId } from '../clients/open-space.js';
 import { Violation, type Truth } from './checkers.js';
 
-const ATOMIC = 'an update happens in all its spaces or in none';
+export const ATOMIC = 'an update happens in all its spaces or in none';
 const HELD = 'a space that is held makes no other commit';
 
 type Truths = ReadonlyMap<string, Truth>;
@@ -99,15 +99,24 @@ export class Parts {
     return [...holds, ...Array.from(this.#owed.keys(), (key) => `${key} is not delivered`)].join(', ');
   }
 
-  /** Call this when no update is under way. `firstOf`: the first commit of a space to look at. */
-  check(firstOf: (space: string) => number = () => 1): void {
-    for (const [space, { entries }] of this.#truths) {
-      for (const { csn, parts = {}, of: home } of entries.slice(firstOf(space) - 1)) {
-        const hasHome = home === undefined || this.#entry(home.space, home.csn)?.parts?.[spaceId(space)] === csn;
-        must(hasHome, ATOMIC, `${space} ${csn} is a part of no update`);
+  /** Call this when no update is under way. */
+  check(): void {
+    for (const { space, csn, other } of this.halves()) {
+      throw new Violation(ATOMIC, `${space} ${csn} has no counterpart in ${other}`);
+    }
+  }
+
+  /** The commits whose counterpart in another space is missing, except those that were reported. */
+  *halves(): Generator<{ readonly space: string; readonly csn: number; readonly other: string }> {
+    for (const [space, { entries, reportedHalves }] of this.#truths) {
+      for (const { csn, parts = {}, of: home } of entries) {
+        if (reportedHalves.has(csn)) continue;
+        if (home !== undefined && this.#entry(home.space, home.csn)?.parts?.[spaceId(space)] !== csn) {
+          yield { space, csn, other: home.space };
+        }
         for (const [other, partCsn] of Object.entries(parts)) {
           const { of } = this.#entry(other, partCsn) ?? {};
-          must(of?.space === space && of.csn === csn, ATOMIC, `${other} ${partCsn} is not the part of ${space} ${csn}`);
+          if (of?.space !== space || of.csn !== csn) yield { space, csn, other };
         }
       }
     }

@@ -163,7 +163,7 @@ export class SimProgram implements Viewer, Customer {
     this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
     if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
     const ids = random.fork(`ids-${world.now}`);
-    const inGroup = serverless()?.configFor(this.process);
+    const inGroup = serverless()?.configFor(this.process, this.version);
     const app = inGroup?.app ?? appOf(swarm, this.version);
     const host = new ReplicaHost({
       app,
@@ -188,6 +188,7 @@ export class SimProgram implements Viewer, Customer {
         // Throw it, so that the run fails.
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         world.trace(`${this.name} reports ${error.code}`);
+        serverless()?.reported(this.process, error);
         if (error.code === 'updates-rolled-back') this.#forgotten += countIn(error.message);
       },
     });
@@ -309,12 +310,6 @@ export class SimProgram implements Viewer, Customer {
     this.#trace('is evicted');
     this.#disk.delete();
     this.#forgot();
-  }
-
-  startAnew(): void {
-    this.crash();
-    this.#evict();
-    this.start();
   }
 
   setFull(isFull: boolean): void {

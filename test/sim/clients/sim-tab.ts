@@ -141,7 +141,7 @@ export class SimTab implements Viewer, Customer {
       app: appOf(swarm, this.version),
       storage: isAlone ? disk.storageForOne(this.process) : disk.storageFor(this.process),
       transports: [network.transport(this.process, addresses)],
-      ...serverless()?.configFor(this.process),
+      ...serverless()?.configFor(this.process, this.version),
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       extend: (extended) => {
@@ -155,6 +155,7 @@ export class SimTab implements Viewer, Customer {
       onReport: (error) => {
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         this.#trace(`reports ${error.code}`);
+        serverless()?.reported(this.process, error);
         if (error.code === 'updates-rolled-back') profile.forgotten.count += countIn(error.message);
         if (error.code === 'store-evicted') profile.losses.reported(this.#host.storage.evicted?.unsynced ?? []);
       },

@@ -2,6 +2,7 @@
  * Gives programs and tabs what `group()` gives a real replica: the tables of the members, the
  * transport to the primary, and a `DeviceGroupHost` that can run the server's code.
  */
+import type { OxbowError } from '@oxbow/sdk/protocol';
 import { DeviceGroupHost } from '../../../packages/sdk/src/features/group/device-group-host.js';
 import { GroupTransport } from '../../../packages/sdk/src/features/group/group-transport.js';
 import { withRoster } from '../../../packages/sdk/src/features/group/roster.js';
@@ -9,7 +10,8 @@ import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/pe
 import type { HostConfig } from '../../../packages/sdk/src/host/host-config.js';
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { primaryCode } from '../../../packages/server/src/in-page/primary-code.js';
-import { app } from '../clients/app.js';
+import { appOf, type app, type Version } from '../clients/app.js';
+import { ProgramDisk } from '../clients/program-disk.js';
 import { nodePartsOf } from '../servers/node-parts.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
@@ -26,9 +28,10 @@ export interface Page {
   readonly device: string;
   readonly process: Process;
   readonly group: DeviceGroupHost;
+  /** That of the app. */
+  readonly version: number;
 }
 
-const APP = withRoster(app);
 /** The mean time that loading the server's code takes. */
 const LOAD_MS = 30;
 
@@ -44,6 +47,8 @@ export class Devices {
   readonly #disks = new Map<string, PrimaryDisk>();
   /** The devices that had the group's key when they last ran. */
   readonly #withKey = new Set<string>();
+  /** The stores of the programs. A browser never loses its store here. */
+  readonly #stores = new Map<string, ProgramDisk>();
   /** A tab that wakes takes itself for the leader tab until it hears of this one. */
   readonly #newestLeaderTab = new Map<string, DeviceGroupHost>();
   #isSound = false;
@@ -61,9 +66,15 @@ export class Devices {
     return [...this.#pages.values()].filter(({ process, group }) => !process.isPaused && group.isLeaderTab);
   }
 
+  /** The devices on which a page still runs the first version of the app. */
+  get outdated(): ReadonlySet<string> {
+    return new Set([...this.#pages.values()].flatMap(({ device, version }) => (version === 1 ? device : [])));
+  }
+
   /** What differs from the options of a replica that has a server. */
-  configFor({ clock }: Process): Pick<HostConfig<typeof app>, 'app' | 'transports'> | undefined {
-    return this.haveMoved ? undefined : { app: APP, transports: [new GroupTransport('group', clock)] };
+  configFor({ clock }: Process, version: Version): Pick<HostConfig<typeof app>, 'app' | 'transports'> | undefined {
+    if (this.haveMoved) return undefined;
+    return { app: withRoster(appOf(this.#setting.swarm, version)), transports: [new GroupTransport('group', clock)] };
   }
 
   /** Call this for each host that has started. */
@@ -74,6 +85,7 @@ export class Devices {
     const peers = host.machine.extensions.find((one) => one instanceof PeerMachine);
     if (!(transport instanceof GroupTransport) || peers === undefined) return;
     const device = deviceNamed(process.name);
+    if (host.config.storage instanceof ProgramDisk) this.#stores.set(device, host.config.storage);
     const { clock, logger, limits } = nodePartsOf(this.#setting, process, 1, () => undefined);
     const code = primaryCode({ clock, logger, limits });
     let wasLeaderTab = false;
@@ -92,7 +104,7 @@ export class Devices {
       },
     });
     this.#pages.get(process)?.group.stop();
-    this.#pages.set(process, { device, process, group });
+    this.#pages.set(process, { device, process, group, version: host.config.app.version });
     group.start(() => undefined);
   }
 
@@ -101,6 +113,13 @@ export class Devices {
     this.views.look(device, group, host.machine);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
     else this.#withKey.add(device);
+  }
+
+  /** Call this with whatever a replica gives to `onReport`. */
+  reported(process: Process, { code, message }: OxbowError): void {
+    const page = this.#pages.get(process);
+    if (code !== 'update-kept-in-part' || page === undefined) return;
+    this.histories.warned(page.device, { message, isDeputy: page.group.succession.isDeputy });
   }
 
   /** The page has crashed, or the user has left it. */
@@ -120,11 +139,17 @@ export class Devices {
 
   /**
    * False if the group might lose its key with this device's store, after which nobody could commit
-   * again.
+   * again. Only the devices that a newest view names count, because the others delete the key when
+   * they hear of that view. A device that has the key only in memory does not count either.
    */
   mayLoseStore(device: string): boolean {
     if (this.#isSound) return false;
-    return !this.#withKey.has(device) || [...this.#withKey].some((other) => other !== device && !isGuest(other));
+    const keepsKey = (other: string): boolean =>
+      other !== device && this.#withKey.has(other) && this.#stores.get(other)?.isWhole !== false;
+    return this.views.newest.every(({ primary, deputy }) => {
+      const named = [primary.user, ...(deputy === undefined ? [] : [deputy.user])];
+      return !named.includes(device) || !this.#withKey.has(device) || named.some(keepsKey);
+    });
   }
 
   /** The device has lost its last writes, or its whole store. */

@@ -9,7 +9,7 @@ import type { StoredSpace } from '../../../packages/server/src/space/state-store
 import {
   canonical, checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation, type RowsByTable,
 } from '../checks/checkers.js';
-import { Parts } from '../checks/parts.js';
+import { ATOMIC, Parts } from '../checks/parts.js';
 import type { Setting } from '../setting.js';
 
 interface History {
@@ -20,20 +20,25 @@ interface History {
   isShortened: boolean;
 }
 
-/**
- * Ends a run that has left what Oxbow promises: a disk has lost commits that it had reported as
- * saved, and the primary has given their numbers to others before it met a device that was ahead.
- * Or a deputy has kept a partial update, because it had a snapshot of the space and no commits.
- */
-export class Unpromised extends Error {}
+/** The report `update-kept-in-part`. */
+interface Warning {
+  readonly message: string;
+  /** False for a primary that has lost its database, and has saved no before-images. */
+  readonly isDeputy: boolean;
+}
 
 export const ONE_PRIMARY = 'one history has one primary';
 
 export class Histories {
+  /** How often the rare things have happened, for the summary of a sweep. */
+  readonly counts: Record<string, number> = {};
   readonly #setting: Setting;
   readonly #all = new Map<string, History>();
   /** The spaces before the first commit. */
   readonly #empty: ReadonlyMap<string, Truth>;
+
+  /** What each device has reported since it last began a history. */
+  readonly #warnings = new Map<string, readonly Warning[]>();
 
   constructor(setting: Setting) {
     this.#setting = setting;
@@ -52,7 +57,7 @@ export class Histories {
       truth.woke();
       return [space, truth];
     }));
-    mustBeWhole(truths, (space) => stored(space)?.entries[0]?.csn ?? Infinity);
+    this.#mustBeWhole(primary, truths, (space) => stored(space)?.entries[0]?.csn ?? Infinity);
     this.#all.set(history, { primary, truths, isShortened: false });
     for (const [own, { truths: ofOwn }] of this.#all) {
       for (const [space, truth] of ofOwn) {
@@ -61,6 +66,32 @@ export class Histories {
       }
     }
     this.lead(history);
+  }
+
+  warned(device: string, warning: Warning): void {
+    this.#warnings.set(device, [...this.#warnings.get(device) ?? [], warning]);
+  }
+
+  /**
+   * A history may begin with half of an update only if its primary has reported that, and could not
+   * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`.
+   */
+  #mustBeWhole(primary: string, truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
+    const warnings = this.#warnings.get(primary) ?? [];
+    this.#warnings.delete(primary);
+    for (const { space, csn, other } of new Parts(truths).halves()) {
+      const warning = warnings.find(({ message }) => message.includes(`in '${space}' whose writes to '${other}'`));
+      if (warning === undefined || (warning.isDeputy && csn >= firstOf(space))) {
+        const how = warning === undefined ? 'in silence' : 'although it could take that back';
+        throw new Violation(ATOMIC, `${primary} keeps ${space} ${csn} without its part in ${other}, ${how}`);
+      }
+      truths.get(space)?.reportedHalves.add(csn);
+      this.#count('half update that was reported');
+    }
+  }
+
+  #count(what: string): void {
+    this.counts[what] = (this.counts[what] ?? 0) + 1;
   }
 
   /** The newest history first. */
@@ -104,7 +135,6 @@ export class Histories {
     if (known?.primary !== primary) throw new Violation(ONE_PRIMARY, `${primary} commits in ${history} of ${known?.primary}`);
     const truth = known.truths.get(space);
     if (truth === undefined) throw new Error(`There is no space ${space} in this run.`);
-    if (known.isShortened && entry.csn <= truth.entries.length) throw new Unpromised();
     if (space === GROUP_SPACE) checkInvitations(truth, entry);
     truth.chosen(entry, this.#setting.world.now);
   }
@@ -113,6 +143,17 @@ export class Histories {
   shortened(history: string): void {
     const known = this.#all.get(history);
     if (known !== undefined) known.isShortened = true;
+  }
+
+  /**
+   * True if a commit would get the number of one that the disk has lost. No device could tell the
+   * two apart, so the disk is then lost as a whole (primary-disk.ts).
+   */
+  wouldFork(history: string, space: string, csn: number): boolean {
+    const known = this.#all.get(history);
+    const isFork = known?.isShortened === true && csn <= (known.truths.get(space)?.entries.length ?? 0);
+    if (isFork) this.#count('database that was lost before it forked');
+    return isFork;
   }
 
   /** Call this when the server of a history starts, because it may have forgotten old updates. */
@@ -125,17 +166,6 @@ export class Histories {
     for (const [history, { truths }] of this.#all) {
       for (const [space, { entries }] of truths) checkNoDoubleBooking(rowsAfter(entries), `${space} in ${history}`);
     }
-  }
-}
-
-/** A deputy sees half of an update only in the commits that it has, from `firstOf` on. */
-function mustBeWhole(truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
-  const parts = new Parts(truths);
-  parts.check(firstOf);
-  try {
-    parts.check();
-  } catch (cause) {
-    throw cause instanceof Violation ? new Unpromised(cause.message, { cause }) : cause;
   }
 }
 

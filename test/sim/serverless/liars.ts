@@ -54,7 +54,7 @@ export class Liars {
     const random = this.#random.fork(process.name);
     process.start();
     const host = new ReplicaHost({
-      app, transports: [], ...this.#devices.configFor(process),
+      app, transports: [], ...this.#devices.configFor(process, 1),
       storage: new ProgramDisk(world, process, { random, faults: { ...swarm.programs.disk, broken: 0 } }),
       clock: process.clock, dev: true, fallbackToMemory: false,
       entropy: { id: () => this.#nearby.newId(process), seed: () => random.uint32() },

@@ -27,8 +27,6 @@ export interface PeopleParts {
   readonly names: readonly string[];
   /** Ends all pages of the device. They start again after about this time. */
   readonly switchOff: (device: string, meanMs: number) => void;
-  /** Starts the device again with an empty store. */
-  readonly newStore: (device: string) => void;
 }
 
 /** How often each command has succeeded. */
@@ -50,8 +48,7 @@ const REFUSALS = new RegExp('^(group-(not-primary|other)|not-deputy|deputy-(behi
   'primary-(reached|full|lost)|store-(full|failed|overtaken|unavailable|in-use|lost|closed)|replica-closed)$');
 
 export class People implements Part {
-  readonly deeds: Record<string, number> = {};
-  readonly isUpgraded = false;
+  readonly #deeds: Record<string, number> = {};
   readonly #parts: PeopleParts;
   readonly #random: Random;
   readonly #turmoil: Turmoil;
@@ -68,6 +65,15 @@ export class People implements Part {
     this.#random = setting.seeds.fork('people');
     this.#turmoil = new Turmoil(setting.world, this.#random);
     this.#liars = new Liars(setting, devices, nearby);
+  }
+
+  get deeds(): Deeds {
+    return { ...this.#deeds, ...this.#parts.devices.histories.counts };
+  }
+
+  get isUpgraded(): boolean {
+    const { app, turmoilMs } = this.#parts.setting.swarm;
+    return app.upgradeAtMs <= turmoilMs;
   }
 
   begin(): void {
@@ -190,9 +196,9 @@ export class People implements Part {
       running.delete(command);
       world.trace(`${page.process.name} ${command}: ${result.ok ? 'done' : result.error.code}`);
       if (!result.ok) {
-        // A power failure can leave a new store with rows, and without a sign of their group.
-        const isStranger = command === 'join' && result.error.code === 'group-other' && page.group.state.role === 'none';
-        if (isStranger && !this.#turmoil.isOn) this.#newStore(page);
+        if (command === 'join' && result.error.code === 'group-other' && page.group.state.role === 'none') {
+          throw new Violation('a device that has rows of its group knows the group', `${page.device} cannot join again`);
+        }
         if (REFUSALS.test(result.error.code)) return;
         throw new Violation('a command of a group fails with a documented code', `${command}: ${result.error.code}`);
       }
@@ -201,21 +207,18 @@ export class People implements Part {
     }));
   }
 
-  /** The cure that the error `group-other` names. */
-  #newStore({ device }: Page): void {
-    this.count('new store');
-    this.#parts.newStore(device);
-  }
-
   count(deed: string): void {
-    this.deeds[deed] = (this.deeds[deed] ?? 0) + 1;
+    this.#deeds[deed] = (this.#deeds[deed] ?? 0) + 1;
   }
 
   // The end of the run.
 
   heal(): void {
     this.#turmoil.end();
-    this.#parts.devices.heal();
+    const { devices, switchOff } = this.#parts;
+    devices.heal();
+    // Any device may become the primary, which must know the newest version of the rows.
+    if (this.isUpgraded) for (const device of devices.outdated) if (!isGuest(device)) switchOff(device, 0);
     this.#parts.nearby.isolate([]);
   }
 

@@ -2,6 +2,10 @@
  * The database in which a device keeps the commits while it is the primary. Only one page can have
  * it open. The checks read each transaction as it reaches the disk, because a primary that crashes
  * just then never hears of its last commits.
+ *
+ * A power failure may take back commits that the disk had reported as saved. A primary survives
+ * that only if it meets a device that is ahead before it uses their numbers again. If it does not,
+ * the database is deleted, so that the run goes on with a fault that Oxbow promises to survive.
  */
 import { decodeEntry, OxbowError } from '@oxbow/sdk/protocol';
 import type { Done, Storage, Store, StoreOp } from '../../../packages/sdk/src/drivers/storage/storage.js';
@@ -16,7 +20,7 @@ import { Process } from '../world/world.js';
 import type { Serverless } from './draw.js';
 import type { Histories } from './histories.js';
 
-const COMMIT_KEY = /^\/([^\0]+)\0e\d+$/;
+const COMMIT_KEY = /^\/([^\0]+)\0e(\d+)$/;
 
 interface Holder {
   readonly page: Process;
@@ -72,7 +76,10 @@ export class PrimaryDisk {
             value: holder.store = {
               kind: store.kind, fresh: false,
               read: (collection, range, read) => call((end) => store.read(collection, range, end), read),
-              write: (ops, written) => call((end) => store.write(ops, end), written),
+              write: (ops, written) => {
+                if (!holder.isTaken && this.#wouldFork(ops)) this.#delete(page);
+                call((end) => store.write(ops, end), written);
+              },
               close: (closed) => call<void>((end) => store.close((result) => {
                 this.#holder = undefined;
                 end(result);
@@ -103,6 +110,23 @@ export class PrimaryDisk {
     this.disk.losePower();
     this.#history = this.#place?.history;
     if (this.#history !== undefined) this.#histories.shortened(this.#history);
+  }
+
+  #wouldFork(ops: readonly StoreOp[]): boolean {
+    const history = this.#history;
+    const place = ops.find(({ key }) => key === PLACE_KEY);
+    // reason: see the table in page-records.ts.
+    if (history === undefined || place?.kind !== 'put' || (JSON.parse(place.value) as Place).history !== history) return false;
+    return ops.some(({ kind, key }) => {
+      const [, space, csn] = COMMIT_KEY.exec(key) ?? [];
+      return kind === 'put' && space !== undefined && this.#histories.wouldFork(history, space, Number(csn));
+    });
+  }
+
+  #delete(page: Process): void {
+    this.takeFrom(page);
+    this.disk.delete();
+    this.#history = undefined;
   }
 
   #read(ops: readonly StoreOp[]): void {

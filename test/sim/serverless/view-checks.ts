@@ -29,6 +29,12 @@ export class ViewChecks {
     this.#world = world;
   }
 
+  /** The views that have no descendant. There are several while the group is split. */
+  get newest(): readonly View[] {
+    const views = Array.from(this.all.values(), ({ view }) => view);
+    return views.filter(({ id }) => !views.some(({ ancestors }) => ancestors.includes(id)));
+  }
+
   /** The device has lost its last writes, or its whole store. */
   forgot(device: string): void {
     this.#followed.delete(device);

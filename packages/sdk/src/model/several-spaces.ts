@@ -4,6 +4,7 @@
  */
 export { inPresentForm } from './define/past-form.js';
 export { reportOf } from './define/report.js';
+export { PARTNER_TABLE, partnerEffect } from './rows/partner-row.js';
 export { mapSpace } from './run/map-reduce.js';
 export { OtherSpaces } from './run/other-spaces.js';
 export { TRANSACT } from './run/parse-args.js';

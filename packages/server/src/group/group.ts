@@ -213,7 +213,7 @@ export class Group {
     this.accessRule = rule;
     this.spaces = new SpaceDirectory(node, {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
-      app, limits, guard, code,
+      app, limits, guard, code, notesPartners: config.certifier?.isOfGroup,
       timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
       neighbours: {
         actorOf: (space, evenHeld) => {

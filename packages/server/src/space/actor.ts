@@ -6,7 +6,7 @@
  */
 import { Refusals, formIn } from '@oxbow/sdk/model';
 import type { Reader, Standing, Tables } from '@oxbow/sdk/model';
-import { hasRun, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
+import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
 import {
   encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
@@ -98,6 +98,8 @@ export interface ActorConfig extends DeciderConfig<SpaceActor> {
   readonly limits: ActorBounds;
   /** Returns the timestamp for a new commit. Default: commits have none. */
   readonly timestamp?: () => number | undefined;
+  /** True in a group without a server: the rows say which commits of other spaces they go with. */
+  readonly notesPartners?: boolean | undefined;
   /** Called when `bytes`, `fullness` or `keptChars` may have changed. */
   readonly changed?: ((space: SpaceId) => void) | undefined;
 }
@@ -242,7 +244,9 @@ export class SpaceActor {
     const drafts = this.#draftParts(update.id, decision, time);
     const told = toldOf(update, this.#config.app, decision);
     const { steps = 0, elsewhere } = decision;
-    const entry = this.#entryOf(told, { user, decision, time, parts: partsIn(drafts, elsewhere) });
+    const entry = this.#entryOf(told, {
+      user, time, decision: this.#withPartners(decision, drafts), parts: partsIn(drafts, elsewhere),
+    });
     // With `...fitting` in the result, an update took a sixth more processor time.
     const { entry: made, chars, isWhole } =
       fitting({ entry, update }, this.#config.app, drafts, elsewhere);
@@ -354,8 +358,17 @@ export class SpaceActor {
   /** Prepares the commits in other spaces. */
   #draftParts(id: UpdateId, { parts = [] }: Decided, time: CommitTime): readonly PartDraft[] {
     const of = { space: this.space, csn: this.#head.csn + 1, id };
-    return parts.map(({ actor, effects }) =>
-      ({ actor, ...actor.#draftOwn(PART, effects, time, of) }));
+    return parts.map(({ actor, effects }) => {
+      const all = this.#config.notesPartners === true
+        ? [...effects, partnerEffect([of.space, of.csn])] : effects;
+      return { actor, ...actor.#draftOwn(PART, all, time, of) };
+    });
+  }
+
+  #withPartners(decision: Decided, drafts: readonly PartDraft[]): Decided {
+    if (drafts.length === 0 || this.#config.notesPartners !== true) return decision;
+    const partners = drafts.map(({ actor, entry }) => partnerEffect([actor.space, entry.csn]));
+    return { ...decision, effects: [...decision.effects, ...partners] };
   }
 
   /** Commits what an update of another group has written to this space. */

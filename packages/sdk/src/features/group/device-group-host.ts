@@ -12,7 +12,7 @@ import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { caught } from '../../host/stored-profile.js';
 import { invariant, isForeign, isOfKey, OxbowError } from '../../protocol/index.js';
-import type { LinkId } from '../../replica/primitives/outputs.js';
+import type { LinkId, PersistOp } from '../../replica/primitives/outputs.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { Admission, connectTo, type InviteOptions } from './admission.js';
@@ -23,7 +23,7 @@ import { isGroupFrame } from './machine/frames.js';
 import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
 import { isUser, type Permit } from './machine/invitation.js';
 import {
-  isExported, readRecord, RECORD_KEY, recordText, selfOf, withViews, type GroupRecord,
+  isExported, readRecord, RECORD_KEY, recordOp, selfOf, withViews, type GroupRecord,
 } from './machine/record.js';
 import { deviceOf } from './machine/secrets.js';
 import { signView } from './machine/view.js';
@@ -49,7 +49,6 @@ export interface DeviceGroupHostConfig {
 /** How long a command waits for the server to start, or for a device to join. */
 const PATIENCE_MS = 30_000;
 const REREAD_MS = 2_000;
-const SAVE_AGAIN_MS = 2_000;
 
 export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   readonly role: PrimaryRole;
@@ -66,6 +65,8 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   #isLeaderTab = false;
   /** This tab is the leader tab, and has read the record since it became that. */
   #isActive = false;
+  /** The same, but it stays true while the replica closes and makes its last write. */
+  #hasRecord = false;
   #isStopped = false;
   #isPrepared = false;
   /** What the peers' machine knows of the ways to the primary. */
@@ -75,8 +76,8 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   /** Why the record could not be read. */
   #readError: OxbowError | undefined;
   #reported: string | undefined;
-  /** What `#storesLost` was when the record was read or written last. */
-  #savedIn = 0;
+  /** The write of the record that is under way. */
+  #writing: PersistOp | undefined;
   readonly #changes: (() => void)[] = [];
   /** Commands that wait. Each is called after every change. */
   readonly #waits = new Set<() => void>();
@@ -116,8 +117,11 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   start(done: () => void): void {
     const { host, peers, transport } = this.#config;
     transport.way = this;
-    host.machine.extensions.push(new BeforeImages(host.machine, () => (this.#isActive
-      ? { isDeputy: this.succession.isDeputy, history: this.record?.history ?? '' } : undefined)));
+    host.machine.extensions.push(new BeforeImages(host.machine, () =>
+      (this.#isActive ? this.succession.isDeputy : undefined)));
+    // Rows without the record would look like those of another group, or of a server.
+    host.machine.identity.companions = () =>
+      (this.#hasRecord ? [this.#writing ?? recordOp(this.record)] : []);
     peers.markers.roleOf = () => {
       const { role } = this.state;
       return role === 'primary' || role === 'deputy' ? role : undefined;
@@ -363,12 +367,10 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
         return end(failed(storeSilent('store-unavailable')));
       }
       const record = next(this.record);
-      const place = { collection: 'meta', key: RECORD_KEY } as const;
-      const op = record === undefined
-        ? { kind: 'delete', ...place } as const
-        : { kind: 'put', ...place, value: recordText(record) } as const;
-      store.write([op], (written) => {
+      this.#writing = recordOp(record);
+      store.write([this.#writing], (written) => {
         release();
+        this.#writing = undefined;
         if (written.ok) this.record = record;
         end(written);
       });
@@ -380,7 +382,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   #whyNot(user: string, key: string | undefined): OxbowError | undefined {
     const { record } = this;
     const { identity } = this.#config.host.machine;
-    // A crash after the loss of the store can leave the rows of a group without its record.
+    // A tab that takes over a store which was just deleted writes the rows without the record.
     const mayReturn = key !== undefined && this.roster.members.length > 0;
     const isTaken = record?.isMember === true || (identity.profile.isVerified && !mayReturn);
     if (record?.isPrimary === true || (isTaken && (key === undefined || key !== record?.key))) {
@@ -406,8 +408,10 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     }
     this.#fail(refusal);
     if (!isOfInvitation(refusal)) return;
-    this.change((known) =>
-      (known?.isMember === true ? { ...known, invitation: undefined } : undefined), reportFailure);
+    // A device that a primary has welcomed belongs to the group, even if it could not save that.
+    const { identity } = this.#config.host.machine;
+    this.change((known) => (known && (known.isMember || identity.profile.isVerified)
+      ? { ...known, isMember: true, invitation: undefined } : undefined), reportFailure);
   }
 
   get token(): string | undefined {
@@ -442,8 +446,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
         if (read.ok) this.record = read.value;
         else host.config.clock.after(REREAD_MS, () => this.#readAgain());
         this.#readError = read.ok ? undefined : read.error;
-        this.#isActive = read.ok && wasLeaderTab;
-        this.#savedIn = this.#storesLost;
+        this.#isActive = this.#hasRecord = read.ok && wasLeaderTab;
         this.#keepUp();
         this.#hurry();
         done?.();
@@ -464,6 +467,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     const isNewLeaderTab = isLeaderTab && !this.#isLeaderTab && this.#space !== undefined;
     this.#isLeaderTab = isLeaderTab;
     if (!isLeaderTab) this.#isActive = false;
+    if (!host.isLeaderTab) this.#hasRecord = false;
     // The leader tab before may have changed the record.
     if (isNewLeaderTab) this.#read();
 
@@ -475,7 +479,6 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
       for (const link of this.links.values()) link.keepUp();
       this.#tellPeers();
       if (this.record?.isMember === true) this.#prepare(peers);
-      if (this.#savedIn !== this.#storesLost) this.#saveAgain();
     }
     this.succession.keepUp();
     for (const look of [...this.#waits]) look();
@@ -512,23 +515,6 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     this.#isPrepared = true;
     const { host } = this.#config;
     host.config.clock.soon(() => { if (this.#isActive) peers.prepare(host.now); });
-  }
-
-  /** The browser has deleted the store, and the replica has made it again from memory. */
-  #saveAgain(): void {
-    this.#savedIn = this.#storesLost;
-    this.change((record) => record, (saved) => {
-      if (saved.ok) return;
-      this.#fail(saved.error);
-      this.#config.host.config.clock.after(SAVE_AGAIN_MS, () => {
-        if (this.#isActive) this.#saveAgain();
-      });
-    });
-  }
-
-  /** How often the store was replaced by an empty one. */
-  get #storesLost(): number {
-    return this.#config.host.machine.spaces.get(GROUP_SPACE)?.stores ?? 0;
   }
 
   /**

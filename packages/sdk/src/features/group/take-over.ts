@@ -8,12 +8,13 @@
  *    update again whose author has missed the commit.
  *
  * If it has only some commits of an update over several spaces, it refuses. With `force`, it leaves
- * that update out of the copy (machine/whole-cut.ts).
+ * that update out of the copy (machine/whole-cut.ts), or reports that it cannot.
  */
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
+import { PARTNER_TABLE, partnerOf } from '../../model/rows/partner-row.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import { beforePrefix, type Records } from '../../replica/disk/store-keys.js';
 import type { DeviceNote, PeerSnapshot, SpaceNote } from '../../replica/links/peer-snapshot.js';
@@ -22,7 +23,7 @@ import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { takeSnapshot } from '../peers/machine/snapshot/taking.js';
 import { stored } from '../stored-spaces/stored.js';
 import { copyOf, imagesIn } from './machine/before-images.js';
-import { takenBackTo, wholeCut, type Cut } from './machine/whole-cut.js';
+import { beginningOf, halvesIn, type Committed, type Half } from './machine/whole-cut.js';
 import type { SpaceImage } from './primary-code.js';
 import { GROUP_SPACE } from './roster.js';
 
@@ -30,7 +31,8 @@ export interface TakeOverOptions {
   /**
    * Take over although this device lacks spaces or commits. The authors of these commits find them
    * in `conflicts`. An update over several spaces that it has only in part is taken back, with the
-   * later commits of its spaces. Default: false.
+   * later commits of its spaces. If that is not possible, `onReport` gets `update-kept-in-part`.
+   * Default: false.
    */
   readonly force?: boolean | undefined;
 }
@@ -95,7 +97,7 @@ export function prepareTakeOver(
     const isWaiting = behind.length > 0 || parts.listed().some((space) => !spaces.has(space));
     if (isWaiting && host.now < progress.atMs + FETCH_MS) return 'again';
     const missing = parts.listed().filter((space) => lacks(host, space, history));
-    const lacking = [...new Set([...behind, ...missing, ...cutOf(spaces, history).lacking])];
+    const lacking = [...new Set([...behind, ...missing, ...lackingParts(spaces)])];
     const isWhole = lacking.length === 0 && parts.isListComplete;
     return force || isWhole ? undefined : deputyBehind(lacking);
   };
@@ -124,28 +126,29 @@ export function prepareTakeOver(
  * brought half of an update. `saved`: the before-images on disk.
  */
 function copyAll(
-  { host, peers, history, force }: TakeOverParts, spaces: ReadonlyMap<SpaceId, SpaceReplica>,
+  { host, peers, force }: TakeOverParts, spaces: ReadonlyMap<SpaceId, SpaceReplica>,
   saved: ReadonlyMap<SpaceId, Records>,
 ): readonly SpaceImage[] | OxbowError {
   if (peers.reachesServer) return primaryReached(undefined);
-  const { csns, lacking } = cutOf(spaces, history);
+  const lacking = lackingParts(spaces);
   if (lacking.length > 0 && !force) return deputyBehind(lacking);
-  const images: SpaceImage[] = [];
-  for (const [space, replica] of spaces) {
-    const beforeOf = imagesIn(space, replica, saved.get(space) ?? []);
-    const image = takenBackTo(csns.get(space) ?? 0, imageOf([space, replica]), beforeOf);
-    if (image === undefined) {
-      // A refusal would leave the group without a primary for ever.
-      host.machine.report(keptInPart(space, lacking));
-      return [...spaces].map(imageOf);
-    }
-    images.push({ ...image, space });
-  }
-  return images;
+  const beginning = beginningOf(new Map(Array.from(spaces, ([space, replica]) => [space, {
+    history: replica.head.history, now: committedIn(replica),
+    beforeOf: imagesIn(space, replica, saved.get(space) ?? []),
+  }])));
+  // A refusal would leave the group without a primary for ever.
+  for (const half of beginning.halves) host.machine.report(keptInPart(half));
+  return Array.from(beginning.spaces, ([space, data]) => ({ ...data, space }));
 }
 
-const cutOf = (spaces: ReadonlyMap<SpaceId, SpaceReplica>, history: string): Cut =>
-  wholeCut(new Map(Array.from(spaces, ([space, replica]) => [space, copyOf(replica)])), history);
+/** The spaces that lack their part of an update which another space has. */
+function lackingParts(spaces: ReadonlyMap<SpaceId, SpaceReplica>): readonly SpaceId[] {
+  const halves = halvesIn(new Map(Array.from(spaces, ([space, replica]) => {
+    const rows = replica.insides.state.ground.base.rows(PARTNER_TABLE);
+    return [space, { ...copyOf(replica), partners: Array.from(rows, ([, row]) => partnerOf(row)) }];
+  })));
+  return [...new Set(halves.map(({ lacking }) => lacking))];
+}
 
 function readImages(
   host: ReplicaHost, names: readonly SpaceId[], done: Done<ReadonlyMap<SpaceId, Records>>,
@@ -198,7 +201,7 @@ function openAll(
   next();
 }
 
-function imageOf([space, replica]: readonly [SpaceId, SpaceReplica]): SpaceImage {
+function committedIn(replica: SpaceReplica): Committed {
   const base = replica.snapshot();
   const { csn, at, lamport, ledger } = base;
   const pages = { [Symbol.iterator]: () => base.pages() };
@@ -206,7 +209,7 @@ function imageOf([space, replica]: readonly [SpaceId, SpaceReplica]): SpaceImage
     inPage.map(([key, row]) => ({ table, key, row })));
   // With these, the server recognizes an update that comes again under a new id.
   const entries = replica.insides.state.kept.entries();
-  return { space, head: { csn, at, lamport }, rows, ledger, entries };
+  return { head: { csn, at, lamport }, rows, ledger, entries };
 }
 
 const primaryReached = (user: string | undefined): OxbowError => new OxbowError(
@@ -217,9 +220,9 @@ const primaryReached = (user: string | undefined): OxbowError => new OxbowError(
 const listOf = (spaces: readonly SpaceId[]): string =>
   spaces.slice(0, 5).map((space) => `'${space}'`).join(', ');
 
-const keptInPart = (space: SpaceId, lacking: readonly SpaceId[]): OxbowError => new OxbowError(
+const keptInPart = ({ kept, lacking }: Half): OxbowError => new OxbowError(
   'update-kept-in-part',
-  `The take-over keeps a part of an update over several spaces. This device lacks its commits in ${listOf(lacking)}, and no longer has the earlier rows of '${space}'. Check the data of these spaces.`,
+  `The take-over keeps updates in '${kept}' whose writes to '${lacking}' may be lost. This device cannot take them back, because it does not have the earlier rows. Check the data of both spaces.`,
 );
 
 const deputyBehind = (spaces: readonly SpaceId[]): OxbowError => new OxbowError(

@@ -7,10 +7,12 @@
  */
 import type { OxbowError, ReplicaId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Change } from '../primitives/outputs.js';
+import type { Change, PersistOp } from '../primitives/outputs.js';
 import { otherUser, profileOp, type Profile } from '../disk/profile.js';
 
 export class Identity {
+  /** Records of a feature that must never be missing in a store that has the identity. */
+  companions: (() => readonly PersistOp[]) | undefined;
   readonly #newId: () => string;
   readonly #userByApp: string | null | undefined;
   #profile: Profile;
@@ -51,7 +53,10 @@ export class Identity {
   /** Returns the record with the identity. It must be written before any changes of spaces. */
   takeChange(): Change {
     this.#isUnsaved = false;
-    return { ops: [profileOp(this.#profile)], saved: undefined };
+    const profile = profileOp(this.#profile);
+    const all = (): PersistOp[] => [profile, ...this.companions?.() ?? []];
+    // A write that is repeated must not bring back an older state of the companions.
+    return { get ops() { return all(); }, saved: undefined };
   }
 
   /** Why this store cannot be used by the user whom the server has verified. */

@@ -6,6 +6,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { OUTCOME_TABLE, Tables, type AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { PARTNER_TABLE } from '@oxbow/sdk/several-spaces';
 import { nodeLimits } from '../../clients/limits.js';
 import { canonical, EXPORT_FORMAT, GROUP_EXPORT } from '../../space/import/export-lines.js';
 import { rowLine } from '../../space/import/row-line.js';
@@ -62,7 +63,7 @@ function* linesOf(space: SpaceId, stored: StoredSpace, app: AppDefinition): Gene
 
   yield JSON.stringify({ space, outcomesSince: outcomes.since });
   for (const { table, key, row } of rows) {
-    if (table !== OUTCOME_TABLE) yield rowLine(table, row, key);
+    if (table !== OUTCOME_TABLE && table !== PARTNER_TABLE) yield rowLine(table, row, key);
   }
   for (const [key, row] of tables.rows(OUTCOME_TABLE)) {
     if (key !== COVERAGE_KEY) yield rowLine(OUTCOME_TABLE, row, key);

@@ -17,36 +17,36 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { wholeCut, type Copy } from './whole-cut.js';
 
-/** The device's place in its group. Undefined: this tab does not act for the device yet. */
-type Office = () => { readonly isDeputy: boolean; readonly history: string } | undefined;
+/** Undefined: this tab does not act for the device yet. */
+type IsDeputy = () => boolean | undefined;
 
 export class BeforeImages implements Extension {
   readonly #machine: ReplicaMachine;
-  readonly #office: Office;
+  readonly #isDeputy: IsDeputy;
   /** The cut only moves forward within a history, so the commits before it need no second look. */
   readonly #cuts = new WeakMap<OpenSpace, { readonly history: string; readonly csn: number }>();
   /** The spaces that are known to have no records. */
   readonly #clean = new WeakSet<OpenSpace>();
 
-  constructor(machine: ReplicaMachine, office: Office) {
+  constructor(machine: ReplicaMachine, isDeputy: IsDeputy) {
     this.#machine = machine;
-    this.#office = office;
+    this.#isDeputy = isDeputy;
   }
 
   endTurn(news: readonly SpaceId[]): void {
-    const office = news.length === 0 ? undefined : this.#office();
-    if (office === undefined) return;
+    const isDeputy = news.length === 0 ? undefined : this.#isDeputy();
+    if (isDeputy === undefined) return;
     const spaces = [...this.#machine.spaces.values()];
-    const csns = office.isDeputy ? this.#moveCut(spaces, office.history) : undefined;
+    const csns = isDeputy ? this.#moveCut(spaces) : undefined;
     for (const open of spaces) this.#save(open, csns?.get(open.space) ?? open.replica.csn);
   }
 
-  #moveCut(spaces: readonly OpenSpace[], history: string): ReadonlyMap<SpaceId, number> {
-    const { csns } = wholeCut(new Map(spaces.map((open) => {
+  #moveCut(spaces: readonly OpenSpace[]): ReadonlyMap<SpaceId, number> {
+    const csns = wholeCut(new Map(spaces.map((open) => {
       const last = this.#cuts.get(open);
       const after = last?.history === open.replica.head.history ? last.csn : 0;
       return [open.space, copyOf(open.replica, after)];
-    })), history);
+    })));
     for (const open of spaces) {
       this.#cuts.set(open, { history: open.replica.head.history, csn: csns.get(open.space) ?? 0 });
     }

@@ -4,6 +4,7 @@
  */
 import { OxbowError, type Signed } from '../../../protocol/index.js';
 import { sealed, unsealed } from '../../../replica/disk/store-keys.js';
+import type { PersistOp } from '../../../replica/primitives/outputs.js';
 import { deviceOf } from './secrets.js';
 import type { GroupDevice } from './view.js';
 import { textsOf, type Views } from './views.js';
@@ -52,13 +53,15 @@ export const isExported = (record: GroupRecord | undefined): boolean =>
 /** Keys of spaces begin with a name, which is never empty. */
 export const RECORD_KEY = '\u0000group';
 
-export const recordText = (record: GroupRecord): string => sealed(JSON.stringify(record));
+export const recordOp = (record: GroupRecord | undefined): PersistOp => (record === undefined
+  ? { kind: 'delete', collection: 'meta', key: RECORD_KEY }
+  : { kind: 'put', collection: 'meta', key: RECORD_KEY, value: sealed(JSON.stringify(record)) });
 
 /** Errors: `store-damaged`. */
 export function readRecord(stored: string | undefined): GroupRecord | undefined {
   if (stored === undefined) return undefined;
   const text = unsealed(stored);
-  // reason: the checksum shows that `recordText` has written this text.
+  // reason: the checksum shows that `recordOp` has written this text.
   if (text !== undefined) return JSON.parse(text) as GroupRecord;
   throw new OxbowError('store-damaged', 'This device cannot read to which group it belongs. Export its unsynced updates, delete the store, and join again.');
 }

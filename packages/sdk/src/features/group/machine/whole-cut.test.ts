@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { partnerEffect, type Partner } from '../../../model/rows/partner-row.js';
 import type { CommitEntry, Effect, ReplicaId, SpaceId } from '../../../protocol/index.js';
-import { takenBackTo, wholeCut, type Committed, type Copy } from './whole-cut.js';
+import {
+  beginningOf, halvesIn, takenBackTo, wholeCut, type Committed, type Copy, type HeldSpace,
+} from './whole-cut.js';
 
 // reason: these texts have the form of ids.
 const [A, B, C] = ['a', 'b', 'c'] as [SpaceId, SpaceId, SpaceId];
@@ -18,8 +21,8 @@ const copy = (...entries: CommitEntry[]): Copy =>
 
 function cutOf(copies: Record<string, Copy>): unknown {
   // reason: the keys are ids of spaces.
-  const { csns, lacking } = wholeCut(new Map(Object.entries(copies) as [SpaceId, Copy][]), 'now');
-  return [Object.fromEntries(csns), lacking];
+  const all = new Map(Object.entries(copies) as [SpaceId, Copy][]);
+  return [Object.fromEntries(wholeCut(all)), halvesIn(all).map(({ lacking }) => lacking)];
 }
 
 describe('the consistent cut', () => {
@@ -41,8 +44,45 @@ describe('the consistent cut', () => {
     expect(cutOf({ c, a, b: copy() })).toEqual([{ a: 0, b: 0, c: 1 }, [B]]);
   });
 
+  it('does not take a commit of a later history for the update of a part', () => {
+    const a = copy(commit(1), commit(2));
+    expect(cutOf({ a, b: { ...part, history: 'former' } })).toEqual([{ a: 2, b: 0 }, [A]]);
+  });
+
   it('does not take a commit of an earlier history for the part', () => {
     expect(cutOf({ a: home, b: { ...copy(commit(1)), history: 'former' } })).toEqual([{ a: 1, b: 1 }, [B]]);
+  });
+});
+
+describe('the beginning of a history', () => {
+  /** The rows say which commits of other spaces belong to all commits up to the last entry. */
+  function held(csn: number, partners: readonly Partner[], ...entries: CommitEntry[]): HeldSpace {
+    // reason: these effects have rows.
+    const rows = partners.map(partnerEffect) as Committed['rows'];
+    const now = { head: { csn, at: 0, lamport: 0 }, rows, entries, ledger: [] };
+    return { history: 'now', now, beforeOf: () => undefined };
+  }
+  const headsOf = (spaces: ReadonlyMap<SpaceId, Committed>): number[] =>
+    Array.from(spaces.values(), ({ head }) => head.csn);
+
+  it('names a half update that came as rows, and leaves nothing of it for the next deputy', () => {
+    const { spaces, halves } = beginningOf(new Map([[A, held(9, [[B, 5]])], [B, held(2, [])]]));
+    expect([headsOf(spaces), halves]).toEqual([[9, 2], [{ kept: A, lacking: B }]]);
+    const next = new Map(Array.from(spaces, ([space, now]) => [space, { ...held(0, []), now }]));
+    expect(beginningOf(next).halves).toEqual([]);
+  });
+
+  it('still takes back the half updates that came as commits', () => {
+    const c = held(4, [], commit(4, partOf(B, 6)));
+    const { spaces, halves } = beginningOf(new Map([[A, held(9, [[B, 5]])], [B, held(2, [])], [C, c]]));
+    expect([headsOf(spaces), halves]).toEqual([[9, 2, 3], [{ kept: A, lacking: B }]]);
+  });
+
+  it('keeps the commits that the rows of another space need, and takes back the later ones', () => {
+    const b = held(3, [], commit(1, partOf(C, 1)), commit(2, partOf(A, 7)), commit(3, partOf(C, 2)));
+    const { spaces, halves } = beginningOf(new Map([[A, held(9, [[B, 2]])], [B, b]]));
+    expect([headsOf(spaces), halves]).toEqual([[9, 2], [{ kept: B, lacking: C }]]);
+    expect(spaces.get(B)?.entries.map(({ of }) => of?.space)).toEqual([undefined, A]);
   });
 });
 
