@@ -6,7 +6,7 @@ import { openReplica, OxbowError, server } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
-import type { Store } from '../../packages/sdk/src/drivers/storage/storage.js';
+import type { Store, StoreOp } from '../../packages/sdk/src/drivers/storage/storage.js';
 import { RECORD_KEY } from '../../packages/sdk/src/features/group/machine/record.js';
 import { GROUP_SPACE } from '../../packages/sdk/src/features/group/roster.js';
 import { giveThrough, importFile } from '../../packages/server/src/cli/import/import-file.js';
@@ -91,6 +91,34 @@ describe('a group', { timeout: 240_000 }, () => {
     })));
     await ann.group.nameDeputy('bob');
     expect(hasFailed).toBe(true);
+  });
+
+  it('is remembered by a device that loses its store, and its power after the first write to the new one', async () => {
+    const world = newWorld();
+    const [ann] = await world.groupOf('ann');
+    const stores: Store[] = [];
+    const writes: (readonly StoreOp[])[] = [];
+    const bob = await world.admit(ann, await world.device('bob', disksWith((store) => {
+      const write = store.write.bind(store);
+      const renew: Store['renew'] = (done) => {
+        store.write = (ops, ...rest) => {
+          writes.push(ops);
+          write(ops, ...rest);
+        };
+        done({ ok: true, value: undefined });
+      };
+      stores.push(Object.assign(store, { renew }));
+    })));
+    for (const store of stores) store.onLost?.(new OxbowError('store-lost', 'It was deleted.'));
+    const hasRows = (ops: readonly StoreOp[]): boolean => ops.some(({ collection }) => collection === 'pages');
+    await eventually(() => writes.some(hasRows)).toBe(true);
+    await world.close(bob);
+    const disks = new Disks();
+    await new Promise((closed) => disks.replica.open((opened) => {
+      if (!opened.ok) throw opened.error;
+      opened.value.write(writes.find(hasRows) ?? [], () => opened.value.close(closed));
+    }));
+    expect((await world.device('bob', disks)).group.state).toMatchObject({ role: 'member', members: [{}, {}] });
   });
 
   it('starts although the first read of its record fails', async () => {

@@ -1,7 +1,8 @@
 /** A deputy gets half of an update from a member that has only one of its two spaces open. */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
-import { describe, expect, it, vi } from 'vitest';
-import { beforePrefix } from '../../packages/sdk/src/replica/disk/store-keys.js';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { COLLECTIONS, type Done, type Store, type StoreOp } from '../../packages/sdk/src/drivers/storage/storage.js';
+import { beforePrefix, spaceRange } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { nodeLimits } from '../../packages/server/src/clients/limits.js';
 import { primaryCode } from '../../packages/server/src/in-page/primary-code.js';
 import { World, type Device } from './world.js';
@@ -42,6 +43,23 @@ const savedImages = ({ disks }: Device, isLost = false): Promise<number> => new 
       store.write(isLost ? ops : [], () => store.close(() => resolve(ops.length)));
     });
   }));
+
+const answerOf = <T>(start: (done: Done<T>) => void): Promise<T> => new Promise((resolve, reject) =>
+  start((result) => (result.ok ? resolve(result.value) : reject(result.error))));
+
+/** Returns the records of 'house' on the disk of a closed device. `earlier`: these replace them. */
+async function houseOn({ disks }: Device, earlier?: readonly StoreOp[]): Promise<StoreOp[]> {
+  const store = await answerOf<Store>((done) => disks.replica.open(done));
+  const records: StoreOp[] = [];
+  for (const collection of COLLECTIONS) {
+    const pairs = await answerOf<readonly (readonly [string, string])[]>((done) => store.read(collection, spaceRange('house'), done));
+    records.push(...pairs.map(([key, value]) => ({ kind: 'put', collection, key, value } as const)));
+  }
+  const deletions = records.map(({ collection, key }) => ({ kind: 'delete', collection, key } as const));
+  if (earlier !== undefined) await answerOf<void>((done) => store.write([...deletions, ...earlier], done));
+  await answerOf<void>((done) => store.close(done));
+  return records;
+}
 
 const soon = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { interval: 10, timeout: 60_000 });
 const conflictsOf = ({ team }: Device): unknown[] => team.conflicts.map(({ args, outcome }) => [args, outcome.kind]);
@@ -112,4 +130,36 @@ describe.concurrent('a deputy that has half of an update', () => {
     expect(codesOf(bob)).toContain('update-kept-in-part');
     expect(await bob.book('red')).toBe('applied');
   });
+});
+
+it('a deputy that got half of an update as rows refuses, or with force reports it once', { timeout: 120_000 }, async () => {
+  const world = new World({ app, code: primaryCode({ limits: { ...nodeLimits, keptEntriesMax: KEPT } }) });
+  onTestFinished(() => world.end());
+  const [ann, away] = await world.groupOf('ann', 'bob');
+  await ann.book('hall');
+  await ann.group.nameDeputy('bob');
+  await world.close(away);
+  const house = await houseOn(away);
+  await ann.book('hall');
+  for (let i = 0; i < 2 * KEPT; i++) await ann.book('');
+  const back = await world.device('bob', away.disks);
+  await world.link(back, ann);
+  await soon(() => expect(back.bookings()).toEqual(['hall: ann, ann']));
+  for (const device of [back, ann]) await world.close(device);
+  // The primary was lost before 'house' had arrived.
+  await houseOn(back, house);
+
+  const bob = await world.device('bob', away.disks);
+  await expect(bob.group.takeOver()).rejects.toMatchObject({
+    code: 'deputy-behind', message: expect.stringContaining("'house'"),
+  });
+  await bob.group.takeOver({ force: true });
+  expect(bob.seen.reports.filter(({ code }) => code === 'update-kept-in-part'))
+    .toMatchObject([{ message: expect.stringContaining("in 'team' whose writes to 'house'") }]);
+
+  const cat = await world.admit(bob, await world.device('cat'));
+  await bob.group.nameDeputy('cat');
+  await world.close(bob);
+  await cat.group.takeOver();
+  expect([await cat.book('red'), codesOf(cat).includes('update-kept-in-part')]).toEqual(['applied', false]);
 });

@@ -345,7 +345,7 @@ export interface StoreFaults {
 export interface Runs {
   /** Mean time between two runs, in ms. 0: never. */
   readonly everyMs: number;
-  /** How many replicas of one user the server tells clients about, at most. */
+  /** How many replicas of its own user, and how many of others, the server tells a client about. */
   readonly activeMax: number;
 }
 

@@ -71,9 +71,9 @@ const bugs: readonly ListedBug[] = [
     what: 'the server forgets which updates of a replica are settled as soon as many other replicas have written',
     breaks: 'updates are chosen in sequence',
     file: `${server}/space/ledger.ts`,
-    find: 'if (oldest !== undefined) active.delete(oldest[0]);',
+    find: 'if (oldest !== undefined) this.#retire(...oldest);',
     put: `if (oldest !== undefined) {
-      active.delete(oldest[0]);
+      this.#retire(...oldest);
       this.#lines.delete(oldest[0]);
     }`,
   },

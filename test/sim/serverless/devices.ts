@@ -40,6 +40,8 @@ export class Devices {
   readonly views: ViewChecks;
   /** True once the apps sync with a server instead. */
   haveMoved = false;
+  /** Called when a device has become the deputy, and still lacks a space. */
+  onCopying: ((deputy: DeviceGroupHost) => void) | undefined;
   readonly #setting: Setting;
   readonly #swarm: Serverless;
   readonly #random: Random;
@@ -111,6 +113,7 @@ export class Devices {
   #look(device: string, group: DeviceGroupHost, host: ReplicaHost): void {
     if (!group.isLeaderTab || this.#newestLeaderTab.get(device) !== group) return;
     this.views.look(device, group, host.machine);
+    if (!this.#withKey.has(device) && group.succession.lacks.length > 0) this.onCopying?.(group);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
     else this.#withKey.add(device);
   }

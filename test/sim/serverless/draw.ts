@@ -15,6 +15,8 @@ export interface Serverless {
   readonly downEveryMs: number;
   /** How often a primary, perhaps with one member, loses all others. It goes on committing. */
   readonly cutOffEveryMs: number;
+  /** Probability that a primary is cut off when a new deputy has the key, and still lacks a space. */
+  readonly cutsCopying: number;
   /** How often people end a split that a device shows. */
   readonly endSplitEveryMs: number;
   /** How often somebody tries an invitation that another device has got. */
@@ -50,5 +52,6 @@ export function drawServerless(random: Random): Serverless {
     powerLoss: random.maybe(0.2, 0.7),
     wallJumpEveryMs: random.maybe(0.2, 3_000),
     moves: random.chance(0.3),
+    cutsCopying: random.maybe(0.5, 1),
   };
 }

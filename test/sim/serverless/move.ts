@@ -4,6 +4,7 @@
  * are committed without their authors knowing it, and others wait. Each must take effect once.
  */
 import { createHash } from 'node:crypto';
+import { formIn } from '@oxbow/sdk/model';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ImportOrder, NumberedLine } from '../../../packages/server/src/group/tasks/import-task.js';
 import { readExportLine } from '../../../packages/server/src/space/import/export-lines.js';
@@ -109,16 +110,19 @@ export class Move {
 
   /** Gives the orders of `oxbow space import`, which itself cannot run in virtual time. */
   #import(file: string, servers: Servers): void {
-    const spaces: { readonly name: string; readonly outcomesSince: number; readonly lines: NumberedLine[] }[] = [];
+    const spaces: { readonly name: string; readonly outcomesSince: number; readonly lines: NumberedLine[]; version: number }[] = [];
     file.trimEnd().split('\n').forEach((text, at) => {
       const line = readExportLine(text, at + 1);
-      if (line.kind === 'space') spaces.push({ name: line.space, outcomesSince: line.outcomesSince, lines: [] });
-      else if (line.kind === 'row' || line.kind === 'ledger') spaces.at(-1)?.lines.push([at + 1, text]);
+      if (line.kind === 'space') spaces.push({ name: line.space, outcomesSince: line.outcomesSince, lines: [], version: 1 });
+      const present = spaces.at(-1);
+      if (present === undefined || (line.kind !== 'row' && line.kind !== 'ledger')) return;
+      present.lines.push([at + 1, text]);
+      if (line.kind === 'row') present.version = formIn([{ ...line, key: '' }])?.version ?? present.version;
     });
     const id = createHash('sha256').update(file).digest('hex');
-    for (const { name, outcomesSince, lines } of spaces) {
+    for (const { name, outcomesSince, lines, version } of spaces) {
       const give = (step: ImportOrder['step'], from: number, count = 0): void => {
-        const order = { step, id, from, outcomesSince, lines: lines.slice(from, from + count), dates: 'text' } as const;
+        const order = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text' } as const;
         const answer = this.#await<object>('the import', (done) => servers.import(spaceId(name), order, done));
         if ('code' in answer) throw new Violation(PROMISE, `${step} of ${name}: ${JSON.stringify(answer)}`);
       };

@@ -34,6 +34,8 @@ export type Deeds = Readonly<Record<string, number>>;
 
 /** The mean time for which a primary is switched off, cut off, or has a full disk. */
 const AWAY_MS = 4_000;
+/** Long enough for the deputy to take over before it has all spaces. */
+const COPYING_CUT_MS = 16_000;
 /** After this time, people repeat an invitation that has led to nothing. */
 const INVITED_MS = 2_000;
 /**
@@ -100,15 +102,11 @@ export class People implements Part {
     // Without a deputy, these two faults would only stop the run.
     const withDeputy = (): readonly Page[] => primaries().filter(({ group }) => group.state.deputy !== undefined);
     every(swarm.downEveryMs, withDeputy, ({ device }) => switchOff(device, AWAY_MS));
-    every(swarm.cutOffEveryMs, withDeputy, ({ device }) => {
-      if (this.#isCutOff) return;
-      this.#isCutOff = true;
-      this.#parts.nearby.isolate([device, ...(random.chance(0.7) ? [random.pick(this.#parts.names)] : [])]);
-      turmoil.at(random.int(AWAY_MS / 2, 2 * AWAY_MS), () => {
-        this.#isCutOff = false;
-        this.#parts.nearby.isolate([]);
-      });
-    });
+    every(swarm.cutOffEveryMs, withDeputy, ({ device }) =>
+      this.#cutOff([device, ...(random.chance(0.7) ? [random.pick(this.#parts.names)] : [])]));
+    devices.onCopying = ({ state: { primary } }) => {
+      if (primary !== undefined && turmoil.isOn && random.chance(swarm.cutsCopying)) this.#cutOff([primary], COPYING_CUT_MS);
+    };
     every(swarm.fullEveryMs, primaries, ({ device }) => {
       const { disk } = devices.diskOf(device);
       disk.isFull = true;
@@ -118,6 +116,16 @@ export class People implements Part {
     every(swarm.falseViewEveryMs, all, (page) => this.#liars.sendFalseView(page));
     every(swarm.reuseEveryMs, primaries, (primary) => {
       if (this.#permits.length > 0) this.#liars.reuse(random.pick(this.#permits.slice(-2)), primary);
+    });
+  }
+
+  #cutOff(devices: readonly string[], meanMs = AWAY_MS): void {
+    if (this.#isCutOff) return;
+    this.#isCutOff = true;
+    this.#parts.nearby.isolate(devices);
+    this.#turmoil.at(this.#random.int(meanMs / 2, 2 * meanMs), () => {
+      this.#isCutOff = false;
+      this.#parts.nearby.isolate([]);
     });
   }
 

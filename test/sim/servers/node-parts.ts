@@ -91,6 +91,8 @@ export function nodePartsOf(
       keptCharsMax: keptCharsMaxOf(swarm),
       liftCharsMax: LIFT_CHARS_MAX,
       replicasActiveMax: swarm.programs.runs.activeMax,
+      replicasListedMax: swarm.programs.runs.activeMax,
+      replicasPerSpaceMax: 2 * swarm.programs.runs.activeMax,
       historyMs: swarm.servers.historyMs,
       ...(swarm.uploads && {
         fileGraceMs: swarm.uploads.graceMs, fileSearchMs: swarm.uploads.searchMs,

@@ -66,6 +66,18 @@ describe('a session that continues at another replica', () => {
     await close();
   });
 
+  it('knows committed writes by the number of their commit if the server does not list their author', async () => {
+    const { phone, laptop, close } = await three();
+    laptop.replica.goOffline();
+    await phone.room.mutate.put(put('mine')).until('committed');
+    const token = phone.replica.session().token().replace(/"wrote":\{"[^"]+"/, '"wrote":{"unlisted"');
+    expect(token).toContain('unlisted');
+    expect(await waited(laptop, token, 'read-your-writes')).toBe('session-behind');
+    laptop.replica.goOnline();
+    expect(await waited(laptop, token, 'read-your-writes', 10_000)).toBe('holds');
+    await close();
+  });
+
   it('sees its own writes, also those that are not committed', async () => {
     const { server, phone, laptop, close } = await three();
     server.space('room').isCommitting = false;

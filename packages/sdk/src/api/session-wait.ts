@@ -105,11 +105,21 @@ function holds(guarantee: Guarantee, replica: Holding, { read, wrote }: Seen): b
   switch (guarantee) {
     case 'read-your-writes':
     case 'monotonic-writes':
-      return coversVector(replica, wrote);
+      return coversVector(replica, stillInDoubt(replica, { read, wrote }));
     case 'monotonic-reads':
     case 'writes-follow-reads':
       return covers(replica, read);
   }
+}
+
+/**
+ * The server does not list replicas that wrote long ago. But if the session's writes were committed
+ * when the token was made, the number of its last commit shows that they are here.
+ */
+function stillInDoubt(replica: Holding, { read, wrote }: Seen): VersionVector {
+  if (read.history === '' || !covers(replica, { ...read, vector: {} })) return wrote;
+  return Object.fromEntries(Object.entries(wrote).filter(([author]) =>
+    Object.hasOwn(read.vector, author) || replica.settledSeq(author) > 0));
 }
 
 /** Whether the replica has everything in the summary. */

@@ -106,16 +106,17 @@ export interface NodeLimits {
   readonly idleMs: number;
   /**
    * A replica is one copy of the data at a client, such as a browser profile. For each user, the
-   * server counts this many replicas as active in a space: those that wrote last. Clients that
-   * start without data are told only about active replicas (space/ledger.ts).
+   * server counts this many replicas as active in a space: those that wrote last. A client that
+   * gets all rows is told about the active replicas of its own user (space/ledger.ts).
    */
   readonly replicasActiveMax: number;
   /**
-   * How many replicas of all users together may be active in one space. If a user already has as
-   * many as are left for all others, a further one is refused with `too-many-replicas`. So one user
-   * can take at most half of them.
+   * How many replicas of all users together are active in one space. When a further one writes, the
+   * one that wrote longest ago is retired. A client with `peers()` is told about all active ones.
    */
   readonly replicasPerSpaceMax: number;
+  /** A client without `peers()` is told about this many replicas of other users: the last ones. */
+  readonly replicasListedMax: number;
   /**
    * How many replicas of one user may be active, if the token contains the user's name. The default
    * is enough for hundreds of devices. It is also enough for years of private browser windows, each
@@ -237,6 +238,7 @@ export const nodeLimits: NodeLimits = {
   idleMs: 5 * 60_000,
   replicasActiveMax: 4_000,
   replicasPerSpaceMax: 100_000,
+  replicasListedMax: 1_000,
   replicasPerUserMax: 5_000,
   retryMs: 2_000,
   noLeaderRetryMs: 100,

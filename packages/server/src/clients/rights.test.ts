@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seatId } from '@oxbow/sdk/protocol';
 import { hasAll, rightTo } from './rights.js';
+import { LEDGER_LINE_BYTES } from '../space/space-size.js';
 import { replicaOf, spaceOf, TestServer } from '../group/testing/test-server.js';
 
 /** Starts a server to which Ann has written once. She is disconnected now. */
@@ -275,8 +276,8 @@ describe('a client of the server', () => {
     expect(ann.fails).toEqual(['lamport-jump']);
   });
 
-  it('is refused if too many replicas have written to the space', () => {
-    const server = new TestServer({ limits: { replicasPerSpaceMax: 1 } }).start();
+  it('is refused if the server has no memory for more replicas', () => {
+    const server = new TestServer({ limits: { spaceBytesMax: 2 * LEDGER_LINE_BYTES, spaceFullBytes: 600 } }).start();
     const ann = server.client('r1').open('team');
     const bob = server.client('r2', 'bob').open('team');
     ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
@@ -308,10 +309,10 @@ describe('a client of the server', () => {
       eve.bring('team', eve.update('add', { id: 'c', by: 1 }, { id }));
     }
     server.settle();
-    expect([eve.fails, eve.entries('team').length]).toEqual([['too-many-replicas'], 5]);
+    expect([eve.fails, eve.entries('team').length]).toEqual([[], 10]);
     const bob = server.restarted().client('r2', 'bob').open('team');
     bob.bring('team', bob.update('add', { id: 'c', by: 1 }));
     bob.server.settle();
-    expect([bob.fails, bob.entries('team').length]).toEqual([[], 6]);
+    expect([bob.fails, bob.entries('team').length]).toEqual([[], 11]);
   });
 });

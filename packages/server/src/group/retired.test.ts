@@ -1,10 +1,11 @@
 /**
- * A replica is one copy of the data at a client. The server lists only the replicas of a user that
- * wrote last; older ones are retired. This tests programs that start with a new replica at each
- * run, and replicas that return after they were retired.
+ * A replica is one copy of the data at a client. The server lists only the replicas that wrote
+ * last; older ones are retired. This tests programs that start with a new replica at each run, users
+ * who write only once, and replicas that return after they were retired.
  */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { LIFTER } from '../space/lift.js';
+import { testCertifier } from './testing/test-certifier.js';
 import { replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';
 
@@ -24,15 +25,17 @@ const run = (server: TestServer, name: string, user = 'robot'): TestClient => {
   return client;
 };
 
-/** Returns the replicas that the server lists to a new client. */
-const toldBy = (server: TestServer, name: string, user = 'late'): string[] => {
-  const late = server.client(name, user).open('team');
+/** Returns the replicas that the server lists to a client to which it has offered all rows. */
+const listedTo = (late: TestClient): string[] => {
   late.say({ kind: 'have', space: spaceOf('team'), csn: late.all('transfer')[0]?.csn ?? 0, hashes: [] });
-  server.settle();
+  late.server.settle();
   return late.all('page').filter(({ table }) => table === '')
     .flatMap(({ rows = [] }) => rows.map(([replica]) => replica))
     .filter((replica) => replica !== LIFTER).sort();
 };
+
+const toldBy = (server: TestServer, name: string, user = 'late'): string[] =>
+  listedTo(server.client(name, user).open('team'));
 
 const headOf = (server: TestServer) =>
   ({ history: 'history-1', csn: server.store.stored(spaceOf('team'))?.head.csn ?? 0 });
@@ -86,7 +89,7 @@ it('a copy of the rows lists no replica that first wrote after the copy was made
   for (let n = 0; n < 12; n++) run(server, `run-${n}`);
   server = server.restarted();
   const listed = toldBy(server, 'early');
-  // Two tabs of one browser write. With its low counter, the second is retired at once.
+  // Two tabs of one browser write.
   for (const [name, counter] of [['browser_1', 500], ['browser_2', 1]] as const) {
     const tab = server.client(name, 'robot').open('team', headOf(server));
     tab.bring('team', tab.update('add', { id: 'c', by: 1 }, { lamport: counter }));
@@ -94,7 +97,7 @@ it('a copy of the rows lists no replica that first wrote after the copy was made
   }
   expect(totalIn(server)).toBe(14);
   // The browser gets the copy of the rows that was made before its tabs wrote.
-  expect(toldBy(server, 'browser', 'robot')).toEqual(listed);
+  expect(listed).toEqual(expect.arrayContaining(toldBy(server, 'browser', 'robot')));
 });
 
 it('a client that imports updates of an old replica from a file learns that they are already committed', () => {
@@ -110,4 +113,51 @@ it('a client that imports updates of an old replica from a file learns that they
   server.settle();
   const lines = reader.all('page').filter(({ table }) => table === '').flatMap(({ rows = [] }) => rows);
   expect(lines.map(([replica]) => replica).sort()).toEqual([LIFTER, 'old', 'run-2', 'run-3', 'run-4']);
+});
+
+describe('a space with many users who wrote once', () => {
+  const few = { ...limits, replicasPerSpaceMax: 6, replicasListedMax: 2 };
+  const visited = (more: ConstructorParameters<typeof TestServer>[0] = {}): TestServer => {
+    const server = new TestServer({ limits: few, ...more }).start();
+    for (let n = 10; n < 40; n++) expect(run(server, `visit-${n}`, `user-${n}`).fails).toEqual([]);
+    return server;
+  };
+  const visits = (from: number): string[] => Array.from({ length: 40 - from }, (_, n) => `visit-${from + n}`);
+
+  it('lets new users write, also after a restart', () => {
+    const server = visited().restarted();
+    expect([run(server, 'new', 'newcomer').fails, totalIn(server)]).toEqual([[], 31]);
+  });
+
+  it("lists the last few replicas to a client, and those of the client's own user", () => {
+    const server = visited().restarted();
+    expect(toldBy(server, 'one')).toEqual(visits(38));
+    expect(toldBy(server, 'two', 'user-35')).toEqual(['visit-35', ...visits(38)]);
+    expect(toldBy(server, 'visit-10', 'user-10')).toEqual(['visit-10', ...visits(38)]);
+  });
+
+  it('lists all active replicas to a client with peers', () => {
+    expect(toldBy(visited(), '00000000-0000-8000-8000-000000000000')).toEqual(visits(34));
+  });
+
+  it('lists all replicas in a group without a server, because the client may take over', () => {
+    const server = visited({ certifier: { ...testCertifier(), isOfGroup: true } });
+    expect(toldBy(server, 'deputy')).toEqual(visits(10));
+  });
+
+  it('does not execute the update of a retired user again', () => {
+    const first = { id: { replica: replicaOf('visit-10'), seq: 1 }, lamport: lamport + 1 };
+    const server = visited().restarted();
+    const back = server.client('visit-10', 'user-10').open('team');
+    back.bring('team', back.update('add', { id: 'c', by: 1 }, first));
+    server.settle();
+    expect([back.fails, totalIn(server)]).toEqual([[], 30]);
+  });
+
+  it('tells a client that an update from a file is committed, although its author is not listed', () => {
+    const server = visited();
+    const vector = { [replicaOf('visit-35')]: 1 };
+    const reader = server.client('reader', 'late').open('team', { ...headOf(server), vector });
+    expect(listedTo(reader)).toEqual(['visit-35', ...visits(38)]);
+  });
 });

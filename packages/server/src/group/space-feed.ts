@@ -6,8 +6,7 @@
  */
 import { formRowOf, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
-  byReplica, cutPages, isDroppedHistory, isForeign, isSeatOf, limits as protocolLimits, profileOf,
-  realHistory, seatId,
+  byReplica, cutPages, isDroppedHistory, isForeign, isOfKey, isSeatOf, profileOf, realHistory,
 } from '@oxbow/sdk/protocol';
 import type {
   BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
@@ -17,7 +16,7 @@ import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import type { SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import { ANY_USER } from '../space/erasure.js';
-import type { StateSnapshot } from '../space/given-snapshot.js';
+import { seatsOf, type StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
 import { ifReadable } from '../space/stored-commits.js';
 import { withoutWorkIds } from '../space/work-ids.js';
@@ -76,11 +75,12 @@ export class SpaceFeed implements Holder {
   readonly #client: FeedClient;
   readonly #addressee: Addressee;
   /**
-   * Replicas whose updates the client has imported from a file. These updates are committed, but
-   * the client does not know that: the server does not list replicas that have not written for
-   * long.
+   * The replicas of which the client had tentative updates when it last opened the space. With all
+   * rows it must learn which of these are committed, even if the replicas have not written for long.
    */
-  #untold: Set<ReplicaId> | undefined;
+  #held: readonly ReplicaId[] = NONE;
+  /** True if the client has an older version, which refuses the commits of unlisted replicas. */
+  #needsActive = false;
   /**
    * True if the client must get all rows next, although the commits that it lacks are still in
    * memory.
@@ -246,12 +246,12 @@ export class SpaceFeed implements Holder {
   /** A certified client must get the same commit that the server signs, or more. */
   #told(whole: CommitEntry): CommitEntry {
     const { app } = this.#node.config;
-    const entry = this.#givesWorkIds ? whole : withoutWorkIds(whole);
+    const entry = this.#isOfGroup ? whole : withoutWorkIds(whole);
     if (this.#client.isCertified() && publicEntry(entry, app) === entry) return entry;
     return entryFor(entry, this.#addressee);
   }
 
-  get #givesWorkIds(): boolean {
+  get #isOfGroup(): boolean {
     return this.#node.config.certifier?.isOfGroup === true;
   }
 
@@ -280,18 +280,23 @@ export class SpaceFeed implements Holder {
       this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
     if (state === undefined) return undefined;
     this.#isBaseOwed = false;
-    // If the server was restored from a backup, the client must check which of its updates are
-    // committed, under any id. For this, it needs the list of all replicas that have ever written,
-    // including the retired ones.
-    const wanted = isForeign(this.#history, realHistory(theirHistory))
-      ? undefined : [...seatsOf(replica), ...this.#untold ?? []];
-    const told = new Set(state.ledger.map((line) => line.replica));
-    const retired = this.#actor.retiredLines(state, wanted)
-      .filter((line) => !told.has(line.replica));
-    const ledger = [...state.ledger, ...retired];
+    const ledger = state.ledger.lines(this.#replicasFor(author, theirHistory));
     const names = [...state.tables.names()]
-      .filter((table) => table !== TRANSACTED_TABLE || this.#givesWorkIds);
-    return baseOf({ ...state, ledger }, { history: this.#history, names }, author, this.#addressee);
+      .filter((table) => table !== TRANSACTED_TABLE || this.#isOfGroup);
+    return baseOf(state, { history: this.#history, names, ledger }, author, this.#addressee);
+  }
+
+  /** The replicas whose lines of the ledger the client gets with all rows. Undefined: all. */
+  #replicasFor({ replica, user }: Author, theirHistory: string): readonly ReplicaId[] | undefined {
+    // After a restore, the client must check which of its updates are committed, under any id. And
+    // in a group without a server it may take over, and must then run no update a second time.
+    if (this.#isOfGroup || isForeign(this.#history, realHistory(theirHistory))) return undefined;
+    // A client with peers, whose id is made from a key, decides by itself whether the update of
+    // another device is new.
+    const { writers } = this.#actor;
+    const needsActive = this.#needsActive || isOfKey(profileOf(replica));
+    const others = needsActive ? writers.active() : writers.listedTo(user);
+    return [...others, ...seatsOf(replica), ...this.#held];
   }
 
   receiveCommits(): Reception {
@@ -311,15 +316,19 @@ export class SpaceFeed implements Holder {
   }
 
   learned({ summary: { history, csn, vector } }: Told): void {
-    if (history !== this.#history) return;
+    this.#held = byReplica(vector).map(([replica]) => replica);
+    if (history !== this.#history && history !== '') return;
     if (csn > this.#actor.chosenCsn) {
       this.#isClientAhead = true;
       return;
     }
-    const own = profileOf(this.#client.author().replica);
-    const untold = byReplica(vector).filter(([replica, seq]) => this.#actor.isRetired(replica)
-      && !isSeatOf(own, replica) && seq <= this.#actor.chosenSeq(replica));
-    if (untold.length > 0) this.#tellSettled(untold.map(([replica]) => replica));
+    const { replica: own, user } = this.#client.author();
+    const settled = byReplica(vector).flatMap(([replica, seq]) =>
+      (!isSeatOf(own, replica) && seq <= this.#actor.chosenSeq(replica) ? replica : []));
+    if (settled.length === 0 || this.#isOfGroup) return;
+    // The client may have got its rows before it used peers, so only the short list is certain.
+    const listed = new Set(this.#actor.writers.listedTo(user));
+    if (settled.some((replica) => !listed.has(replica))) this.#tellSettled();
   }
 
   /**
@@ -331,35 +340,29 @@ export class SpaceFeed implements Holder {
     const { chosenCsn } = this.#actor;
     if (chosenCsn <= this.#owedAtCsn) return false;
     this.#owedAtCsn = chosenCsn;
+    this.#needsActive = true;
     this.#isBaseOwed = true;
     return true;
   }
 
   /**
-   * The client has imported an old file with updates of a retired replica. Nobody has told the
-   * client that these updates are committed, so it would wait for them for ever. It gets all rows
-   * again, with a list that includes the replica. The client only accepts rows that are newer than
-   * its own, so the space first makes an empty commit.
+   * The client has got updates of a replica that is not listed, from an old file or from a peer.
+   * Nobody has told the client that they are committed, so it would wait for them for ever. It gets
+   * all rows again, with a list that includes the replica. The client only accepts rows that are
+   * newer than its own, so the space first makes an empty commit. A client that may only read must
+   * not cause a write, and waits for the next commit.
    */
-  #tellSettled(replicas: readonly ReplicaId[]): void {
-    if (this.#basesLeft === 0 || !this.#client.author().mayWrite) return;
+  #tellSettled(): void {
+    if (this.#basesLeft === 0) return;
     this.#basesLeft -= 1;
-    this.#untold ??= new Set();
-    for (const replica of replicas) this.#untold.add(replica);
     this.#isBaseOwed = true;
-    this.#group.step(this.#actor);
+    if (this.#client.author().mayWrite) this.#group.step(this.#actor);
   }
 }
 
 /** The rows of a large stored commit are decoded only when they are first read. */
 const hasUnreadableRows = (entry: CommitEntry): boolean =>
   ifReadable(() => entry.effects) === undefined;
-
-/** Returns the ids of all tabs of a replica's browser profile. */
-function seatsOf(replica: ReplicaId): ReplicaId[] {
-  const profile = profileOf(replica);
-  return Array.from({ length: protocolLimits.seatsMax }, (_, seat) => seatId(profile, seat));
-}
 
 /**
  * When a space is deleted, the server forgets which user each replica belongs to. In the list for a
@@ -373,8 +376,11 @@ function withUser(line: LedgerLine, { replica, user }: Author): LedgerLine {
 const refused = (code: string, message: string): Reception => ({ kind: 'refused', code, message });
 
 function baseOf(
-  { head, ledger, tables, outcomesSince, deletedCsn }: StateSnapshot,
-  { history, names }: { readonly history: string; readonly names: readonly string[] },
+  { head, tables, outcomesSince, deletedCsn }: StateSnapshot,
+  { history, names, ledger }: {
+    readonly history: string; readonly names: readonly string[];
+    readonly ledger: readonly LedgerLine[];
+  },
   author: Author, to: Addressee,
 ): BaseSnapshot {
   return {

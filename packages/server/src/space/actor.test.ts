@@ -14,7 +14,7 @@ import type { StoredSpace } from './state-store.js';
 const replicaOf = (name: string): ReplicaId => name as ReplicaId;
 // reason: any text can be an id in a test.
 const SPACE = 'team' as SpaceId;
-const LIMITS = { keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerSpaceMax: 10, replicasPerUserMax: 10, replicasActiveMax: 10, spaceBytesMax: 1e9, liftCharsMax: 200, spaceFullBytes: 1_000 };
+const LIMITS = { keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerSpaceMax: 10, replicasPerUserMax: 10, replicasActiveMax: 10, replicasListedMax: 10, spaceBytesMax: 1e9, liftCharsMax: 200, spaceFullBytes: 1_000 };
 const ANN: Author = { replica: replicaOf('r1'), user: 'ann', mayWrite: true };
 const BOB: Author = { replica: replicaOf('r2'), user: 'bob', mayWrite: true };
 
@@ -102,7 +102,7 @@ describe('a space that a server has open', () => {
     expect(verdicts(actor)).toEqual(expected);
     const { head, ledger } = actor.snapshots.for() ?? {};
     if (head === undefined || ledger === undefined) throw new Error('nothing is in flight');
-    expect(verdicts(actorOf({ head, ledger, rows: [], entries: [] }))).toEqual(expected);
+    expect(verdicts(actorOf({ head, ledger: ledger.lines(), rows: [], entries: [] }))).toEqual(expected);
   });
 
   it('executes an update only once if its author sends it again under two new ids, also after a restart', () => {
@@ -205,11 +205,24 @@ describe('a space that a server has open', () => {
     const second = entryOf(actor.intake(updateOf(BOB.replica, 1), BOB, 10));
     actor.chosen([first]);
     const snapshot = actor.snapshots.for();
-    expect(snapshot).toMatchObject({ head: { csn: 1 }, ledger: [{ replica: 'r1', seq: 1 }] });
+    expect([snapshot?.head, snapshot?.ledger.lines()]).toMatchObject([{ csn: 1 }, [{ replica: 'r1', seq: 1 }]]);
     expect(snapshot?.tables.row('counter', 'c')).toMatchObject({ total: 1 });
     actor.snapshots.release();
     actor.chosen([second]);
     expect(actor.snapshots.for()).toMatchObject({ head: { csn: 2 } });
+  });
+
+  it('keeps the lines of the ledger in a copy as they were, while their replicas write on', () => {
+    const actor = actorOf();
+    const first = entryOf(actor.intake(updateOf(ANN.replica, 1), ANN, 10));
+    expect(actor.snapshots.for()).toBeUndefined();
+    actor.intake(updateOf(ANN.replica, 2), ANN, 10);
+    actor.chosen([first]);
+    const snapshot = actor.snapshots.for();
+    actor.snapshots.release();
+    actor.intake(updateOf(BOB.replica, 1), BOB, 10);
+    expect(actor.snapshots.for(BOB.replica)).toBe(snapshot);
+    expect(snapshot?.ledger.lines()).toMatchObject([{ replica: 'r1', seq: 1 }]);
   });
 
   it('gives all clients the same copy of its rows until they change', () => {
@@ -219,7 +232,7 @@ describe('a space that a server has open', () => {
     expect(actor.snapshots.for()).toBe(snapshot);
     expect(actor.snapshots.for(BOB.replica)).toBe(snapshot);
     actor.chosen([entryOf(actor.intake(updateOf(BOB.replica, 1), BOB, 10))]);
-    expect(snapshot).toMatchObject({ head: { csn: 1 }, ledger: [{ replica: 'r1' }] });
+    expect([snapshot?.head, snapshot?.ledger.lines()]).toMatchObject([{ csn: 1 }, [{ replica: 'r1' }]]);
     expect(actor.snapshots.for()).toMatchObject({ head: { csn: 2 } });
   });
 
@@ -249,11 +262,12 @@ describe('a space that a server has open', () => {
     const fails = entryOf(awake.intake(updateOf(ANN.replica, 1, { name: 'throws' }), ANN, 10));
     const adds = entryOf(awake.intake(updateOf(ANN.replica, 2), ANN, 10));
     const { head, ledger } = snapshotOf(awake, [fails, adds]);
+    const lines = ledger.lines();
     const outcome = (actor: SpaceActor, seq: number, policy: 'reject' | 'review' = 'reject') => {
       const needs = { policy, seqs: { [ANN.replica]: [seq] } };
       return entryOf(actor.intake(updateOf(ANN.replica, 3, { needs }), ANN, 10)).outcome;
     };
-    const stored = (entries: readonly CommitEntry[]) => actorOf({ head, ledger, rows: [], entries });
+    const stored = (entries: readonly CommitEntry[]) => actorOf({ head, ledger: lines, rows: [], entries });
     const refused = (code: string, seq: number) =>
       ({ kind: 'rejected', code, detail: { replica: ANN.replica, seq } });
     expect(outcome(awake, 1)).toEqual(refused('dependency-refused', 1));
@@ -309,7 +323,7 @@ describe('a space that a server has open', () => {
         const kept = sleeper.entriesAfter(0, 1_000);
         // A store may return the rows in any order.
         if (now % 2 === 0) rows.reverse();
-        sleeper = actorOf({ head, ledger, rows, entries: kept === 'trimmed' ? [] : kept });
+        sleeper = actorOf({ head, ledger: ledger.lines(), rows, entries: kept === 'trimmed' ? [] : kept });
       }
     }), { numRuns: runs(50) });
   });

@@ -28,11 +28,10 @@ import {
   type PartElsewhere, type PartsElsewhere,
 } from './decision.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './erasure.js';
-import type { StateSnapshot } from './given-snapshot.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
 import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';
 import { RecentLog, type RecentLogBounds } from './recent-log.js';
-import { Ledger, type Stamped } from './ledger.js';
+import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger.js';
 import { birthEffects, isAhead, isBehind, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
@@ -84,12 +83,7 @@ export interface Trial {
   commit(parts: Parts, timestampUs: number): Executed;
 }
 
-export interface ActorBounds extends AdmissionBounds, RecentLogBounds, SizeBounds {
-  /**
-   * A replica is one copy of the data at a client. For each user, only the replicas that wrote last
-   * are active (ledger.ts).
-   */
-  readonly replicasActiveMax: number;
+export interface ActorBounds extends AdmissionBounds, LedgerBounds, RecentLogBounds, SizeBounds {
   /** The size of one commit that the server makes itself. */
   readonly liftCharsMax: number;
 }
@@ -160,7 +154,7 @@ export class SpaceActor {
     this.#head = stored?.head ?? EMPTY_HEAD;
     this.#chosenCsn = this.#head.csn;
     this.#deleted = stored?.deleted;
-    this.#ledger = new Ledger(stored?.ledger ?? [], config.limits.replicasActiveMax);
+    this.#ledger = new Ledger(stored?.ledger ?? [], config.limits);
     this.#rows = new IndexedRows(config.app, this.#tables, config.code);
     if (stored !== undefined) fill(this.#tables, stored.rows);
     const mark = importMarkOf(this.#tables);
@@ -200,9 +194,8 @@ export class SpaceActor {
     this.snapshots = new ClientSnapshots({
       chosenCsn, isSettled: () => this.entriesInFlight === 0 && this.#outcomes.isWritten,
       take: () => ({
-        head: this.#head, ledger: ledger.activeLines(), tables: this.#tables.clone(),
-        replicaCount: ledger.size, outcomesSince: this.#outcomes.since,
-        deletedCsn: this.#deleted?.csn,
+        head: this.#head, ledger: new LedgerCopy(ledger), tables: this.#tables.clone(),
+        outcomesSince: this.#outcomes.since, deletedCsn: this.#deleted?.csn,
       }),
     });
   }
@@ -262,8 +255,7 @@ export class SpaceActor {
 
   #executed(done: Executed, update: Stamped, user: string | null): Executed {
     const { entry } = done;
-    this.snapshots.changed();
-    if (this.#ledger.isRetired(update.id.replica)) this.snapshots.forget();
+    this.snapshots.changing(update.id.replica);
     this.#size.change(entry.effects);
     this.files.change(entry.effects);
     this.#tables.apply(entry.effects);
@@ -599,16 +591,9 @@ export class SpaceActor {
     return csn >= this.#chosenCsn ? [] : this.#recent.after(csn, maxEntries);
   }
 
-  /**
-   * Returns what the server knows about retired replicas; by default, about all of them. A copy of
-   * the rows lists only active replicas, so these lines are sent with the copy `of`.
-   */
-  retiredLines(of: StateSnapshot, replicas?: Iterable<ReplicaId>): readonly LedgerLine[] {
-    return this.#ledger.retiredLines(of.replicaCount, replicas);
-  }
-
-  isRetired(replica: ReplicaId): boolean {
-    return this.#ledger.isRetired(replica);
+  /** The replicas about which clients are told. */
+  get writers(): Pick<Ledger, 'active' | 'listedTo'> {
+    return this.#ledger;
   }
 
   /** The number of replicas that have ever written to the space. */
@@ -621,10 +606,7 @@ export class SpaceActor {
    * if an operator has lowered the limit since.
    */
   get fullness(): number {
-    const { replicasPerSpaceMax } = this.#config.limits;
-    const { size, activeCount } = this.#ledger;
-    const replicas = Math.max(size / this.admission.replicasMax, activeCount / replicasPerSpaceMax);
-    return Math.max(this.#size.fullness, replicas);
+    return Math.max(this.#size.fullness, this.#ledger.size / this.admission.replicasMax);
   }
 
   /** The memory that the space takes, without its newest commits. */

@@ -27,7 +27,6 @@ export type Objection =
     };
 
 export interface AdmissionBounds extends Pick<SizeBounds, 'spaceBytesMax'> {
-  readonly replicasPerSpaceMax: number;
   readonly replicasPerUserMax: number;
 }
 
@@ -109,14 +108,12 @@ export class Admission {
     if (this.#ledger.size >= this.replicasMax) {
       return refused('too-many-replicas', `${this.#ledger.size} replicas have written to '${this.#parts.space}', and the server has no memory for more. Write from one replica whose store is kept.`);
     }
-    // Anybody can invent replica ids, so some are always left for other users.
-    const { replicasPerSpaceMax, replicasPerUserMax } = this.#parts.limits;
-    const left = replicasPerSpaceMax - this.#ledger.activeCount;
+    const { replicasPerUserMax } = this.#parts.limits;
     const own = this.#ledger.activeCountOf(author.user);
     // The limit for one user does not apply to users without a name, because they may be many
     // people.
-    if (own < left && (author.user === null || own < replicasPerUserMax)) return undefined;
-    return refused('too-many-replicas', `${own} replicas of yours have written to '${this.#parts.space}', of ${replicasPerUserMax} at most, and there is room for ${left} more of all users. Keep their stores, or split the space.`);
+    if (author.user === null || own < replicasPerUserMax) return undefined;
+    return refused('too-many-replicas', `${own} replicas of yours have written to '${this.#parts.space}', of ${replicasPerUserMax} at most. Keep their stores.`);
   }
 
   /**

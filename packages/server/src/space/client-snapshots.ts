@@ -22,10 +22,7 @@ export class ClientSnapshots {
    */
   #held: StateSnapshot | undefined;
   readonly #given = new GivenSnapshot();
-  /**
-   * A copy of the present rows. All clients that ask for one share it, because the list of replicas
-   * in it may be long.
-   */
+  /** A copy of the present rows, which all clients share. */
   #latest: StateSnapshot | undefined;
 
   constructor(source: SnapshotSource) {
@@ -39,7 +36,7 @@ export class ClientSnapshots {
    * results.
    */
   for(receiver?: ReplicaId): StateSnapshot | undefined {
-    const given = receiver && this.#given.for(receiver, () => this.#take().ledger);
+    const given = receiver && this.#given.for(receiver);
     const snapshot = given ?? this.#present();
     if (snapshot !== undefined) this.#given.note(snapshot);
     return snapshot;
@@ -63,15 +60,6 @@ export class ClientSnapshots {
     return (this.#latest ??= this.#source.take());
   }
 
-  /**
-   * Called when a replica writes that was retired. Copies of the rows also contain the list of
-   * active replicas, which is now outdated.
-   */
-  forget(): void {
-    this.#held = undefined;
-    this.#given.forget();
-  }
-
   /** Keeps a copy of the present rows until their commits are chosen. */
   hold(): void {
     this.#held = this.#take();
@@ -81,8 +69,10 @@ export class ClientSnapshots {
     return this.#held !== undefined;
   }
 
-  /** Call this with each commit. */
-  changed(): void {
+  /** Call this before each commit, with the replica that has made the update. */
+  changing(replica: ReplicaId): void {
+    this.#held?.ledger.keep(replica);
+    this.#given.changing(replica);
     this.#latest = undefined;
   }
 

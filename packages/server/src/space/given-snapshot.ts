@@ -8,16 +8,15 @@
  * So this client gets the old copy again, as long as the server still has all commits after it.
  */
 import type { Tables } from '@oxbow/sdk/model';
-import { isSeatOf } from '@oxbow/sdk/protocol';
-import type { LedgerLine, ReplicaId } from '@oxbow/sdk/protocol';
+import { limits, profileOf, seatId } from '@oxbow/sdk/protocol';
+import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { LedgerCopy } from './ledger.js';
 import type { SpaceHead } from './state-store.js';
 
 /** All data of a space after one of its commits. It does not change. */
 export interface StateSnapshot {
   readonly head: SpaceHead;
-  readonly ledger: readonly LedgerLine[];
-  /** The number of all replicas that had written when this copy was made, retired ones included. */
-  readonly replicaCount: number;
+  readonly ledger: LedgerCopy;
   readonly tables: Tables;
   /**
    * The number of a commit. For all later updates whose authors may not know the result, `tables`
@@ -43,14 +42,15 @@ export class GivenSnapshot {
   }
 
   /** Returns the old copy if updates of this client were committed after it. */
-  for(replica: ReplicaId, lines: () => readonly LedgerLine[]): StateSnapshot | undefined {
-    if (this.#given === undefined) return undefined;
-    const before = ofProfile(replica, this.#given.ledger);
-    return ofProfile(replica, lines()) > before ? this.#given : undefined;
+  for(replica: ReplicaId): StateSnapshot | undefined {
+    const given = this.#given;
+    return given && seatsOf(replica).some((seat) => given.ledger.hasWrittenSince(seat))
+      ? given : undefined;
   }
 
-  forget(): void {
-    this.#given = undefined;
+  /** Call this before an update of that replica is executed. */
+  changing(replica: ReplicaId): void {
+    this.#given?.ledger.keep(replica);
   }
 
   /**
@@ -64,7 +64,8 @@ export class GivenSnapshot {
   }
 }
 
-/** Returns how many updates of this client were committed, from all tabs of its browser profile. */
-function ofProfile(replica: ReplicaId, lines: readonly LedgerLine[]): number {
-  return lines.reduce((sum, line) => sum + (isSeatOf(replica, line.replica) ? line.seq : 0), 0);
+/** Returns the ids of all tabs of a replica's browser profile. */
+export function seatsOf(replica: ReplicaId): ReplicaId[] {
+  const profile = profileOf(replica);
+  return Array.from({ length: limits.seatsMax }, (_, seat) => seatId(profile, seat));
 }

@@ -3,14 +3,14 @@
  * belongs. A replica is one copy of the data at a client, such as a browser profile. It numbers its
  * updates, so the server can recognize an update that arrives again and does not execute it twice.
  *
- * The list grows all the time, because some programs start with a new replica at each run. The
- * server must keep every line, since an old update can arrive after years, from a file or a device
- * that was off. But clients need not know replicas that never write again. So for each user, only
- * the replicas that wrote last are "active". The others are "retired": clients that start without
- * data are not told about them. A retired replica that writes again becomes active.
+ * The list grows all the time, because some programs start with a new replica at each run, and some
+ * users write once and never return. The server must keep every line, since an old update can
+ * arrive after years, from a file or a device that was off. But clients need not know replicas that
+ * never write again. So only the replicas that wrote last are "active", up to a limit for each user
+ * and one for the whole space. The others are "retired", until they write again.
  *
- * Which replicas are retired depends only on the counters of their last updates. So all servers
- * decide alike, also after a restart.
+ * Being retired only decides which clients are told about a replica (group/space-feed.ts). Whether
+ * an update runs never depends on it, so the servers need not agree on it.
  */
 import { invariant, isRival, markOf, profileOf } from '@oxbow/sdk/protocol';
 import type { LedgerLine, Mark, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
@@ -18,8 +18,6 @@ import { ANY_USER } from './erasure.js';
 import { LIFTER } from './lift.js';
 
 interface Line {
-  /** The position of this line in the order in which lines were added, from 0. */
-  readonly place: number;
   user: string | null;
   // The number of the last update that was executed, and of the last one that is in the log of a
   // majority of the servers. Clients are told only of the second.
@@ -36,19 +34,25 @@ interface Line {
 export type Stamped = Pick<Update, 'id' | 'lamport' | 'at'>;
 
 type Lines = Map<ReplicaId, Line>;
-/**
- * The user to whom a replica belongs. `null` stands for all users without a name. `undefined` is
- * the server itself, whose replica is never retired.
- */
-type Owner = string | null | undefined;
+
+export interface LedgerBounds {
+  /** How many replicas of one user are active. */
+  readonly replicasActiveMax: number;
+  /** How many replicas of all users are active. */
+  readonly replicasPerSpaceMax: number;
+  /** How many replicas of other users `listedTo` returns. */
+  readonly replicasListedMax: number;
+}
 
 export class Ledger {
   readonly #lines: Lines = new Map();
   /** For each browser profile, the user who first wrote with one of its tabs. */
   readonly #owners = new Map<ReplicaId, string | null>();
-  readonly #activeByUser = new Map<Owner, Lines>();
-  /** How many active replicas a user may have. */
-  readonly #activeMax: number;
+  /** The replica that wrote last comes last. The server's own one is not among them. */
+  readonly #active: Lines = new Map();
+  /** The same for each user. `null` stands for all users without a name. */
+  readonly #activeByUser = new Map<string | null, Lines>();
+  readonly #bounds: LedgerBounds;
   /**
    * For each replica, the number of its last executed update, if that is not in the log of a
    * majority yet. It is always the same object: it is read for every message, and copying it would
@@ -56,16 +60,13 @@ export class Ledger {
    */
   readonly inFlight: Record<ReplicaId, number> = {};
 
-  constructor(stored: readonly LedgerLine[], activeMax = Infinity) {
-    this.#activeMax = activeMax;
+  constructor(stored: readonly LedgerLine[], bounds: LedgerBounds) {
+    this.#bounds = bounds;
     for (const line of stored) {
       const { replica, seq, user } = line;
       this.#add(replica, { user, executed: seq, chosen: seq, mark: markOf(line) });
     }
-    for (const [user, active] of this.#activeByUser) {
-      if (active.size <= activeMax) continue;
-      this.#activeByUser.set(user, new Map([...active].sort(byCounter).slice(-activeMax)));
-    }
+    for (const [replica, line] of newestOf(this.#lines, bounds)) this.#activate(replica, line);
   }
 
   /** The number of all replicas, active and retired. */
@@ -73,23 +74,11 @@ export class Ledger {
     return this.#lines.size;
   }
 
-  get activeCount(): number {
-    let count = 0;
-    for (const active of this.#activeByUser.values()) count += active.size;
-    return count;
-  }
-
   /**
    * Returns how many active replicas this user has. All users without a name are counted as one.
    */
   activeCountOf(user: string | null): number {
     return this.#activeByUser.get(user)?.size ?? 0;
-  }
-
-  isRetired(replica: ReplicaId): boolean {
-    const line = this.#lines.get(replica);
-    if (line === undefined) return false;
-    return this.#activeByUser.get(ownerOf(replica, line))?.has(replica) !== true;
   }
 
   has(replica: ReplicaId): boolean {
@@ -148,16 +137,12 @@ export class Ledger {
     invariant(seq === (line?.executed ?? 0) + 1, 'a replica\'s updates are executed in sequence');
     const mark = { seq, lamport, madeAt };
     if (line === undefined) {
-      this.#add(replica, { user, executed: seq, chosen: 0, mark });
-      this.#maybeRetire(user);
+      this.#activate(replica, this.#add(replica, { user, executed: seq, chosen: 0, mark }));
     } else {
       line.executed = seq;
       line.mark = mark;
       if (line.user === ANY_USER) this.#own(replica, line, user);
-      if (this.isRetired(replica)) {
-        this.#activate(replica, line);
-        this.#maybeRetire(line.user);
-      }
+      this.#activate(replica, line);
     }
     this.inFlight[replica] = seq;
   }
@@ -175,12 +160,11 @@ export class Ledger {
     return true;
   }
 
-  #add(replica: ReplicaId, facts: Omit<Line, 'place'>): void {
-    const line = { ...facts, place: this.#lines.size };
+  #add(replica: ReplicaId, line: Line): Line {
     this.#lines.set(replica, line);
-    this.#activate(replica, line);
     const profile = profileOf(replica);
     if (!this.#owners.has(profile)) this.#owners.set(profile, line.user);
+    return line;
   }
 
   /**
@@ -189,25 +173,32 @@ export class Ledger {
    */
   #own(replica: ReplicaId, line: Line, user: string | null): void {
     if (user === ANY_USER) return;
-    this.#activeByUser.get(ANY_USER)?.delete(replica);
+    this.#retire(replica, line);
     line.user = user;
     const profile = profileOf(replica);
     if (this.#owners.get(profile) === ANY_USER) this.#owners.set(profile, user);
   }
 
+  /** Makes this the replica that wrote last, and retires the oldest one if there are too many. */
   #activate(replica: ReplicaId, line: Line): void {
-    const owner = ownerOf(replica, line);
-    const active = this.#activeByUser.get(owner) ?? new Map<ReplicaId, Line>();
-    this.#activeByUser.set(owner, active.set(replica, line));
+    if (replica === LIFTER) return;
+    let ofUser = this.#activeByUser.get(line.user);
+    if (ofUser === undefined) this.#activeByUser.set(line.user, ofUser = new Map());
+    putLast(ofUser, replica, line);
+    putLast(this.#active, replica, line);
+    if (ofUser.size > this.#bounds.replicasActiveMax) this.#retireFirstOf(ofUser);
+    if (this.#active.size > this.#bounds.replicasPerSpaceMax) this.#retireFirstOf(this.#active);
   }
 
-  /** If the user has too many active replicas, retires the one that wrote longest ago. */
-  #maybeRetire(user: string | null): void {
-    const active = this.#activeByUser.get(user);
-    if (active === undefined || active.size <= this.#activeMax) return;
-    let oldest: Entry | undefined;
-    for (const one of active) if (oldest === undefined || byCounter(one, oldest) < 0) oldest = one;
-    if (oldest !== undefined) active.delete(oldest[0]);
+  #retireFirstOf([oldest]: Lines): void {
+    if (oldest !== undefined) this.#retire(...oldest);
+  }
+
+  #retire(replica: ReplicaId, { user }: Line): void {
+    this.#active.delete(replica);
+    const ofUser = this.#activeByUser.get(user);
+    ofUser?.delete(replica);
+    if (ofUser?.size === 0) this.#activeByUser.delete(user);
   }
 
   choose({ replica, seq }: UpdateId): void {
@@ -217,36 +208,84 @@ export class Ledger {
     if (line.executed === seq) delete this.inFlight[replica];
   }
 
-  /**
-   * Returns the lines of all active replicas. They include updates that are executed and not in the
-   * log of a majority yet.
-   */
-  activeLines(): LedgerLine[] {
-    return [...this.#activeByUser.values()].flatMap((active) => Array.from(active, lineOf));
+  /** All replicas, active and retired. */
+  all(): Iterable<ReplicaId> {
+    return this.#lines.keys();
+  }
+
+  active(): readonly ReplicaId[] {
+    return [LIFTER, ...this.#active.keys()];
   }
 
   /**
-   * Returns the lines of those of the given replicas that are retired. By default, of all retired
-   * replicas. The lines are sent with a copy of the rows, and `size` is the size of the ledger at
-   * the time of that copy. Replicas that first wrote later are left out, because the copy lacks
-   * their updates.
+   * The active replicas of this user, and the few that wrote last of all users. Users without a
+   * name get only the latter, because they may be many people.
    */
-  retiredLines(size: number, replicas: Iterable<ReplicaId> = this.#lines.keys()): LedgerLine[] {
-    return [...replicas].flatMap((replica) => {
-      const line = this.#lines.get(replica);
-      const isListed = line !== undefined && line.place < size && this.isRetired(replica);
-      return isListed ? [lineOf([replica, line])] : [];
-    });
+  listedTo(user: string | null): readonly ReplicaId[] {
+    const newest = [...this.#active.keys()].slice(-this.#bounds.replicasListedMax);
+    const own = user === null ? undefined : this.#activeByUser.get(user);
+    return [LIFTER, ...newest, ...own?.keys() ?? []];
+  }
+
+  /** The line includes an update that is executed and not in the log of a majority yet. */
+  lineOf(replica: ReplicaId): LedgerLine | undefined {
+    const line = this.#lines.get(replica);
+    return line && { replica, user: line.user, ...(line.mark ?? { seq: line.executed }) };
   }
 }
 
-const ownerOf = (replica: ReplicaId, { user }: Line): Owner =>
-  (replica === LIFTER ? undefined : user);
+/**
+ * The ledger as it was when a copy of the rows was made. Copying all lines would take too long, so
+ * this keeps only the former state of those that have changed since (copy-on-write).
+ */
+export class LedgerCopy {
+  readonly #ledger: Ledger;
+  /** Undefined: the replica had not written yet. */
+  readonly #former = new Map<ReplicaId, LedgerLine | undefined>();
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  /** Call this before each update is executed, for as long as the copy is used. */
+  keep(replica: ReplicaId): void {
+    if (!this.#former.has(replica)) this.#former.set(replica, this.#ledger.lineOf(replica));
+  }
+
+  hasWrittenSince(replica: ReplicaId): boolean {
+    return this.#former.has(replica);
+  }
+
+  /** One line for each of these replicas that had written. Default: for all. */
+  lines(replicas?: Iterable<ReplicaId>): LedgerLine[] {
+    return [...replicas === undefined ? this.#ledger.all() : new Set(replicas)].flatMap((replica) =>
+      (this.#former.has(replica) ? this.#former.get(replica) : this.#ledger.lineOf(replica)) ?? []);
+  }
+}
 
 type Entry = readonly [replica: ReplicaId, line: Line];
 
-const lineOf = ([replica, { user, executed, mark }]: Entry): LedgerLine =>
-  ({ replica, user, ...(mark ?? { seq: executed }) });
+function putLast(lines: Lines, replica: ReplicaId, line: Line): void {
+  lines.delete(replica);
+  lines.set(replica, line);
+}
+
+/**
+ * The lines that are active when a space is opened, the oldest first. The order of their last
+ * commits is not stored, so their Lamport counters stand in for it.
+ */
+function newestOf(lines: Lines, bounds: LedgerBounds): readonly Entry[] {
+  const newest: Entry[] = [];
+  const counts = new Map<string | null, number>();
+  for (const [replica, line] of [...lines].sort(byCounter).reverse()) {
+    if (newest.length === bounds.replicasPerSpaceMax) break;
+    const count = counts.get(line.user) ?? 0;
+    if (replica === LIFTER || count === bounds.replicasActiveMax) continue;
+    counts.set(line.user, count + 1);
+    newest.push([replica, line]);
+  }
+  return newest.reverse();
+}
 
 /** Sorts replicas: those that wrote longer ago come first. */
 function byCounter([replicaA, a]: Entry, [replicaB, b]: Entry): number {

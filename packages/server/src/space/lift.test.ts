@@ -16,7 +16,7 @@ const SPACE = 'team' as SpaceId;
 // reason: any text can be an id in a test.
 const ANN: Author = { replica: 'ann' as ReplicaId, user: 'ann', mayWrite: true };
 const LIMITS = {
-  keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerSpaceMax: 10, replicasPerUserMax: 10, replicasActiveMax: 10, spaceBytesMax: 1e9, liftCharsMax: 60,
+  keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerSpaceMax: 10, replicasPerUserMax: 10, replicasActiveMax: 10, replicasListedMax: 10, spaceBytesMax: 1e9, liftCharsMax: 60,
   spaceFullBytes: 1e9,
 };
 
