@@ -772,7 +772,10 @@ function drawWithoutServer(random: Random, scene: Scene): Swarm {
     mutateEveryMs: 1_000, burst: Math.min(all.burst, 3), titleChars: 0,
     network: { ...all.network, carriedChars: 0 },
     servers: { ...all.servers, crashInSync: 0 },
-    programs: { ...few(all.programs), isCopied: false, runs: NO_RUNS, files: NO_FILES },
+    programs: {
+      ...few(all.programs), isCopied: false, files: NO_FILES,
+      runs: { ...NO_RUNS, activeMax: dice.fork('active').pick([1, NO_RUNS.activeMax]) },
+    },
     browsers: {
       ...all.browsers, store: { ...all.browsers.store, deletedEveryMs: 0, evicted: 0 },
     },

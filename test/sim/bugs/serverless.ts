@@ -4,7 +4,7 @@ import { inScene, type PlantedBug } from './planted-bug.js';
 
 const group = 'packages/sdk/src/features/group';
 const QUIET = {
-  reuseEveryMs: 0, falseViewEveryMs: 0, fullEveryMs: 0, broken: 0, powerLoss: 0, moves: false,
+  reuseEveryMs: 0, falseViewEveryMs: 0, fullEveryMs: 0, broken: 0, powerLoss: 0, moves: false, cutsCopying: 0,
 };
 const TAKE_OVERS = { ...QUIET, deputyEveryMs: 500, takeOverEveryMs: 500, cutOffEveryMs: 1_500 };
 
@@ -57,9 +57,42 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
     what: 'a deputy takes over with the commit of an update in one space, and without that in another',
     breaks: 'an update happens in all its spaces or in none',
     faults: { serverless: TAKE_OVERS, spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400 },
-    file: `${group}/take-over.ts`,
-    find: '[space, copyOf(replica)]',
-    put: '[space, copyOf(replica, replica.csn)]',
+    file: `${group}/machine/whole-cut.ts`,
+    find: 'return csn > 0 && (other?.history !== history || other.csn < csn);',
+    put: 'return false;',
+  },
+  {
+    name: 'half-an-update-in-rows',
+    what: 'the rows of a space do not say which commits of other spaces belong to them',
+    breaks: 'an update happens in all its spaces or in none',
+    faults: {
+      serverless: { ...TAKE_OVERS, cutsCopying: 1, forces: 1 }, keptEntries: 4, turmoilMs: 20_000,
+      spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400,
+    },
+    file: 'packages/server/src/group/group.ts',
+    find: 'notesPartners: config.certifier?.isOfGroup,',
+    put: '',
+  },
+  {
+    name: 'deputy-with-a-short-ledger',
+    what: 'a primary tells its members only about the replicas that wrote last',
+    breaks: 'an update is committed once',
+    faults: { serverless: TAKE_OVERS, keptEntries: 4, programs: { runs: { everyMs: 0, activeMax: 1 } } },
+    file: 'packages/server/src/group/space-feed.ts',
+    find: 'if (this.#isOfGroup || isForeign(this.#history, realHistory(theirHistory))) return undefined;',
+    put: 'if (isForeign(this.#history, realHistory(theirHistory))) return undefined;',
+  },
+  {
+    name: 'group-lost-with-the-store',
+    what: 'a device whose store was deleted writes its rows again without the record of its group',
+    breaks: 'a store that a primary has welcomed knows its group',
+    faults: {
+      serverless: QUIET,
+      programs: { crashEveryMs: 2_000, store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 2_000, evicted: 0 } },
+    },
+    file: 'packages/sdk/src/replica/identity/identity.ts',
+    find: '[profile, ...this.companions?.() ?? []]',
+    put: '[profile]',
   },
   {
     name: 'invitation-works-twice',

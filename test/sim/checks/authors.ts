@@ -70,7 +70,11 @@ export class Authors {
     const commits = this.#commitsByName();
     for (const [author, all] of this.#made) {
       for (const [space, truth] of this.#truths) {
-        const placed = all.flatMap((made) => placeIn(space, truth, made, commits.get(made.name)) ?? []);
+        const placed = all.flatMap((made) => {
+          const whole = commits.get(made.name);
+          const hasLostPart = made.home !== space && this.#truths.get(made.home)?.reportedHalves.has(whole?.csn ?? 0);
+          return hasLostPart === true ? [] : placeIn(space, truth, made, whole) ?? [];
+        });
         if (isOrdered) mustKeepOrder(placed, `${space}, by ${author}`);
         for (const one of placed) mustNotOutliveDeletion(one, space, truth, hasRightClocks(swarm));
       }

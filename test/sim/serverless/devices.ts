@@ -10,6 +10,7 @@ import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/pe
 import type { HostConfig } from '../../../packages/sdk/src/host/host-config.js';
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { primaryCode } from '../../../packages/server/src/in-page/primary-code.js';
+import { Violation } from '../checks/checkers.js';
 import { appOf, type app, type Version } from '../clients/app.js';
 import { ProgramDisk } from '../clients/program-disk.js';
 import { nodePartsOf } from '../servers/node-parts.js';
@@ -113,6 +114,9 @@ export class Devices {
   #look(device: string, group: DeviceGroupHost, host: ReplicaHost): void {
     if (!group.isLeaderTab || this.#newestLeaderTab.get(device) !== group) return;
     this.views.look(device, group, host.machine);
+    if (group.record === undefined && host.machine.identity.profile.isVerified) {
+      throw new Violation('a store that a primary has welcomed knows its group', device);
+    }
     if (!this.#withKey.has(device) && group.succession.lacks.length > 0) this.onCopying?.(group);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
     else this.#withKey.add(device);

@@ -15,7 +15,7 @@ export interface Serverless {
   readonly downEveryMs: number;
   /** How often a primary, perhaps with one member, loses all others. It goes on committing. */
   readonly cutOffEveryMs: number;
-  /** Probability that a primary is cut off when a new deputy has the key, and still lacks a space. */
+  /** Probability that a primary is cut off when a new deputy has the key but lacks a space. */
   readonly cutsCopying: number;
   /** How often people end a split that a device shows. */
   readonly endSplitEveryMs: number;

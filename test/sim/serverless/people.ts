@@ -204,9 +204,6 @@ export class People implements Part {
       running.delete(command);
       world.trace(`${page.process.name} ${command}: ${result.ok ? 'done' : result.error.code}`);
       if (!result.ok) {
-        if (command === 'join' && result.error.code === 'group-other' && page.group.state.role === 'none') {
-          throw new Violation('a device that has rows of its group knows the group', `${page.device} cannot join again`);
-        }
         if (REFUSALS.test(result.error.code)) return;
         throw new Violation('a command of a group fails with a documented code', `${command}: ${result.error.code}`);
       }

@@ -1,7 +1,7 @@
 /**
  * A replica is one copy of the data at a client. The server lists only the replicas that wrote
- * last; older ones are retired. This tests programs that start with a new replica at each run, users
- * who write only once, and replicas that return after they were retired.
+ * last; older ones are retired. This tests programs that start with a new replica at each run,
+ * users who write only once, and replicas that return after they were retired.
  */
 import { describe, expect, it } from 'vitest';
 import { LIFTER } from '../space/lift.js';

@@ -76,7 +76,7 @@ export class SpaceFeed implements Holder {
   readonly #addressee: Addressee;
   /**
    * The replicas of which the client had tentative updates when it last opened the space. With all
-   * rows it must learn which of these are committed, even if the replicas have not written for long.
+   * rows it must learn which of these are committed, even if the replicas are retired.
    */
   #held: readonly ReplicaId[] = NONE;
   /** True if the client has an older version, which refuses the commits of unlisted replicas. */

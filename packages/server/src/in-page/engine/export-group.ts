@@ -54,7 +54,7 @@ function* linesOf(space: SpaceId, stored: StoredSpace, app: AppDefinition): Gene
   // The commits stay behind. So the outcomes that their authors may not know become rows.
   const tables = new Tables(app);
   tables.apply(rows.filter(({ table }) => table === OUTCOME_TABLE));
-  const owners = new Ledger(ledger);
+  const owners = new Ledger(ledger, nodeLimits);
   const outcomes = new Outcomes({
     tables, entries, csn, bounds: nodeLimits,
     isAnothers: (replica, user) => owners.isAnothers(replica, user),
