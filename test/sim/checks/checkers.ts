@@ -457,7 +457,7 @@ export function checkJoined(
 export function checkReceipt(truth: Truth, receipt: {
   readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
   readonly outcome: { readonly kind: string };
-}): void {
+}, { isFromBundle = false } = {}): void {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
   // into the older histories, too.
@@ -477,8 +477,9 @@ export function checkReceipt(truth: Truth, receipt: {
     && !(entry !== undefined && isUnentitled(entry));
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
-  // A deputy has not got the details of other users' rejections, so its history lacks them.
-  const isBare = truth.hasBranches && !('detail' in receipt.outcome);
+  // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
+  // has the writer of a bundle.
+  const isBare = (truth.hasBranches || isFromBundle) && !('detail' in receipt.outcome);
   const committed = canonical([callOf(entry?.body), entry && isBare ? withoutDetail(entry.outcome) : entry?.outcome]);
   const told = canonical([callOf(receipt), receipt.outcome]);
   must(committed === told, 'a receipt tells the truth', () => `${key}: ${committed} / ${told}`);

@@ -205,6 +205,7 @@ export class Drawer {
   #look(program: SimProgram, { space, bytes }: Bundle): void {
     const replica = program.replicas.get(space);
     if (replica === undefined) return;
+    program.readBundleAtMs = this.#parts.world.now;
     this.#tries(program, 'a bundle', () => importBundle({ id: space, replica }, bytes));
   }
 

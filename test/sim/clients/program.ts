@@ -62,6 +62,8 @@ interface ProgramSpace {
 }
 
 export class SimProgram implements Viewer, Customer {
+  /** When the user last imported a bundle, in virtual ms. */
+  readBundleAtMs: number | undefined;
   readonly name: string;
   readonly process: Process;
   /**
@@ -696,7 +698,7 @@ export class SimProgram implements Viewer, Customer {
       }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);
-      checkReceipt(truth, receipt);
+      checkReceipt(truth, receipt, { isFromBundle: this.readBundleAtMs === setting.world.now });
       if (receipt.outcome.kind === 'unknown') {
         if (learnsOutcomes(setting.swarm) && !truth.wasErased) {
           throw new Violation('an author learns the outcome of each update', `${updateKey(receipt.id)} at ${this.name}`);
