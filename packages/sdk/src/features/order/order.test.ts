@@ -49,6 +49,14 @@ async function pair(ids: string) {
   return { ann, bob, meet };
 }
 
+async function tied(rank: string, count: number) {
+  const one = await device();
+  for (let from = 0; from < count; from += 6_000) {
+    one.fill(Array.from({ length: 6_000 }, (_, at) => ({ id: `c${from + at}`, column: 'todo', rank })));
+  }
+  return one;
+}
+
 it('two people who add cards at one place get two whole runs, and all ranks differ', async () => {
   const { ann, bob, meet } = await pair('[]');
   for (const [one, name] of [[ann, 'a'], [bob, 'b']] as const) {
@@ -109,6 +117,23 @@ it.each([
   const ranks = cards().map(({ rank }) => rank);
   expect([new Set(ranks).size, ranks.filter(({ length }) => length > 32)]).toEqual([10_002, []]);
   expect(space.pending().reduce((sum, { effects }) => sum + effects.length, 0)).toBeLessThan(5 * 10_000);
+});
+
+it.each([['a0', 8_000], ['a0', 11_000], ['a0', 17_999], ['', 11_000]])(
+  'a card finds its place among 18,000 that have the rank %j, behind the first %i', async (rank, at) => {
+    const { move, cards } = await tied(rank, 18_000);
+    const plain = cards().map(({ id }) => id);
+    expect(move({ id: 'new', after: plain[at - 1] }).outcome.kind).toBe('applied');
+    expect(cards().map(({ id }) => id).join()).toBe(plain.toSpliced(at, 0, 'new').join());
+  });
+
+it('in the middle of more equal ranks than one update can write, a card gets nearer with each move', async () => {
+  const { move, cards } = await tied('a0', 24_000);
+  const plain = cards().map(({ id }) => id);
+  for (const at of [15_000, 12_000]) {
+    expect(move({ id: 'new', after: plain[11_999] }).outcome.kind).toBe('applied');
+    expect(cards().map(({ id }) => id).join()).toBe(plain.toSpliced(at, 0, 'new').join());
+  }
 });
 
 it('`firstRank` sorts like its number or date', () => {

@@ -5,9 +5,10 @@
  * may give new ranks to other rows.
  */
 import { generateNKeysBetween } from 'fractional-indexing';
-import { keyText, prefixText } from '../../../model/index.js';
+import { fieldText, keyText, modelLimits, prefixText } from '../../../model/index.js';
 import type { Key, TableReadTx, TableTx } from '../../../model/index.js';
 import { TableAccess } from '../../../model/rows/table-access.js';
+import { copiedUnits, copyValue } from '../../../model/values/copy.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { Row, Value } from '../../../protocol/index.js';
 import { isRank } from './rank.js';
@@ -30,6 +31,10 @@ export interface Placement {
 const RANK_CHARS_MAX = 32;
 /** The ranks of a wide window may be this long. */
 const RANK_CHARS_MIN = 8;
+/** Among more equal ranks than this, only the rows on one side of the gap get new ones. */
+const TIE_ROWS_MIN = 256;
+/** The share of an update's limits that new ranks may use. The rest is for the app's own rows. */
+const SHARE_OF_LIMITS = 0.9;
 
 /**
  * Returns the rank for a row in a list. Call it in a mutation, and write the rank into the row. The
@@ -141,20 +146,64 @@ class RankedList {
    * algorithms for maintaining order in a list", 2002).
    */
   rankAt(gap: Gap, id: Key): string {
-    const { access, key, rank } = this.#index;
+    const { key } = this.#index;
     const sideOf = (isBackwards: boolean): Side =>
       new Side(this.rows(gap, isBackwards), (row) => keyText(row[key]) !== keyText(id));
     const [left, right] = [sideOf(true), sideOf(false)];
+    const inTie = this.#rankInTie(left, right, id);
+    if (inTie !== undefined) return inTie;
     for (let level = 0; ; level++) {
       const width = 2 ** level >> 1;
-      const [low, high] = [left.at(width), right.at(width)].map((row) => row && { of: row[rank] });
+      const [low, high] = [left.at(width), right.at(width)].map((row) => this.#boundOf(row));
       const moved = [...left.first(width).reverse(), undefined, ...right.first(width)];
       const ranks = ranksBetween(low, high, moved.length);
       const charsMax = Math.max(RANK_CHARS_MAX - 2 * level, RANK_CHARS_MIN);
       if (ranks === undefined || ranks.some(({ length }) => length > charsMax)) continue;
-      moved.forEach((row, at) => row && access.update(row[key], { [rank]: ranks[at] }));
-      return String(ranks[moved.indexOf(undefined)]);
+      return this.#assign(moved, ranks);
     }
+  }
+
+  /**
+   * A window would have to reach past both ends of a long tie, such as a migration leaves, and one
+   * update cannot write so many rows. It is enough to move the rows between the gap and one end. If
+   * even those are too many, the row goes as near to the gap as possible. That shortens the tie, so
+   * later moves get nearer. Undefined if the gap is in no long tie.
+   */
+  #rankInTie(left: Side, right: Side, id: Key): string | undefined {
+    const { access, key, rank } = this.#index;
+    const [previous, next] = [left.at(0), right.at(0)];
+    const tie = next?.[rank];
+    const isTied = (row: Row | undefined): row is Row =>
+      row !== undefined && fieldText(row[rank]) === fieldText(tie);
+    if (!isTied(previous) || !isTied(right.at(TIE_ROWS_MIN))) return undefined;
+    const sides = isRank(tie) ? [left, right] : [right];
+    const reaches = sides.map((side) => ({ side, count: side.countWritable(isTied) }))
+      .filter(({ side, count }) => !isTied(side.at(count))).sort((a, b) => a.count - b.count);
+    const inner = this.#boundOf(next);
+    for (const { side, count } of reaches) {
+      const [outer, rows] = [this.#boundOf(side.at(count)), side.first(count)];
+      const ranks = side === left
+        ? ranksBetween(outer, inner, count + 1) : ranksBetween(inner, outer, count + 1);
+      if (ranks === undefined) continue;
+      const moved = side === left ? [...rows.reverse(), undefined] : [undefined, ...rows];
+      return this.#assign(moved, ranks);
+    }
+    if (reaches.length > 0) return undefined;
+    const tied = access.index(this.#name).get(...this.#values, tie).reverse();
+    const last = new Side(tied, (row) => keyText(row[key]) !== keyText(id));
+    const nearest = last.at(last.countWritable(isTied) - 1);
+    return nearest && this.rankAt(nearest, id);
+  }
+
+  #boundOf(row: Row | undefined): Bound {
+    return row && { of: row[this.#index.rank] };
+  }
+
+  /** Gives the rows their ranks, and returns the one that is left for the gap among them. */
+  #assign(rows: readonly (Row | undefined)[], ranks: readonly string[]): string {
+    const { access, key, rank } = this.#index;
+    rows.forEach((row, at) => row && access.update(row[key], { [rank]: ranks[at] }));
+    return String(ranks[rows.indexOf(undefined)]);
   }
 }
 
@@ -163,7 +212,9 @@ type Bound = { readonly of: Value } | undefined;
 
 /** Undefined if a bound is no rank, or if they are equal. */
 function ranksBetween(low: Bound, high: Bound, count: number): string[] | undefined {
-  const [from, to] = [low, high].map((bound) =>
+  // A value that sorts before all ranks, such as null or '', leaves room for any of them.
+  const isLowest = low !== undefined && fieldText(low.of) < fieldText('A');
+  const [from, to] = [isLowest ? undefined : low, high].map((bound) =>
     (bound === undefined ? null : isRank(bound.of) ? bound.of : undefined));
   if (from === undefined || to === undefined || (from !== null && from === to)) return undefined;
   return generateNKeysBetween(from, to, count);
@@ -187,6 +238,18 @@ class Side {
       if (this.#isWanted(next.value)) this.#read.push(next.value);
     }
     return this.#read[index];
+  }
+
+  /** How many of the nearest rows pass the test, but no more than one update can write. */
+  countWritable(test: (row: Row | undefined) => boolean): number {
+    let units = 0;
+    for (let count = 0; ; count++) {
+      const row = this.at(count);
+      if (!test(row) || count >= modelLimits.writesMax * SHARE_OF_LIMITS) return count;
+      copyValue(row);
+      units += copiedUnits() + RANK_CHARS_MIN;
+      if (units > modelLimits.writeUnitsMax * SHARE_OF_LIMITS) return count;
+    }
   }
 
   /** Call `at(count)` before. */
