@@ -7,14 +7,16 @@ import { OxbowError, type ReadTx } from '@oxbow/sdk';
 import { mustBeApp, type AppDefinition, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
 import type * as FastCheck from 'fast-check';
 import { play, type Invariant, type Played, type Scenario, type Step } from './history.js';
+import { TextEdits } from './text-edits.js';
 import type { Devices, Users } from './users.js';
 
 /**
  * For each mutation to call, an arbitrary of fast-check. It gives the arguments, or a function that
  * takes them from the rows of the device. If the function returns undefined, the step is left out.
+ * A `textMutation` takes `textEdits`.
  */
 export type Generators<A> = {
-  readonly [N in MutationName<A>]?: FastCheck.Arbitrary<
+  readonly [N in MutationName<A>]?: TextEdits | FastCheck.Arbitrary<
     ArgsOf<A, N> | ((tx: ReadTx<A>, context: { readonly user: string }) => ArgsOf<A, N> | undefined)
   >;
 };
@@ -97,8 +99,12 @@ function histories<A extends AppDefinition>(
   fc: typeof FastCheck, { spaces, steps = 20 }: FuzzOptions<A>, devices: number,
 ): FastCheck.Arbitrary<Step[]> {
   const calls = Object.entries(spaces).flatMap(([space, generators]) =>
-    Object.entries<FastCheck.Arbitrary<unknown> | undefined>(generators).flatMap(
-      ([name, generator]) => generator?.map((args) => ({ space, name, args })) ?? []));
+    Object.entries<TextEdits | FastCheck.Arbitrary<unknown> | undefined>(generators)
+      .flatMap(([name, given]) => {
+        const generator: FastCheck.Arbitrary<unknown> | undefined =
+          given instanceof TextEdits ? given.arbitrary(fc) : given;
+        return generator?.map((args) => ({ space, name, args })) ?? [];
+      }));
   const action = fc.oneof(
     { weight: 7, arbitrary: fc.oneof(...calls) },
     { weight: 2, arbitrary: fc.constant('offline' as const) },
@@ -136,6 +142,10 @@ function mustBeUsable<A extends AppDefinition>(options: FuzzOptions<A>): void {
   if (generators.length === 0) refuse('`spaces` names no mutation to call.');
   for (const [name, generator] of generators) {
     if (!app.definitions.has(name)) refuse(`The app has no mutation '${name}'.`);
-    if (!('generate' in Object(generator))) refuse(`The generator of '${name}' is no arbitrary of fast-check.`);
+    if (generator instanceof TextEdits) {
+      if (!('text' in Object(app.definitions.get(name)))) refuse(`'${name}' is no textMutation.`);
+    } else if (!('generate' in Object(generator))) {
+      refuse(`The generator of '${name}' is no arbitrary of fast-check.`);
+    }
   }
 }

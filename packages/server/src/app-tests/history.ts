@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import type { FinalOutcome, ReadTx, Receipt, Replica, Space } from '@oxbow/sdk';
 import type { AppDefinition, ArgsOf, MutationName } from '@oxbow/sdk/model';
 import { MemoryWorld } from './memory-world.js';
+import { Typing } from './text-edits.js';
 import type { Devices, Users } from './users.js';
 
 /** An update that the server has decided. It may be rejected. */
@@ -37,7 +38,7 @@ export interface Scenario<A extends AppDefinition> extends Users {
 interface Call {
   readonly space: string;
   readonly name: string;
-  /** The arguments, or a function that takes them from the rows of the device. */
+  /** The arguments, a function that takes them from the rows of the device, or a `Typing`. */
   readonly args: unknown;
 }
 
@@ -147,6 +148,12 @@ function act<A extends AppDefinition>(
   const space = spaces.get(action.space);
   const where = scenario.spaces.length > 1 ? ` in '${action.space}'` : '';
   const at = done.push({ text: `${user}${where}: ${name}(…)` }) - 1;
+  if (given instanceof Typing && space !== undefined) {
+    const typed = given.play(space, name, at);
+    if (typed === undefined) done.pop();
+    else done[at] = { text: `${user}${where}: ${typed.call}`, update: { user, space: space.id, receipt: typed.receipt } };
+    return typed !== undefined;
+  }
   const args: unknown =
     typeof given === 'function' ? space?.query((tx): unknown => given(tx, { user })) : given;
   if (space === undefined || (args === undefined && given !== undefined)) {

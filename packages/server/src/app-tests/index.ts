@@ -7,4 +7,6 @@ export type { TestServer, TestServerOptions } from './test-server.js';
 export type { DeviceOptions, Devices, Users } from './users.js';
 export { fuzz } from './fuzz.js';
 export type { FuzzOptions, Generators } from './fuzz.js';
+export { textEdits } from './text-edits.js';
+export type { TextEdits, TextEditsOptions } from './text-edits.js';
 export type { CommittedUpdate, Invariant, InvariantContext } from './history.js';
