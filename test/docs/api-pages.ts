@@ -28,6 +28,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/order': 'lists that users reorder',
   '@oxbow/sdk/undo': 'an undo stack with redo',
   '@oxbow/sdk/text': 'text that several people edit',
+  '@oxbow/sdk/text/react': 'a React hook that opens such a text',
   '@oxbow/sdk/text/codemirror': 'such a text in CodeMirror',
   '@oxbow/sdk/text/prosemirror': 'such a text in ProseMirror and Tiptap',
   '@oxbow/sdk/react': 'hooks',

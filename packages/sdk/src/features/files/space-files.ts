@@ -127,6 +127,17 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
+   * Gives this space a file of another one, under the same id. The bytes come from this device, or
+   * through a space that is open here. It does nothing if this space has the file. Errors: those of
+   * `add` and `blob`.
+   */
+  async copyIn(id: string, options: ReadOptions = {}): Promise<void> {
+    const [file, { timeoutMs = 5_000 }] = [checked(id), options];
+    await this.#wait(options, (machine, done) =>
+      machine.copyIn(this.#space.id, file, timeoutMs, done));
+  }
+
+  /**
    * Stops the upload of a file that the user has taken back. Remove the id from the rows first:
    * while a row names it, this does nothing, and resolves with false. The bytes leave this device
    * when no update or conflict names them. If the removal is rejected, the file is sent after all.

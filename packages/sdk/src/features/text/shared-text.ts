@@ -108,6 +108,12 @@ export class SharedText {
     return this.slice(0, this.length);
   }
 
+  /** What the text shows, with its blocks and marks, as `contentOf` reads it from rows. */
+  content(): TextContent {
+    return this.editor.shown.spans(0, this.length).map(({ node, offset, piece, marks }) =>
+      ({ id: idAt(bunchOf(node.id), offset), piece, ...(marks && { marks }) }));
+  }
+
   slice(from: number, to: number): string {
     return this.editor.shown.slice(Math.max(from, 0), to);
   }
@@ -129,15 +135,15 @@ export class SharedText {
   }
 
   /**
-   * Makes the text equal to what `contentOf` has read from it earlier. This is an ordinary edit.
+   * Makes the text equal to what `content` or `contentOf` gave earlier. This is an ordinary edit.
    * Characters that were deleted since then get their ids back, so anchors find them again. Errors:
    * `bad-argument`, `live-closed`, `value-too-large`.
    */
   restore(content: TextContent): void {
     if (!isContent(content)) {
-      throw new OxbowError('bad-argument', 'restore takes what contentOf(tx.body, id) has returned.');
+      throw new OxbowError('bad-argument', 'restore takes what content() or contentOf() has returned.');
     }
-    this.edit(() => restore(this.editor, content));
+    this.edit(() => this.editor.compared(() => restore(this.editor, content)));
   }
 
   /**

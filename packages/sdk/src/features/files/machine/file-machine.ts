@@ -156,6 +156,26 @@ export class FileMachine implements Extension {
     }));
   }
 
+  /** Adds a file of another space, unless this space has it. */
+  copyIn(space: SpaceId, id: FileId, timeoutMs: number, done: Done<unknown>): void {
+    this.#whenLoaded(() => {
+      const has = (one: SpaceId): boolean => isWhole(this.#copies.of(one, id));
+      const onServer = (one: SpaceId): FileState['server'] => stateOnServer(this.#machine.space(one), id);
+      if (has(space) || onServer(space) === 'stored') return done(OK);
+      const copies = [...this.#copies.all.values()];
+      const source = copies.find((copy) => copy.id === id && isWhole(copy))?.space
+        ?? [...this.#machine.spaces.keys()].find((one) => onServer(one) === 'stored');
+      if (source === undefined) {
+        return done(onServer(space) === 'coming' ? OK : { ok: false, error: nowhere(id) });
+      }
+      this.add(space, {
+        size: sizeOfFile(id),
+        read: (from, _to, got) =>
+          this.read({ space: source, id, piece: from / this.#rules.chunkBytes }, timeoutMs, got),
+      }, done);
+    });
+  }
+
   /** Gives false if a row still names the file. */
   cancel(space: SpaceId, id: FileId, done: Done<boolean>): void {
     this.#whenLoaded(() => {
@@ -526,6 +546,11 @@ export class FileMachine implements Extension {
     if (this.#isStopped) throw new OxbowError('replica-closed', 'This replica is closed.');
   }
 }
+
+const nowhere = (id: FileId): OxbowError => new OxbowError(
+  'file-missing',
+  `The file ${id} is neither on this device nor in an open space. Open its space, and copy it again.`,
+);
 
 const tooLarge = (size: number, bytesMax: number): OxbowError => new OxbowError(
   'file-too-large',

@@ -114,7 +114,7 @@ interface Pair {
  * The most characters that have kept their order (patience sorting). Others have moved, as when the
  * server has put two tentative passages into another order.
  */
-function longestRising(pairs: readonly Pair[]): Pair[] {
+export function longestRising(pairs: readonly Pair[]): Pair[] {
   const ends: Pair[] = [];
   for (const pair of pairs) {
     let [low, high] = [0, ends.length];

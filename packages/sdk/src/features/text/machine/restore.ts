@@ -5,7 +5,6 @@
  */
 import { sameValue } from '../../../model/index.js';
 import { marksChange } from './apply.js';
-import { changesBetween, type TextUpdate } from './changes.js';
 import { isCharId, isMarksChange, isPiece } from './edit.js';
 import { bunchOf, idAt, isMarker, offsetOf, partsBetween, sizeOf } from './rows.js';
 import type { Run, TextContent } from './rows.js';
@@ -17,9 +16,7 @@ export const isContent = (value: unknown): value is TextContent =>
     return (id === undefined || isCharId(id)) && isPiece(piece, Infinity) && isMarksChange(marks);
   });
 
-export function restore(editor: TextEditor<unknown>, content: TextContent): TextUpdate {
-  const { shown } = editor;
-  const [before, length] = [shown.rows(), shown.length];
+export function restore(editor: TextEditor<unknown>, content: TextContent): void {
   let at = 0;
   for (const whole of content) {
     for (let run: Run | undefined = whole; run !== undefined;) {
@@ -28,8 +25,7 @@ export function restore(editor: TextEditor<unknown>, content: TextContent): Text
       run = restOf(run, count);
     }
   }
-  editor.delete(at, shown.length);
-  return { changes: changesBetween(before, shown.rows(), 0), touched: [{ from: 0, to: length }] };
+  editor.delete(at, editor.shown.length);
 }
 
 /** Puts the first characters of the run at the position, and returns how many those are. */

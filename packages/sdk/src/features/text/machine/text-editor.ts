@@ -5,17 +5,19 @@
  * be mapped through edits that the replica does not know yet.
  */
 import { copyValue, keyText, type Reader } from '../../../model/index.js';
-import { invariant, OxbowError } from '../../../protocol/index.js';
+import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
-import type { TextUpdate } from './changes.js';
+import { changesBetween, type TextUpdate } from './changes.js';
 import { DeletedChars } from './deleted-chars.js';
 import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
   sizeOf,
 } from './rows.js';
-import type { Atom, BlockMarker, CharId, Marks, Piece, Run, TextRow, TextRows } from './rows.js';
+import type {
+  Atom, BlockMarker, CharId, Marks, Piece, Run, TextContent, TextRow, TextRows,
+} from './rows.js';
 import { ShownText, type RowLookup, type Span } from './shown-text.js';
 
 export interface EditorParts<R> {
@@ -25,7 +27,7 @@ export interface EditorParts<R> {
   readonly changed: {
     take(): { kind: 'all' } | { kind: 'changes'; changes: readonly { readonly key: unknown }[] };
   };
-  rows(view: 'tentative'): Reader;
+  rows(view: 'tentative'): Pick<Reader, 'row'>;
   /** What the text shows while it has no rows. The same value while it is equal. */
   initial(): InitialText | undefined;
   /** At least eight random characters of an id. */
@@ -105,6 +107,38 @@ export class TextEditor<R> {
     } finally {
       this.#rollback = undefined;
     }
+  }
+
+  /** For a change that may touch anything. It takes as long as the text is. */
+  compared(change: () => void): TextUpdate {
+    const { shown } = this;
+    const [before, length] = [shown.rows(), shown.length];
+    change();
+    return { changes: changesBetween(before, shown.rows(), 0), touched: [{ from: 0, to: length }] };
+  }
+
+  /**
+   * Lets `change` edit an earlier content of this text, and takes over its operations. They merge
+   * with what has happened since then, like those of a device that was offline.
+   */
+  editVersion(base: TextContent, change: (editor: TextEditor<unknown>) => void): TextUpdate {
+    const { prefix } = this.shown;
+    const rows = new Map([{ id: HEAD, piece: '' }, ...base].map(({ id, piece, marks }: Run, at) => {
+      const row = id === undefined ? undefined : this.shown.last(id);
+      if (at > 0 && (id === undefined || row === undefined || endOf(row) <= offsetOf(id))) {
+        throw new OxbowError('bad-argument', 'The base has characters that this text lacks. Read it again.');
+      }
+      const [parts, next] = [at === 0 ? [] : [piece], base[at]?.id ?? null];
+      return [keyText(prefix + id), { id: prefix + id, parts, next, ...(marks && { marks }) }];
+    }));
+    const earlier = new TextEditor({
+      ...this.#parts, session: `${this.#newBunch()}-`, changed: { take: () => ({ kind: 'all' }) },
+      // reason: a row of a text is a row of its table.
+      rows: () => ({ row: (_, key) => rows.get(key) as Row | undefined }),
+      mutate: ({ ops }) => ops.forEach((op) => this.#run(op)),
+    });
+    change(earlier);
+    return this.compared(() => earlier.write());
   }
 
   /**

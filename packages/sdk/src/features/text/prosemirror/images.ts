@@ -1,5 +1,8 @@
-/** Shows images whose `src` is the id of a file, and adds pasted or dropped pictures as files. */
-import { DOMSerializer, type Node } from 'prosemirror-model';
+/**
+ * Shows images whose `src` is the id of a file, and sees to it that the space has the bytes of each
+ * picture that the user brings in: as a file, as a `data:` address, or from another space.
+ */
+import { DOMSerializer, Fragment, Slice, type Node } from 'prosemirror-model';
 import { Selection } from 'prosemirror-state';
 import type { EditorProps, EditorView, NodeView } from 'prosemirror-view';
 import { isFileId } from '../../../protocol/files/file-id.js';
@@ -9,11 +12,13 @@ import type { FileReadOptions, FileUrl } from '../../files/space-files.js';
 /** What the editor needs of `files(space)`. */
 export interface ImageFiles {
   add(content: Blob): Promise<string>;
+  copyIn?(id: string): Promise<void>;
   url(id: string, options: FileReadOptions): Promise<FileUrl>;
 }
 
 /** Pictures that browsers show, and that cannot run a script. */
 const PICTURE = /^image\/(png|jpeg|gif|webp|avif)$/;
+const DATA_ADDRESS = /^data:([^;,]+);base64,/;
 
 export function imageProps(files: ImageFiles, onError: (error: unknown) => void): EditorProps {
   const add = (view: EditorView, data: DataTransfer | null): boolean => {
@@ -29,18 +34,94 @@ export function imageProps(files: ImageFiles, onError: (error: unknown) => void)
     insertAll().catch(onError);
     return true;
   };
+  // Mail and office programs put their pictures into the HTML that they copy.
+  const addSlice = (view: EditorView, slice: Slice, uiEvent: 'paste' | 'drop'): boolean => {
+    if (!hasPictureData(slice.content) || !view.editable) return false;
+    withFiles(slice.content, files, onError).then((content) => {
+      if (view.isDestroyed) return;
+      const tr = view.state.tr.replaceSelection(new Slice(content, slice.openStart, slice.openEnd));
+      view.dispatch(tr.scrollIntoView().setMeta('paste', uiEvent === 'paste').setMeta('uiEvent', uiEvent));
+    }).catch(onError);
+    return true;
+  };
   return {
     nodeViews: { image: (node) => imageView(node, files) },
-    handlePaste: (view, { clipboardData }) =>
+    handlePaste: (view, { clipboardData }, slice) =>
       // Word processors add a picture of the text that they copy.
-      clipboardData?.getData('text/plain') === '' && add(view, clipboardData),
-    handleDrop: (view, { dataTransfer, clientX: left, clientY: top }, _, isMoved) => {
+      (clipboardData?.getData('text/plain') === '' && add(view, clipboardData))
+      || addSlice(view, slice, 'paste'),
+    handleDrop: (view, { dataTransfer, clientX: left, clientY: top }, slice, isMoved) => {
       const at = view.posAtCoords({ left, top });
-      if (isMoved || at === null || (dataTransfer?.files.length ?? 0) === 0) return false;
+      const hasPictures = (dataTransfer?.files.length ?? 0) > 0 || hasPictureData(slice.content);
+      if (isMoved || at === null || !hasPictures) return false;
       view.dispatch(view.state.tr.setSelection(Selection.near(view.state.doc.resolve(at.pos))));
-      return add(view, dataTransfer);
+      return add(view, dataTransfer) || addSlice(view, slice, 'drop');
     },
   };
+}
+
+const isPictureData = ({ type, attrs: { src } }: Node): boolean =>
+  type.name === 'image' && PICTURE.test(DATA_ADDRESS.exec(String(src))?.[1] ?? '');
+
+function hasPictureData(content: Fragment): boolean {
+  let isFound = false;
+  content.descendants((node) => !(isFound ||= isPictureData(node)));
+  return isFound;
+}
+
+/** A picture that cannot be added is reported and becomes an empty one, so that the words stay. */
+async function withFiles(
+  content: Fragment, files: ImageFiles, onError: (error: unknown) => void,
+): Promise<Fragment> {
+  const nodes: Node[] = [];
+  for (let at = 0; at < content.childCount; at++) {
+    const node = content.child(at);
+    if (!isPictureData(node)) {
+      nodes.push(node.isLeaf ? node : node.copy(await withFiles(node.content, files, onError)));
+      continue;
+    }
+    let src = 'data:,';
+    try {
+      src = await files.add(blobOf(String(node.attrs['src'])));
+    } catch (error) {
+      onError(error);
+    }
+    nodes.push(node.type.create({ ...node.attrs, src }, node.content, node.marks));
+  }
+  return Fragment.fromArray(nodes);
+}
+
+/** `fetch` could do this, but the page's content security policy may forbid that. */
+function blobOf(address: string): Blob {
+  const chars = atob(decodeURIComponent(address.replace(DATA_ADDRESS, '')));
+  const bytes = new Uint8Array(chars.length);
+  for (let at = 0; at < chars.length; at++) bytes[at] = chars.charCodeAt(at);
+  return new Blob([bytes]);
+}
+
+/** A file belongs to one space, but the user can paste its id into the text of another one. */
+export function copyNewFiles(
+  files: ImageFiles, before: Node, now: Node, onError: (error: unknown) => void,
+): void {
+  const from = before.content.findDiffStart(now.content);
+  const end = before.content.findDiffEnd(now.content);
+  if (from === null || end === null) return;
+  // The equal start and the equal end overlap if the new content resembles what is beside it.
+  const overlap = Math.max(from - Math.min(end.a, end.b), 0);
+  const known = filesIn(before, from, end.a + overlap);
+  for (const id of filesIn(now, from, end.b + overlap)) {
+    if (!known.has(id)) files.copyIn?.(id).catch(onError);
+  }
+}
+
+function filesIn(doc: Node, from: number, to: number): Set<string> {
+  const ids = new Set<string>();
+  doc.nodesBetween(from, to, (node) => {
+    for (const { attrs } of [node, ...node.marks]) {
+      for (const value of Object.values(attrs)) if (isFileId(value)) ids.add(value);
+    }
+  });
+  return ids;
 }
 
 function imageView(node: Node, files: ImageFiles): NodeView {

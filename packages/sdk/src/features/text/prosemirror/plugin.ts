@@ -1,5 +1,5 @@
 /** Binds a shared text to ProseMirror, and so to Tiptap. */
-import type { Node, Schema } from 'prosemirror-model';
+import type { Node } from 'prosemirror-model';
 import {
   Plugin, PluginKey, TextSelection, type EditorState, type PluginView, type Transaction,
 } from 'prosemirror-state';
@@ -8,8 +8,7 @@ import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
 import type { Binding, SharedText } from '../shared-text.js';
-import { build } from './build.js';
-import { imageProps, type ImageFiles } from './images.js';
+import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
 import { spareOthersInUndo } from './undo.js';
@@ -18,7 +17,7 @@ import { writeChange, writeRepairs } from './write.js';
 export interface RichTextOptions {
   /**
    * `files(space)`. An `image` may then have the id of a file as its `src`, and pictures that the
-   * user pastes or drops become files.
+   * user pastes or drops become files of this space.
    */
   readonly files?: ImageFiles | undefined;
   /**
@@ -26,12 +25,6 @@ export interface RichTextOptions {
    * with false when that is gone. The editor shows the rest. Ask the user to reload.
    */
   readonly onUnknown?: ((isUnknown: boolean) => void) | undefined;
-}
-
-/** The text as a document of this schema, to render it without an editor. */
-export function docOf(text: SharedText, schema: Schema): Node {
-  const empty = schema.topNodeType.create();
-  return empty.copy(build(text.editor.shown.spans(0, text.length), empty).content);
 }
 
 /**
@@ -44,7 +37,7 @@ export function docOf(text: SharedText, schema: Schema): Node {
 export function proseMirrorText(text: SharedText, options: RichTextOptions = {}): Plugin {
   const key = new PluginKey<DecorationSet>('oxbow-text');
   const shared: Shared = { text, key, options, made: new WeakMap(), bound: undefined };
-  return new Plugin<DecorationSet>({
+  const plugin = new Plugin<DecorationSet>({
     key,
     state: {
       init: () => DecorationSet.empty,
@@ -55,7 +48,8 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
     },
     filterTransaction: (tr) => {
       spareOthersInUndo(tr);
-      return !tr.docChanged || tr.getMeta(key) !== undefined || shared.bound?.takesEdits !== false;
+      return !tr.docChanged || tr.getMeta(key) !== undefined
+        || shared.bound?.allowsEdit() !== false;
     },
     props: {
       ...(options.files && imageProps(options.files, (error) => text.report(error))),
@@ -71,7 +65,23 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
     },
     view: (view) => (shared.bound = new Bound(view, shared)),
   });
+  plugins.set(plugin, shared);
+  return plugin;
 }
+
+const plugins = new WeakMap<Plugin, Shared>();
+
+/** Translates between the positions of an editor and those of its text. */
+export interface Places {
+  readonly text: SharedText;
+  positionAt(pos: number): number;
+  /** `side` -1 stays before what the user has just inserted there. */
+  posOf(position: number, side: number): number;
+}
+
+/** Undefined unless the state is that of an editor which shows a text. */
+export const placesIn = ({ plugins: all, doc }: EditorState): Places | undefined =>
+  all.map((plugin) => plugins.get(plugin)).find(Boolean)?.bound?.placesIn(doc);
 
 /** What the plugin and its view share. */
 interface Shared {
@@ -83,6 +93,9 @@ interface Shared {
   bound: Bound | undefined;
 }
 
+const mappingOf = (transactions: readonly Transaction[]): Mapping =>
+  new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
+
 class Bound implements PluginView, Binding {
   readonly #view: EditorView;
   readonly #shared: Shared;
@@ -91,6 +104,11 @@ class Bound implements PluginView, Binding {
   #isShowing = false;
   /** True if `#shown` has changes of which this binding was not told yet. */
   #isAhead = false;
+  /**
+   * True while the editor lacks a change of the text, because showing it has failed or another
+   * plugin has filtered it. An edit would then hit other words, or take that change back.
+   */
+  #isBehind = false;
 
   constructor(view: EditorView, shared: Shared) {
     this.#view = view;
@@ -105,9 +123,7 @@ class Bound implements PluginView, Binding {
       this.#shown = first.shown;
       this.#unbind = text.bind(this);
     }
-    // An editor takes no transaction while it is being made.
-    queueMicrotask(() => {
-      if (shared.bound !== this) return;
+    this.#soon(() => {
       if (this.#unbind !== undefined) return this.refresh();
       this.#unbind = text.bind(this);
       this.#show(undefined);
@@ -115,15 +131,17 @@ class Bound implements PluginView, Binding {
   }
 
   get isEditable(): boolean {
-    return this.#shared.text.isOpen;
+    return this.#shared.text.isEditable;
   }
 
   /**
    * Other plugins may answer a change with one of their own, such as one that fills up a table. If
    * each device did that for the same change of another one, they would answer each other for ever.
    */
-  get takesEdits(): boolean {
-    return this.isEditable && this.#unbind !== undefined && !this.#isShowing;
+  allowsEdit(): boolean {
+    if (this.#isBehind && !this.#isShowing) this.#soon(() => this.refresh());
+    return this.isEditable && this.#view.editable && this.#unbind !== undefined
+      && !this.#isShowing && !this.#isBehind;
   }
 
   isComposing(): boolean {
@@ -131,19 +149,13 @@ class Bound implements PluginView, Binding {
   }
 
   update({ state }: EditorView, before: EditorState): void {
-    const { text, made } = this.#shared;
-    const { doc, isExact } = this.#shown;
-    if (!this.takesEdits) return;
-    if (state.doc !== doc) {
-      const transactions: Transaction[] = [];
-      for (let tr = made.get(state.doc); tr && tr.doc !== doc; tr = made.get(tr.before)) {
-        made.delete(tr.doc);
-        transactions.unshift(tr);
-      }
-      const mapping = new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
-      this.#shown = { ...this.#shown, doc: state.doc, forced: [], isExact: true };
-      if (!isExact) text.edit(() => writeRepairs(text.editor, doc), { binding: this });
-      text.edit(() => writeChange(text.editor, doc, state.doc, mapping), { binding: this });
+    if (this.#isShowing || this.#unbind === undefined) return;
+    if (state.doc === this.#shown.doc) {
+      // An app may apply transactions later than they are dispatched.
+      if (state.doc !== before.doc) this.#isBehind = false;
+    } else if (state.doc !== before.doc && !(this.allowsEdit() && this.#write(state.doc))) {
+      this.#isBehind = true;
+      this.#soon(() => this.#show(undefined));
     }
     if (state.doc !== before.doc || !state.selection.eq(before.selection)) this.select();
   }
@@ -157,29 +169,90 @@ class Bound implements PluginView, Binding {
   }
 
   select(): void {
-    const { doc, forced } = this.#shown;
-    const { state } = this.#view;
-    if (state.doc !== doc) return;
-    const [anchor = 0, head = 0] = [state.selection.anchor, state.selection.head].map((pos) => {
-      const index = indexAt(doc, pos);
-      return index - forced.filter((at) => at < index).length;
-    });
+    const { doc, selection } = this.#view.state;
+    if (doc !== this.#shown.doc) return;
+    const [anchor, head] = [this.#positionAt(selection.anchor), this.#positionAt(selection.head)];
     this.#shared.text.select(this.#view.hasFocus() ? { anchor, head } : undefined);
   }
 
   changed(update: TextUpdate, isLatest: boolean): void {
-    this.#show(isLatest && !this.#isAhead ? update : undefined);
+    this.#show(isLatest && !this.#isAhead && !this.#isBehind ? update : undefined);
     this.#isAhead = !isLatest;
   }
 
   refresh(): void {
-    if (!this.isComposing()) this.#dispatch(this.#view.state.tr);
+    if (this.isComposing()) return;
+    if (this.#isBehind || this.#view.state.doc !== this.#shown.doc) this.#show(undefined);
+    else this.#dispatch(this.#view.state.tr);
+  }
+
+  /** Plugins see the document of an edit before the text has that edit. */
+  placesIn(doc: Node): Places | undefined {
+    const transactions = this.#transactionsTo(doc);
+    if (this.#unbind === undefined || (transactions[0]?.before ?? doc) !== this.#shown.doc) {
+      return undefined;
+    }
+    const mapping = mappingOf(transactions);
+    return {
+      text: this.#shared.text,
+      positionAt: (pos) => this.#positionAt(mapping.invert().map(pos)),
+      posOf: (position, side) => mapping.map(this.#posOf(position), side),
+    };
+  }
+
+  /** Returns false if the text has not taken the edit. */
+  #write(now: Node): boolean {
+    const { text, made, options } = this.#shared;
+    const { doc, isExact } = this.#shown;
+    const transactions = this.#transactionsTo(now);
+    for (const tr of transactions) made.delete(tr.doc);
+    const isUndo = transactions.some((tr) => tr.getMeta('history$') !== undefined);
+    try {
+      if (!isExact) {
+        text.edit(() => writeRepairs(text.editor, doc), { binding: this });
+        this.#shown = { ...this.#shown, forced: [], isExact: true };
+      }
+      text.edit(() => {
+        const update = writeChange(text.editor, doc, now, mappingOf(transactions));
+        this.#shown = { ...this.#shown, doc: now };
+        return update;
+      }, { binding: this, isUndo });
+    } catch (error) {
+      text.report(error);
+      return false;
+    }
+    if (options.files) copyNewFiles(options.files, doc, now, (error) => text.report(error));
+    // Anchors of deleted words have a place again, so decorations must be drawn anew.
+    if (isUndo) this.#soon(() => this.refresh());
+    return true;
+  }
+
+  /** Those that were made since the shown document. */
+  #transactionsTo(doc: Node): Transaction[] {
+    const { made } = this.#shared;
+    const transactions: Transaction[] = [];
+    for (let tr = made.get(doc); tr && tr.doc !== this.#shown.doc; tr = made.get(tr.before)) {
+      transactions.unshift(tr);
+    }
+    return transactions;
+  }
+
+  /** An editor takes no transaction while it is being made or updated. */
+  #soon(task: () => void): void {
+    queueMicrotask(() => {
+      try {
+        if (this.#shared.bound === this) task();
+      } catch (error) {
+        this.#shared.text.report(error);
+      }
+    });
   }
 
   #show(update: TextUpdate | undefined): void {
     const { text, options } = this.#shared;
     const { tr, doc, selection, storedMarks } = this.#view.state;
     const before = this.#shown;
+    this.#isBehind = true;
     const { shown, step } = doc === before.doc ? show(text.editor.shown, before, update)
       : show(text.editor.shown, { ...before, doc, forced: [], isExact: false });
     this.#shown = shown;
@@ -196,6 +269,7 @@ class Bound implements PluginView, Binding {
       if (storedMarks !== null) tr.setStoredMarks(storedMarks);
     }
     this.#dispatch(tr);
+    this.#isBehind = this.#view.state.doc !== this.#shown.doc;
     if (shown.isKnown !== before.isKnown) options.onUnknown?.(!shown.isKnown);
   }
 
@@ -209,11 +283,20 @@ class Bound implements PluginView, Binding {
     }
   }
 
+  #positionAt(pos: number): number {
+    const { doc, forced } = this.#shown;
+    const index = indexAt(doc, pos);
+    return index - forced.filter((at) => at < index).length;
+  }
+
+  #posOf(position: number): number {
+    const { doc, forced } = this.#shown;
+    return posAt(doc, forced.reduce((index, at) => index + Number(at <= index), position));
+  }
+
   #cursorsIn(doc: Node): DecorationSet {
-    const posOf = (position: number): number =>
-      posAt(doc, this.#shown.forced.reduce((index, at) => index + Number(at <= index), position));
     return DecorationSet.create(doc, this.#shared.text.cursors.flatMap((cursor) => {
-      const [anchor, head] = [posOf(cursor.anchor), posOf(cursor.head)];
+      const [anchor, head] = [this.#posOf(cursor.anchor), this.#posOf(cursor.head)];
       const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
       const key = `${cursor.id} ${cursor.name} ${cursor.color}`;
       return [

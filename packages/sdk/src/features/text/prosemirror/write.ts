@@ -8,6 +8,7 @@ import type { TextChange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
 import { isHighSurrogate, isMarker, plainOf, type Atom } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
+import { pairByDiff } from './diff.js';
 import { readable } from './read.js';
 import {
   areAlike, countBefore, eachGap, followContent, isShownAs, pairBuilt, specOf, tokensOf,
@@ -52,7 +53,8 @@ export function writeChange(
     while (!deleted && (fresh[next]?.pos ?? Infinity) < pos) next++;
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
-  const paired = followContent(old, fresh, pairEnds(old, fresh, pairing));
+  const similar = pairByDiff(old, fresh, pairing);
+  const paired = followContent(old, fresh, pairEnds(old, fresh, similar));
   return rewrite(editor, { at, old, fresh, pairing: paired });
 }
 

@@ -1,0 +1,86 @@
+/** Reads and writes a rich text without an editor. Nothing here needs a DOM. */
+import type { Node, Schema } from 'prosemirror-model';
+import { StepMap } from 'prosemirror-transform';
+import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { isContent } from '../machine/restore.js';
+import type { Marks, Piece, TextContent } from '../machine/rows.js';
+import type { SharedText } from '../shared-text.js';
+import { build } from './build.js';
+import { tokensOf } from './tokens.js';
+import { writeChange, writeRepairs } from './write.js';
+
+/**
+ * An open text, or what `contentOf` has read, as a document of this schema. Undefined gives the
+ * empty document. Errors: `bad-argument`.
+ *
+ * @example
+ * const doc = docOf(space.query((tx) => contentOf(tx.body, id)), schema);
+ */
+export function docOf(text: SharedText | TextContent | undefined, schema: Schema): Node {
+  const content: unknown = 'editor' in Object(text) ? Object(text).content() : text ?? [];
+  if (!isContent(content)) {
+    throw new OxbowError('bad-argument', 'docOf takes an open text, or what contentOf has returned.');
+  }
+  const empty = schema.topNodeType.create();
+  return empty.copy(build(content, empty).content);
+}
+
+/**
+ * A document in the form that `initial` takes. The result is plain data, so you can also compute it
+ * once and keep it in a row, as a template. Errors: `bad-argument`.
+ */
+export function contentOfDoc(doc: Node): TextContent {
+  mustBeDoc(doc, 'contentOfDoc');
+  const runs: { piece: Piece; readonly marks?: Marks }[] = [];
+  for (const { piece, marks } of tokensOf(doc)) {
+    const last = runs.at(-1);
+    if (typeof piece === 'string' && typeof last?.piece === 'string' && last.marks === marks) {
+      last.piece += piece;
+    } else {
+      runs.push({ piece, ...(marks && { marks }) });
+    }
+  }
+  return runs;
+}
+
+export interface SetDocOptions {
+  /**
+   * The content from which the document was made, as `text.content()` or `contentOf` gave it. What
+   * people have changed since then is kept. Default: the present content.
+   */
+  readonly base?: TextContent | undefined;
+}
+
+/**
+ * Gives the text this document, by writing only the difference. Blocks and words that stay keep
+ * their anchors, and what others type in them meanwhile stays in its place. `text.flush()` gives
+ * the receipt. Errors: `bad-argument`, `bad-value`, `value-too-large`, `live-closed`.
+ *
+ * @example
+ * const base = body.content();
+ * setDoc(body, await improve(docOf(base, schema)), { base });
+ */
+export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {}): void {
+  mustBeDoc(doc, 'setDoc');
+  const { base = text.content() } = options;
+  const before = docOf(base, doc.type.schema);
+  if (before.eq(doc)) return;
+  text.edit(() => text.editor.editVersion(base, (editor) => {
+    writeRepairs(editor, before);
+    writeChange(editor, before, doc, new StepMap([0, before.content.size, doc.content.size]));
+  }));
+}
+
+function mustBeDoc(doc: Node, call: string): void {
+  const { type }: Partial<Node> = Object(doc);
+  try {
+    if (type === undefined || type !== type.schema?.topNodeType) throw new Error('it is no top node');
+    doc.check();
+  } catch (cause) {
+    throw new OxbowError(
+      'bad-argument',
+      `${call} takes a valid document, such as schema.nodeFromJSON(json): ${errorMessage(cause)}.`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,2 @@
+/** Shared text in React: docs/text.md. */
+export { useText } from './react/use-text.js';
