@@ -1,8 +1,9 @@
 import { defineApp, mutation, reject, table, unchecked, withServerRules, type ReadTx, type Tx } from '@oxbow/sdk';
+import { textMutation, textOf, textTable } from '@oxbow/sdk/text';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isAtLength, runs as briefly, SEED as seed } from '../../../../test/chance.js';
-import { fuzz, type CommittedUpdate } from './index.js';
+import { fuzz, textEdits, type CommittedUpdate } from './index.js';
 
 const tables = {
   job: table<{ id: string; owner: string | null }>()({ key: 'id' }),
@@ -66,6 +67,19 @@ test('it finds a fault that needs a device without a connection', async () => {
   expect(message).toMatch(/goes offline[^]*goes online/);
 }, 60_000);
 
+test('it edits a shared text, and finds that a limit in `allow` lets one edit too many pass', async () => {
+  const texts = { body: textTable() };
+  const lengthOf = (tx: ReadTx<typeof texts>): number => textOf(tx.body, 'plan')?.length ?? 0;
+  const write = textMutation<typeof texts>()({ table: 'body', initial: () => 'Plan', allow: (tx) => lengthOf(tx) < 10 });
+  const app = defineApp({ name: 'notes', version: 1, tables: texts, mutations: { write } });
+  const fuzzWith = (lengthMax: number, runs: number) => fuzz({
+    app, seed, runs, spaces: { team: { write: textEdits({ ids: ['plan'], words: ['four'] }) } }, invariant: (tx) => lengthOf(tx) <= lengthMax,
+  });
+  await fuzzWith(13, briefly(15));
+  expect(stepsOf(await failureOf(fuzzWith(10, 100))).at(-1)).toMatch(/^\w+: write\('plan'\)\.splice\(\d+, \d, "four"\) -> applied$/);
+  expect(() => textEdits({ ids: [] })).toThrow('needs the ids');
+}, 60_000);
+
 let counter = 0;
 test.each([
   ['reads the clock', () => String(Date.now()), "Mutation 'add' touches Date.now"],
@@ -107,6 +121,7 @@ test.each([
   [{ spaces: {} }, 'names no mutation'],
   [{ spaces: { team: { fly: fc.nat() } } }, "no mutation 'fly'"],
   [{ spaces: { team: { take: { id: 'a' } } } }, 'no arbitrary'],
+  [{ spaces: { team: { take: textEdits({ ids: ['a'] }) } } }, 'no textMutation'],
   [{ runs: 0 }, 'whole numbers'],
   [{ users: [] }, '`users` is empty'],
   [{ invariant: async () => true }, 'Make it synchronous'],
