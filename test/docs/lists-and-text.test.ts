@@ -11,8 +11,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = new Map(['lists', 'text', 'data-recipes'].flatMap((page) =>
-  [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```ts\n(\/\/ (\w+\.ts)\n[\s\S]*?)```/g)]
+const files = new Map(['lists', 'text', 'data-recipes', 'document-recipes'].flatMap((page) =>
+  [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```tsx?\n(\/\/ (\w+\.tsx?)\n[\s\S]*?)```/g)]
     .map(([, code = '', name = '']) => [name, code] as const)));
 let folder: string;
 
@@ -20,6 +20,7 @@ beforeAll(() => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
   folder = mkdtempSync(join(root, '.tmp', 'pages-'));
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+  writeFileSync(join(folder, 'tsconfig.json'), '{"compilerOptions":{"jsx":"react-jsx"}}');
   for (const [name, code] of files) writeFileSync(join(folder, name), code);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -55,9 +56,59 @@ test('the recipes write an audit line, render the newest rows, and keep a secret
   expect(JSON.parse((await run('recipes.mjs')).stdout)).toEqual([['aann'], [9], false, 'Heuschnupfen ü', 'OperationError']);
 });
 
+test('the recipes for documents import Markdown, keep a comment through a restored version, and export', async () => {
+  writeFileSync(join(folder, 'documents.mjs'), `
+    import '../../test/text/dom.ts';
+    import { openText } from '@oxbow/sdk/text';
+    import { testServer } from '@oxbow/server/testing';
+    import { createElement, StrictMode } from 'react';
+    import { createRoot } from 'react-dom/client';
+    import { addComment } from './comments.ts';
+    import { exportMarkdown, importMarkdown } from './markdown.ts';
+    import { Page } from './page.tsx';
+    import { previewOf, restoreVersion, saveVersion } from './versions.ts';
+    import { wiki } from './wiki.ts';
+    const server = await testServer({ app: wiki, rights: () => ['pump'] });
+    const [anns, bobs] = [await (await server.device('ann')).open('pump'), await (await server.device('bob')).open('pump')];
+    const element = document.body.appendChild(document.createElement('div'));
+    const root = createRoot(element);
+    const until = async (holds) => { while (!holds()) await new Promise((done) => setTimeout(done, 10)); };
+    const marked = () => element.querySelector('.comment')?.textContent;
+    const said = [];
+
+    root.render(createElement(StrictMode, null, createElement(Page, { space: anns })));
+    await importMarkdown(bobs, '# Pump\\n\\nCheck the **valve** first.\\n\\n- oil\\n- rest\\n\\n![plan](plan.png)');
+    await until(() => element.querySelector('strong'));
+    const { editor } = element.querySelector('.tiptap');
+    editor.commands.setTextSelection({ from: 17, to: 22 });
+    addComment(anns, editor.state, 'Which one?');
+    await until(marked);
+    said.push(marked(), element.querySelector('aside').textContent);
+    await server.settle();
+
+    const body = openText(bobs, 'write', 'body');
+    saveVersion(bobs, body, 'First');
+    await importMarkdown(bobs, '# Big pump\\n\\n- oil');
+    await until(() => !element.querySelector('strong'));
+    const [version] = bobs.query((tx) => tx.version.all());
+    said.push(marked() ?? 'gone', previewOf(version).textContent);
+    restoreVersion(bobs, body, version);
+    await until(marked);
+    said.push(marked(), exportMarkdown(anns).trim(), anns.query((tx) => tx.version.all().length));
+    console.log(JSON.stringify(said));
+    root.unmount();
+    await server.close();
+  `);
+  const { stdout, stderr } = await run('documents.mjs');
+  expect([JSON.parse(stdout), stderr]).toEqual([[
+    'valve', 'ann: Which one?', 'gone', 'PumpCheck the valve first.oilrest', 'valve',
+    '# Pump\n\nCheck the **valve** first.\n\n- oil\n- rest\n\n![plan](plan.png)', 2,
+  ], '']);
+});
+
 if (isAtLength) {
   test('all these files have the right types', async () => {
-    const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
+    const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2023', '--types', 'node', '--jsx', 'react-jsx'];
     const { stdout } = await node(join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...files.keys())
       .catch((error: { stdout: string }) => ({ stdout: error.stdout || 'tsc has failed' }));
     expect(stdout).toBe('');

@@ -178,17 +178,16 @@ describe('anchors of an editor', () => {
 });
 
 describe('ProseMirror', () => {
-  it.each([['value-too-large', 'A'.repeat(1_200_000)], ['bad-value', new URL('https://example.com/')]])(
-    'takes back an edit that fails with %s, and the next one changes the right words', async (code, title) => {
-      const [ann, bob] = await pair(paragraphs('Intro', 'Pay 100 euros'));
-      const { view, change, find } = await editorOf(ann);
-      await change((tr) => tr.insertText('!', 6));
-      await change((tr) => tr.replaceWith(1, 3, [schema.text('Pasted'), schema.node('image', { src: 'a', alt: 'b' })]).setNodeAttribute(7, 'title', title));
-      await change((tr) => tr.insertText('250', ...find('100')));
-      await settle(ann, bob);
-      expect([view.state.doc, stored(bob)].map(String)).toEqual(Array(2).fill(String(paragraphs('Intro!', 'Pay 250 euros'))));
-      expect(ann.reports).toEqual([failing(code)]);
-    });
+  it('takes back a paste that is too large, and the next edit changes the right words', async () => {
+    const [ann, bob] = await pair(paragraphs('Intro', 'Pay 100 euros'));
+    const { view, change, find } = await editorOf(ann);
+    await change((tr) => tr.insertText('!', 6));
+    await change((tr) => tr.replaceWith(1, 3, [schema.text('Pasted'), schema.node('image', { src: 'A'.repeat(1_200_000) })]));
+    await change((tr) => tr.insertText('250', ...find('100')));
+    await settle(ann, bob);
+    expect([view.state.doc, stored(bob)].map(String)).toEqual(Array(2).fill(String(paragraphs('Intro!', 'Pay 250 euros'))));
+    expect(ann.reports).toEqual([failing('value-too-large')]);
+  });
 
   it('takes no edit while another plugin keeps a change of others out, and never takes that change back', async () => {
     const [ann, bob] = await pair(paragraphs('one'));

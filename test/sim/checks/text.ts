@@ -70,6 +70,7 @@ function applyEdit(chars: Char[], { ops }: TextEdit): boolean {
     } else if ('revive' in op) {
       for (const char of charsFrom(op.id, [...op.revive as string])) {
         chars[indexOf(char.id)] = char;
+        visible.add(char.id);
       }
     } else if ('add' in op) {
       const [added, seen] = [charsFrom(op.id, [...op.add as string]), op.seen ?? op.after];

@@ -46,15 +46,20 @@ export function firstRows(prefix: string, initial: InitialText): TextRow[] {
 export function fits(rows: TextRows, ops: readonly Operation[]): boolean {
   /** Where the characters of this edit begin in each bunch. */
   const added = new Map<string, number>();
+  const revived: Revive[] = [];
   for (const op of ops) {
+    if ('revive' in op) revived.push(op);
     if (!isInsert(op)) continue;
     const seen = op.seen ?? op.after;
     const isOwn = seen === null || offsetOf(seen) >= (added.get(bunchOf(seen)) ?? Infinity);
-    if (!isOwn && !isVisible(rows, seen)) return false;
+    if (!isOwn && !isVisible(rows, seen) && !revived.some((one) => covers(one, seen))) return false;
     if (!added.has(bunchOf(op.id))) added.set(bunchOf(op.id), offsetOf(op.id));
   }
   return true;
 }
+
+const covers = ({ id, revive: piece }: Revive, other: CharId): boolean =>
+  id <= other && other <= idAt(bunchOf(id), offsetOf(id) + sizeOf(piece) - 1);
 
 function isVisible(rows: TextRows, id: CharId): boolean {
   const row = rows.last(id);

@@ -112,6 +112,7 @@ function mistakeIn(op: unknown): string | undefined {
   if (!isFields(op) || !isCharId(op['id'])) return 'id';
   const { id, add, after, seen, drop, count, marks, set, revive, was, wants, before, shares } = op;
   const room = BUNCH_CHARS_MAX - offsetOf(id);
+  if ('revive' in op && !isPiece(revive, room)) return 'revive';
   if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
   if ('set' in op) {
     if (was !== undefined && !isAtom(was)) return 'was';
@@ -120,7 +121,7 @@ function mistakeIn(op: unknown): string | undefined {
   }
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
   if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
-  if ('revive' in op) return isPiece(revive, room) ? undefined : 'revive';
+  if ('revive' in op) return undefined;
   if (!isPiece(add, room)) return 'add';
   if (after !== null && !isCharId(after)) return 'after';
   if (wants !== undefined && !(isFields(wants) && Object.values(wants).every(isFields))) return 'wants';
