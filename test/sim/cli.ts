@@ -1,7 +1,8 @@
 /**
  * npm run sim -- --seed N        replays one random seed. Prints its trace if a guarantee is broken
  *                                (--trace: always)
- * npm run sim -- --seeds A..B    runs seeds until one breaks a guarantee, and says how to replay it
+ * npm run sim -- --seeds A..B    runs these seeds. Prints how much the checks have examined, and
+ *                                each seed that breaks a guarantee as a command
  * npm run sim -- --for 20m       runs fresh seeds of all worlds for that long, or those of --world.
  *                                It goes on after a failure, and prints each one as a command
  * npm run sim -- --bugs          checks that the simulation finds each planted bug, and notes the
@@ -29,6 +30,7 @@
  * --text 1 (--world text): clients edit a shared text, and watch tables (clients/typist.ts).
  * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --serverless 1: a device is the primary, and deputies take over (serverless/).
+ * --reads 1: all programs and tabs make linearizable reads, as in most of the named worlds.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
@@ -46,6 +48,7 @@ import { inPart, partOf } from '../rotation.js';
 import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
+import { addCoverage, COUNTED_CHECKS, describeTally, emptyCoverage } from './checks/coverage.js';
 import { DATABASE_OUTAGES } from './database.js';
 import { OUTAGES } from './outage.js';
 import { STEPS } from './regrouping.js';
@@ -57,14 +60,14 @@ import { WORLDS } from './worlds.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--text N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--text N] [--reads N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
-  ['serverless', 0, 1], ['text', 0, 1],
+  ['serverless', 0, 1], ['text', 0, 1], ['reads', 0, 1],
 ] as const;
 
 function misused(problem: string): never {
@@ -99,6 +102,7 @@ function parsed() {
         backends: { type: 'string' },
         presence: { type: 'string' },
         text: { type: 'string' },
+        reads: { type: 'string' },
         snapshots: { type: 'string' },
         uploads: { type: 'string' },
         serverless: { type: 'string' },
@@ -154,26 +158,42 @@ function replay(seed: number): RunResult {
   return result;
 }
 
-function sweep(from: number, to: number): void {
+/** Returns whether all seeds have held. */
+function sweep(from: number, to: number): boolean {
   const started = process.cpuUsage();
-  const sum = { mutations: 0, commits: 0, doneAgain: 0 };
+  const sum = { mutations: 0, commits: 0 };
+  const coverage = emptyCoverage();
+  const commands: string[] = [];
   const kills = new Map(STEPS.map((step) => [step, 0]));
   const counts = new Map<string, number>();
   for (let seed = from; seed <= to; seed++) {
     const result = runSeed(seed, { scene });
-    if (result.violation !== undefined) failed(result);
-    for (const key of ['mutations', 'commits', 'doneAgain'] as const) sum[key] += result[key];
+    if (result.violation === undefined) addCoverage(coverage, result.coverage);
+    else commands.push(reportFailure(seed, values.world, result.violation));
+    for (const key of ['mutations', 'commits'] as const) sum[key] += result[key];
     for (const [what, count] of Object.entries(result.files ?? result.deeds)) counts.set(what, (counts.get(what) ?? 0) + count);
     for (const step of result.killedAt) kills.set(step, (kills.get(step) ?? 0) + 1);
     if ((seed - from + 1) % 100 === 0) console.log(`  ${seed - from + 1} seeds, ${sum.mutations} mutations`);
   }
   const { user, system } = process.cpuUsage(started);
-  console.log(
-    `${to - from + 1} seeds hold: ${sum.mutations} mutations, ${sum.commits} commits, ` +
-    `${sum.doneAgain} done again, ${((user + system) / 1e6).toFixed(1)} s of processor time`,
-  );
+  console.log(`${sum.mutations} mutations, ${sum.commits} commits, ${((user + system) / 1e6).toFixed(1)} s of processor time`);
   if (counts.size > 0) console.log([...counts].map(([what, count]) => `${count} ${what}`).join(', '));
   if (scene.regrouping === 1) console.log(`kills: ${[...kills].map(([step, count]) => `${count} at ${step}`).join(', ')}`);
+  for (const check of COUNTED_CHECKS) console.log(describeTally(check, coverage[check]));
+  return reportVerdict(to - from + 1, commands);
+}
+
+/** Prints a failure when it happens, and returns the command that replays it. */
+function reportFailure(seed: number, world: string | undefined, violation: string): string {
+  const command = replayCommand(seed, world);
+  console.log(`${command}\n  ${violation.split('\n')[0]?.slice(0, 300)}`);
+  return command;
+}
+
+/** Lists all failures again. Returns true if there are none. */
+function reportVerdict(seeds: number, commands: readonly string[]): boolean {
+  console.log([`${seeds - commands.length} seeds hold, ${commands.length} fail`, ...commands].join('\n'));
+  return commands.length === 0;
 }
 
 function replayCommand(seed: number, world: string | undefined): string {
@@ -200,14 +220,11 @@ function soakFor(duration: string): boolean {
   const run = (seed: number, scene: Scene): string | undefined => runSeed(seed, { scene }).violation;
   for (const { world, seed, violation } of soak({ worlds, firstSeed, ms, run, nowMs: () => performance.now() })) {
     seeds.set(world, (seeds.get(world) ?? 0) + 1);
-    if (violation === undefined) continue;
-    commands.push(replayCommand(seed, world));
-    console.log(`${commands.at(-1)}\n  ${violation.split('\n')[0]?.slice(0, 300)}`);
+    if (violation !== undefined) commands.push(reportFailure(seed, world, violation));
   }
   const total = [...seeds.values()].reduce((sum, count) => sum + count, 0);
   console.log(`seeds: ${[...seeds].map(([name, count]) => `${count} ${name}`).join(', ')}`);
-  console.log([`${total - commands.length} seeds hold, ${commands.length} fail`, ...commands].join('\n'));
-  return commands.length === 0;
+  return reportVerdict(total, commands);
 }
 
 async function huntAll(): Promise<boolean> {
@@ -247,5 +264,5 @@ if (values.bugs || values.bug !== undefined) {
   if (from === undefined || to === undefined || !(from <= to)) {
     misused(`Seeds are a range A..B, not '${values.seeds ?? ''}'.`);
   }
-  sweep(from, to);
+  if (!sweep(from, to)) process.exit(1);
 }

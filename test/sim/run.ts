@@ -18,14 +18,15 @@ import { spacesOf } from './backends/draw.js';
 import { AccessChecks } from './checks/access.js';
 import { Authors } from './checks/authors.js';
 import {
-  checkCounters, checkLifts, checkMoney, checkNeeds, checkNoDoubleBooking, checkUndos, rowsAfter, Truth,
-  Violation,
+  checkCounters, checkLifts, checkMoney, checkNeeds, checkNoDoubleBooking, rowsAfter, Truth, Violation,
 } from './checks/checkers.js';
+import { emptyCoverage, type Coverage } from './checks/coverage.js';
 import { checkDevices } from './checks/devices.js';
 import { checkErasedDevices } from './checks/erased-devices.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
+import { countRequests, UndoChecks } from './checks/repeats.js';
 import { ServiceCheck } from './checks/service.js';
 import { checkText } from './checks/text.js';
 import { TimestampChecks } from './checks/timestamps.js';
@@ -45,9 +46,7 @@ import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
-import {
-  drawSwarm, forgetsNothing, remembersReissues, surelyKept, type Scene, type Swarm,
-} from './swarm.js';
+import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
 import { Network, userNamed } from './world/network.js';
 import { Random } from './world/random.js';
 import { World } from './world/world.js';
@@ -67,8 +66,8 @@ export interface RunResult {
   readonly events: number;
   readonly mutations: number;
   readonly commits: number;
-  /** How many updates were applied twice because the server had forgotten the first copy. */
-  readonly doneAgain: number;
+  /** How much the checks with exceptions have examined, and how much they have excused. */
+  readonly coverage: Coverage;
   /** How many reads of the past were answered. */
   readonly pastReads: number;
   /** The steps of regroupings at which a node was killed. */
@@ -124,15 +123,15 @@ class Run {
   readonly #files: FileWorld | undefined;
   readonly #keep: KeepWorld | undefined;
   readonly #parts: readonly Part[];
+  readonly #coverage = emptyCoverage();
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
     const network = new Network(world, { random: random.fork('network'), faults: swarm.network });
-    const options = { isOnce: remembersReissues(swarm), keptEntries: surelyKept(swarm) };
     const access = swarm.members && new AccessChecks(world);
     const truths = new Map([...swarm.spaces, ...spacesOf(swarm.backends)].map((space) => [space, new Truth({
-      ...options,
+      keptEntries: surelyKept(swarm),
       // Backends call their mutations again with the same arguments.
-      ...(!swarm.spaces.includes(space) && { isOnce: false }),
+      hasUniqueArgs: swarm.spaces.includes(space),
       onEmptied: (csn) => access?.emptied(space, csn),
       onChosen: (entry) => {
         access?.chosen(space, entry);
@@ -151,7 +150,8 @@ class Run {
         world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
       }),
-      orders: new Map(hasReads(swarm) ? swarm.spaces.map((space) => [space, new OrderHistory(events)]) : []),
+      orders: new Map(swarm.spaces.map((space) => [space, new OrderHistory(events)])),
+      undos: new UndoChecks(),
     };
     this.#devices = swarm.serverless && new Devices(this.#setting, swarm.serverless);
     this.#programs = new Programs(this.#setting);
@@ -188,7 +188,7 @@ class Run {
     return {
       mutations: this.#programs.mutations + this.#browsers.mutations,
       commits: sum(({ entries }) => entries.length),
-      doneAgain: sum(({ doneAgain }) => doneAgain),
+      coverage: this.#coverage,
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
@@ -226,15 +226,12 @@ class Run {
     this.#checkKeeping();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
+    for (const truth of this.#setting.truths.values()) countRequests(truth, this.#coverage['no request is applied twice']);
     if (swarm.money.gifts > 0) {
       const { truths, orders, parts, moments, timestamps } = this.#setting;
       checkMoney(truths);
       parts.check();
-      // A restored server begins again with older rows, and a deleted space with none. And if the
-      // servers may forget that they have an update, its value may be in a list twice.
-      const isOnce = remembersReissues(swarm) && [...truths.values()].every(({ doneAgain }) => doneAgain === 0);
-      const isWhole = swarm.restore === undefined && [...truths.values()].every(({ deletions }) => deletions.length === 0);
-      if (isWhole && isOnce) moments.check(truths, orders, timestamps.areAllBound);
+      moments.check(truths, orders, timestamps.areAllBound, this.#coverage['strict serializability']);
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
@@ -311,30 +308,15 @@ class Run {
   }
 
   #checkOrder(space: string): void {
-    const { swarm, orders } = this.#setting;
+    const { swarm, orders, undos } = this.#setting;
     const truth = truthOf(this.#setting, space);
     const rows = rowsAfter(truth.entries);
     checkNoDoubleBooking(rows, `the order of ${space}`);
     checkCounters(truth, rows);
     checkText(truth, space);
     checkLifts(rows, this.#servers.isUpgraded);
-    const hasBrowsers = swarm.browsers.count > 0;
-    if (!hasBrowsers) checkNeeds(truth);
-    if (remembersUndos(swarm) && !truth.wasErased) checkUndos(truth, hasBrowsers);
-    orders.get(space)?.check(truth);
+    checkNeeds(truth);
+    undos.check(truth, this.#coverage['an update is undone once']);
+    orders.get(space)?.check(truth, this.#coverage['linearizable reads'], swarm.serverless !== undefined);
   }
 }
-
-/**
- * True if the run checks that reads are linearizable. That is only possible if the server is never
- * restored, and if no copied replica or file makes it unclear who wrote an update.
- */
-const hasReads = ({ programs: { readEveryMs, isCopied, files }, restore }: Swarm): boolean =>
-  readEveryMs > 0 && !isCopied && files.everyMs === 0 && restore === undefined;
-
-/** True if neither a replica nor the server forgets that an update was undone. */
-const remembersUndos = (swarm: Swarm): boolean => {
-  const { programs, browsers, keptEntries, restore } = swarm;
-  const areProgramsSure = programs.count === 0 || (forgetsNothing(swarm) && restore === undefined);
-  return areProgramsSure && (browsers.count === 0 || keptEntries >= 1_000);
-};

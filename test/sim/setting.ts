@@ -8,6 +8,7 @@ import type { Truth } from './checks/checkers.js';
 import type { Moments } from './checks/moments.js';
 import type { OrderHistory } from './checks/order-history.js';
 import type { Parts } from './checks/parts.js';
+import type { UndoChecks } from './checks/repeats.js';
 import type { TimestampChecks } from './checks/timestamps.js';
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { ServingEngine } from '../../packages/server/src/engine/engine.js';
@@ -41,6 +42,7 @@ export interface Setting {
   readonly truths: Map<string, Truth>;
   /** For each space, a record of its updates and reads, to check that they are linearizable. */
   readonly orders: ReadonlyMap<string, OrderHistory>;
+  readonly undos: UndoChecks;
   /** The reads that have shown several spaces as of one moment. */
   readonly moments: Moments;
   /** Checks the timestamps of all groups. */

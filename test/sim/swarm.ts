@@ -79,6 +79,11 @@ export interface Scene extends SharingScene {
   readonly keep?: number;
   /** 1: there is no server, and a device is the primary (serverless/). */
   readonly serverless?: number;
+  /**
+   * 1: all programs and tabs make linearizable reads. Otherwise only the programs around several
+   * servers do. It is the default if the seed draws everything.
+   */
+  readonly reads?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -324,6 +329,8 @@ export interface BrowserSwarm {
   readonly alone: number;
   /** Probability that all other tabs undo the last update at the moment when one tab freezes. */
   readonly undos: number;
+  /** How often one of the tabs of a profile makes a linearizable read. */
+  readonly readEveryMs: number;
 }
 
 /** Faults of the store in which a replica saves its data. */
@@ -477,7 +484,7 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     : scene.backends === 1 ? drawWithBackends : drawAll;
   const bare = draw(random, scene);
   const all = scene.backends === 1 ? plusBackends(bare, random, scene) : bare;
-  const drawn = all.database === undefined ? all : slowedDown(all);
+  const drawn = withReads(all.database === undefined ? all : slowedDown(all), random, scene);
   const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, keep, serverless, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
@@ -494,6 +501,19 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     sharing: drawn.sharing && { ...drawn.sharing, ...sharing },
     members: drawn.members && { ...drawn.members, ...members },
     database: drawn.database && { ...drawn.database, ...database },
+  };
+}
+
+/** Reads change the timing of a run, and planted bugs are bound to the seeds of their scenes. */
+function withReads(swarm: Swarm, random: Random, scene: Scene): Swarm {
+  const { reads = Number(Object.keys(scene).length === 0) } = scene;
+  if (reads === 0) return swarm;
+  const { programs, browsers } = swarm;
+  const readEveryMs = random.fork('reads').pick([700, 2_000]) * Math.max(1, programs.count / 4);
+  return {
+    ...swarm,
+    programs: { ...programs, readEveryMs: programs.readEveryMs || readEveryMs },
+    browsers: { ...browsers, readEveryMs },
   };
 }
 
@@ -867,7 +887,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;
@@ -1113,7 +1133,7 @@ function drawBrowsers(random: Random, { count, tabsMax, restore }: BrowserRun): 
   // lost its store cannot say which updates the server has lost.
   const mayBeDeleted = freezeEveryMs === 0 && leaveEveryMs === 0 && restore === undefined;
   return {
-    count, tabsMax, freezeEveryMs, leaveEveryMs,
+    count, tabsMax, freezeEveryMs, leaveEveryMs, readEveryMs: 0,
     disk: drawDisk(random),
     store: {
       fullEveryMs: random.maybe(0.3, 4_000),
@@ -1156,19 +1176,6 @@ export const forgetsNothing = (swarm: Swarm): boolean =>
  */
 export const learnsOutcomes = (swarm: Swarm): boolean =>
   forgetsNothing(swarm) && swarm.programs.files.everyMs === 0;
-
-/**
- * True if replicas remember which updates got new ids.
- *
- * After a power failure, a replica may have forgotten it. It learns of the new ids from the commits
- * of these updates, but not if it receives all rows instead. The same can happen after a crash if
- * the disk was full, so that updates were sent before they were saved.
- */
-export const remembersReissues = (swarm: Swarm): boolean => {
-  const { powerLoss, store } = swarm.programs;
-  const forgets = powerLoss > 0 || store.fullEveryMs > 0;
-  return !forgets || (swarm.keptEntries >= 1_000 && swarm.restore === undefined);
-};
 
 /**
  * True if a bundle may show updates that are lost. A replica has written them into the bundle, and

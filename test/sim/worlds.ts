@@ -7,11 +7,11 @@ const APP_CODE = { stopsCode: 0.03, indexUnits: 1, firstLoadChars: 1 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
-  node: { servers: 1, browsers: 0 },
-  tabs: { servers: 1, programs: 0 },
-  mesh: { servers: 1, browsers: 0, peers: 1 },
+  node: { servers: 1, browsers: 0, reads: 1 },
+  tabs: { servers: 1, programs: 0, reads: 1 },
+  mesh: { servers: 1, browsers: 0, peers: 1, reads: 1 },
   healing: HEALING,
-  combined: { combined: 1 },
+  combined: { combined: 1, reads: 1 },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
@@ -22,9 +22,9 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
   presence: { presence: 1 },
-  text: { text: 1 },
+  text: { text: 1, reads: 1 },
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },
-  serverless: { serverless: 1 },
+  serverless: { serverless: 1, reads: 1 },
 };

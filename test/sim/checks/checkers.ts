@@ -33,10 +33,10 @@ function must(condition: boolean, promise: string, what: () => string): void {
 
 export interface TruthOptions {
   /**
-   * True if no update may be applied twice. False in runs in which replicas can forget that they
-   * gave an update a new id (docs/guarantees.md). Default: true.
+   * False if users call a mutation again with the same arguments. Then only its first id tells one
+   * request from another. Default: true.
    */
-  readonly isOnce?: boolean;
+  readonly hasUniqueArgs?: boolean;
   /** The server's log keeps at least this many of the newest commits. Default: all. */
   readonly keptEntries?: number;
   /** Called with each new commit. */
@@ -71,11 +71,15 @@ export class Truth {
   readonly #options: TruthOptions;
   /** How many commits there were when the server was started last. */
   #wokeAt = 0;
+  /** For each csn: the last commit that the server may have forgotten by then. */
+  #forgottenCsns: { readonly ofMarked: number; readonly ofOthers: number }[] = [];
+  /** The commits that were checked for being the repetition of an earlier request. */
+  readonly requests: CommitEntry[] = [];
   /**
-   * How many updates were applied twice. That is allowed only if the server may have forgotten the
-   * first copy of the update.
+   * Those of them that were applied a second time. That is allowed only if the server may have
+   * forgotten the first copy of the update.
    */
-  doneAgain = 0;
+  readonly repeated = new Set<CommitEntry>();
   /**
    * True if an operator deleted the history of the space. Then clients that were offline never
    * learn the outcomes of their updates.
@@ -116,7 +120,7 @@ export class Truth {
    */
   restoredTo(csn: number, history: string): Truth {
     const restored = new Truth(this.#options);
-    restored.#wokeAt = this.#wokeAt;
+    restored.#forgottenCsns = this.#forgottenCsns.slice(0, csn + 1);
     this.#options.onEmptied?.(0);
     for (const [before, entry] of this.entries.slice(0, csn).entries()) {
       const erasure = this.#erasures.get(before);
@@ -124,9 +128,24 @@ export class Truth {
       if (restored.entries.length === before) restored.chosen(entry, 0);
     }
     restored.formers = [{ history, truth: this }, ...this.formers];
-    restored.doneAgain = this.doneAgain;
     for (const half of this.reportedHalves) if (half <= csn) restored.reportedHalves.add(half);
+    // The server that begins this history has only what it finds in its log.
+    restored.woke();
     return restored;
+  }
+
+  /** This history and all the others. */
+  get histories(): readonly Truth[] {
+    return [this, ...this.formers.map(({ truth }) => truth)];
+  }
+
+  /** How many commits the two histories have in common. */
+  sharedWith(other: Truth): number {
+    // Each history makes its own objects for the commits of an erasure.
+    const isOwnObject = ({ user }: CommitEntry): boolean => user === null;
+    const parting = this.entries.findIndex((entry, index) =>
+      entry !== other.entries[index] && !(isOwnObject(entry) && canonical(entry) === canonical(other.entries[index])));
+    return parting < 0 ? this.entries.length : parting;
   }
 
   /**
@@ -148,7 +167,7 @@ export class Truth {
 
   /** True if the update was ever committed, even under a new id. `key` is its first id. */
   everBorn(key: string): boolean {
-    return [this, ...this.formers.map(({ truth }) => truth)]
+    return this.histories
       .some(({ entries }) => entries.some((entry) => updateKey(entry.id) === key || firstIdOf(entry) === key));
   }
 
@@ -157,7 +176,7 @@ export class Truth {
    * the answer is true.
    */
   toldOfWork(id: string, kind: Transacted<unknown>['kind'], client: string): void {
-    const all = [this, ...this.formers.map(({ truth }) => truth)];
+    const all = this.histories;
     must(all.some((truth) => truth.#workDone.has(id)), '`transact` tells the truth', () =>
       `${client} was told that ${id} is ${kind}`);
     if (kind !== 'applied') return;
@@ -202,6 +221,11 @@ export class Truth {
     must(entry.csn === this.entries.length + 1, 'commits are numbered without gaps', () => `${entry.csn} after ${this.entries.length}`);
     const key = updateKey(entry.id);
     must(!this.csnByUpdate.has(key), 'an update is committed once', () => `${key} at ${this.csnByUpdate.get(key)} and ${entry.csn}`);
+    const { keptEntries = Infinity } = this.#options;
+    this.#forgottenCsns[entry.csn] ??= {
+      ofMarked: Math.max(this.#wokeAt - keptEntries, this.erasedEntries.length),
+      ofOthers: Math.max(this.entries.length - keptEntries, this.erasedEntries.length),
+    };
     if (!this.isImporting) {
       this.#mustFollowItsReplica(entry);
       this.#mustFollowItsContext(entry);
@@ -266,7 +290,7 @@ export class Truth {
   asked(call: Call): readonly CommitEntry[] {
     // The commit has no arguments if the author had lost the right to write.
     const wishes = [...new Set([wishOf(call), wishOf({ ...call, args: null })])];
-    return [this, ...this.formers.map(({ truth }) => truth)]
+    return this.histories
       .flatMap((truth) => wishes.flatMap((wish) => truth.#byWish.get(wish) ?? []));
   }
 
@@ -301,18 +325,19 @@ export class Truth {
     // The log does not keep the arguments of `transact`. `#noteWork` checks these updates.
     if (entry.body?.name === TRANSACT || entry.body?.name === FILES || isOfCopy(entry)) return;
     const key = updateKey(entry.id);
-    const wish = entry.body === undefined ? '' : wishOf({ ...entry.body, id: entry.id });
+    const args = this.#options.hasUniqueArgs === false ? { args: null } : {};
+    const wish = entry.body === undefined ? '' : wishOf({ ...entry.body, ...args, id: entry.id });
     const others = this.#byWish.get(wish) ?? [];
     const other = others.at(-1);
     this.#byWish.set(wish, [...others, entry]);
-    // An undo may be applied twice: a replica that forgets that it has undone an update may undo it
-    // again.
-    if (this.#options.isOnce === false || entry.body?.needs?.undoes !== undefined) return;
+    // Two undos of one update have the same arguments. repeats.ts checks them.
+    if (entry.body?.needs?.undoes !== undefined) return;
+    if (entry.user !== null && entry.of === undefined) this.requests.push(entry);
     // If an update arrives a second time under another id, the server commits the second copy, too,
     // but this commit must change no row.
     const isIdle = entry.effects.length === 0 && canonical(entry.outcome) === canonical(other?.outcome);
-    if (other !== undefined && !isIdle && this.#mayBeForgotten(other, entry)) {
-      this.doneAgain += 1;
+    if (other !== undefined && !isIdle && this.mayHaveMissed(other, entry)) {
+      this.repeated.add(entry);
       return;
     }
     must(other === undefined || isIdle, 'no request is applied twice', () =>
@@ -325,13 +350,18 @@ export class Truth {
    * that, and for all other updates, it must find the first copy in its log, which an operator may
    * have erased.
    */
-  #mayBeForgotten(first: CommitEntry, again: CommitEntry): boolean {
-    const { keptEntries = Infinity } = this.#options;
+  mayHaveMissed(first: CommitEntry, again: CommitEntry): boolean {
+    if (firstIdOf(first) !== firstIdOf(again)) return false;
     // Peers may carry an update for long, so the server stores its first id if it had a key.
-    if (first.body?.formerly !== undefined && isOfKey(first.body.formerly.replica) && !this.wasErased) return false;
-    const isMarked = first.body?.formerly !== undefined || first.body?.rescued === true;
-    const knownFrom = (isMarked ? this.#wokeAt : this.entries.length) - keptEntries;
-    return firstIdOf(first) === firstIdOf(again) && first.csn <= Math.max(knownFrom, this.erasedEntries.length);
+    const { formerly, rescued = false } = first.body ?? {};
+    if (formerly !== undefined && isOfKey(formerly.replica) && first.csn > this.erasedEntries.length) return false;
+    if (formerly !== undefined || rescued) return this.mayHaveForgotten(first, again);
+    return first.csn <= (this.#forgottenCsns[again.csn]?.ofOthers ?? 0);
+  }
+
+  /** The same for a commit that the server remembers until it is restarted, such as an undo. */
+  mayHaveForgotten(first: CommitEntry, again: CommitEntry): boolean {
+    return first.csn <= (this.#forgottenCsns[again.csn]?.ofMarked ?? 0);
   }
 
   #mustFollowItsReplica(entry: CommitEntry): void {
@@ -691,35 +721,13 @@ export function checkLifts(rows: RowsByTable, isAllLifted: boolean): void {
 }
 
 /**
- * Checks that each update is undone only once. If the undo was rejected, the update may be undone
- * again. `mayRepeat` is for runs in which two tabs may undo the same update without knowing of each
- * other. Then the second undo must change nothing.
- */
-export function checkUndos({ entries }: Truth, mayRepeat = false): void {
-  const undone = new Map<string, string>();
-  for (const entry of entries) {
-    const { id, body, effects, outcome } = entry;
-    const undoes = body?.needs?.undoes;
-    if (undoes === undefined || outcome.kind === 'rejected') continue;
-    const other = undone.get(updateKey(undoes));
-    // The same undo may arrive again under a new id. That commit changes nothing either.
-    if (effects.length === 0 && (mayRepeat || other === firstIdOf(entry))) continue;
-    must(other === undefined, 'an update is undone once', () =>
-      `${updateKey(undoes)} by ${other} and ${updateKey(id)}`);
-    undone.set(updateKey(undoes), firstIdOf(entry));
-  }
-}
-
-/**
  * Checks updates that depend on other updates. If one of these was rejected, the update must be
  * rejected, too, with the code that its mutation chose. No other update may be rejected with such a
  * code.
  */
 export function checkNeeds(truth: Truth): void {
   const { entries, csnByUpdate } = truth;
-  // If an update was applied twice, the second copy may have another outcome than the first, and
-  // other updates may depend on either copy.
-  if (truth.doneAgain > 0) return;
+  const repeated = new Set([...truth.repeated].map(firstIdOf));
   const csnByFirst = new Map(entries.map((entry) => [firstIdOf(entry), entry.csn]));
   for (const entry of entries) {
     const { id, outcome, body } = entry;
@@ -736,6 +744,9 @@ export function checkNeeds(truth: Truth): void {
     const isByNeeds = code.startsWith('dependency-');
     const needed = needs === undefined ? [] : [...neededBy(needs)]
       .map(updateKey).map((key) => entries[(csnByUpdate.get(key) ?? csnByFirst.get(key) ?? 0) - 1]);
+    // If an update was applied twice, the second copy may have another outcome than the first, and
+    // other updates may depend on either copy.
+    if (needed.some((one) => one !== undefined && repeated.has(firstIdOf(one)))) continue;
     const isRefused = needed.some((entry) => entry?.outcome.kind === 'rejected');
     // The server may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.

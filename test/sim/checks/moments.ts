@@ -3,22 +3,31 @@
  * agrees with what each of them has read, and with the time at which people heard of them. Reads of
  * several spaces must show one moment of this order. Reads of the past must show older moments of
  * the same order, and always the same rows for the same moment.
+ *
+ * After a restore or a take-over, each history is checked by itself.
  */
+import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { History, type EventCounter, type OpenOperation } from '../../checkers/history.js';
-import {
-  AT_LAST, listName, readOf, transactionsFrom, type Found, type List, type Span,
-} from '../../checkers/list-workload.js';
-import { findSnapshotFault, type Update } from '../../checkers/snapshots.js';
-import { checkTransactions, type Transaction } from '../../checkers/transactions.js';
-import { rowsAfter, Violation, type Truth } from './checkers.js';
-import type { OrderHistory } from './order-history.js';
+import type { Span } from '../../checkers/list-workload.js';
+import { findSnapshotFault } from '../../checkers/snapshots.js';
+import { checkTransactions } from '../../checkers/transactions.js';
+import { Violation, type Truth } from './checkers.js';
+import { count, type Tally } from './coverage.js';
+import type { OrderHistory, Shown } from './order-history.js';
+import { ONE_ORDER, Transactions, type Described } from './transactions.js';
 
 /** What a read of one or several spaces has shown. */
 export interface Moment {
-  /** The list of each space, by its `listName`. Empty: the read did not look at them. */
+  /** The values of the list of each space. Empty: the read did not look at them. */
   readonly lists: ReadonlyMap<string, readonly string[]>;
-  /** The csn of each space. */
-  readonly csns: Readonly<Record<string, number>>;
+  readonly shown: ReadonlyMap<string, Shown>;
+}
+
+type Truths = ReadonlyMap<string, Truth>;
+type Orders = ReadonlyMap<string, OrderHistory>;
+
+interface Read extends Moment, Span {
+  readonly name: string;
 }
 
 type Lists = Moment['lists'];
@@ -53,32 +62,57 @@ export class Moments {
    * `isPastSure`: the servers always knew the time. Otherwise the timestamps of different groups
    * may have the wrong order, and reads of the past may show only a part of an update.
    */
-  check(
-    truths: ReadonlyMap<string, Truth>, orders: ReadonlyMap<string, OrderHistory>, isPastSure: boolean,
-  ): void {
-    const reads = this.#history.operations().flatMap(({ client, output, askedAt, answeredAt }) =>
+  check(present: Truths, orders: Orders, isPastSure: boolean, tally: Tally): void {
+    const reads = this.#history.operations().flatMap(({ client, output, askedAt, answeredAt }): Read[] =>
       (output === undefined ? [] : [{ name: `the read of ${client} at ${askedAt}`, ...output, askedAt, answeredAt }]));
-    const pasts = !isPastSure ? [] : this.#pasts.operations().flatMap(({ client, input: atMs, output: lists, answeredAt }) =>
+    const pasts = this.#pasts.operations().flatMap(({ client, input: atMs, output: lists, answeredAt }): PastRead[] =>
       (lists === undefined ? [] : [{ name: `the read of ${client} as of ${atMs}`, atMs, lists, askedAt: -1, answeredAt }]));
-    mustGrow(pasts);
-    const spans = new Map(Array.from(truths, ([space, truth]) => [space, orders.get(space)?.spans(truth)]));
-    const updates = [...truths].flatMap(([space, { entries }]) => entries.flatMap((entry): Update[] => {
-      if (entry.of !== undefined) return [];
-      const { askedAt = -1, answeredAt = Infinity } = spans.get(space)?.get(entry.csn) ?? {};
-      return [{ name: `commit ${entry.csn} of ${space}`, commits: { [space]: entry.csn, ...entry.parts }, askedAt, answeredAt }];
-    }));
-    const fault = findSnapshotFault(updates, reads.map(({ csns: upTo, ...read }) => ({ ...read, upTo })));
-    if (fault !== undefined) throw new Violation('a read shows one moment', `${fault.name}: ${fault.words}`);
-    const verdict = checkTransactions([
-      ...appendsIn(truths, spans),
-      ...[...reads, ...pasts].filter(({ lists }) => lists.size > 0)
-        .map(({ name, lists, ...span }) => readOf(name, lists, span)),
-    ]);
-    if (verdict.kind === 'violation') throw new Violation('updates over several spaces have one order', verdict.words);
+    if (isPastSure) mustGrow(pasts);
+    // An update belongs to all histories that begin after it. A take-over may keep it without what
+    // it has read in another space, so its reads must be possible in only one of them.
+    const best = new Map<CommitEntry | Read | PastRead, Described>();
+    for (const truths of historiesOf(present)) {
+      const own = reads.filter(({ shown }) => [...shown].every(([space, { history }]) => history === truths.get(space)));
+      for (const [item, described] of checkHistory(truths, orders, own, truths === present && isPastSure ? pasts : [])) {
+        if ((best.get(item)?.reads ?? 'impossible') === 'impossible') best.set(item, described);
+      }
+    }
+    for (const { transaction, reads: found } of best.values()) {
+      if (found === 'impossible') throw new Violation(ONE_ORDER, `${transaction.name} has read values that its list never had`);
+      count(tally, found === 'unclear' ? 'it read an empty list, before or after the deletion of that space' : undefined);
+    }
+    for (const read of reads) if (read.lists.size > 0 && !best.has(read)) count(tally, 'it showed spaces of two histories');
+    for (const past of pasts) if (!best.has(past)) count(tally, 'it read the past in a run in which a clock was unbound');
   }
 }
 
-interface PastRead {
+/** All spaces begin a new history together. */
+function historiesOf(present: Truths): readonly Truths[] {
+  const names = new Set([...present.values()].flatMap(({ formers }) => formers.map(({ history }) => history)));
+  return [present, ...Array.from(names, (name) => new Map(Array.from(present, ([space, truth]) => [space, truth.of(name)])))];
+}
+
+/** Returns the updates and reads of this history that use several spaces. */
+function checkHistory(
+  truths: Truths, orders: Orders, reads: readonly Read[], pasts: readonly PastRead[],
+): (readonly [CommitEntry | Read | PastRead, Described])[] {
+  const all = new Transactions(truths, (space, truth) => orders.get(space)?.spans(truth));
+  const csnsOf = ({ shown }: Read): Record<string, number> => Object.fromEntries(Array.from(shown, ([space, { csn }]) => [space, csn]));
+  const fault = findSnapshotFault(all.updates, reads.map((read) => ({ ...read, upTo: csnsOf(read) })));
+  if (fault !== undefined) throw new Violation('a read shows one moment', `${fault.name}: ${fault.words}`);
+  const updates = all.updates.map((update) => [update.entry, all.ofUpdate(update)] as const);
+  const readers = [
+    ...reads.filter(({ lists }) => lists.size > 0).map((read) => [read, all.ofRead(read, read.lists, csnsOf(read))] as const),
+    ...pasts.map((past) => [past, all.ofRead(past, past.lists)] as const),
+  ];
+  const verdict = checkTransactions([...[...updates, ...readers].map(([, { transaction }]) => transaction), all.lastRead]);
+  if (verdict.kind === 'violation') throw new Violation(ONE_ORDER, verdict.words);
+  const isOverSpaces = ({ parts, effects }: CommitEntry): boolean =>
+    parts !== undefined || effects.some(({ table, row }) => table === 'found' && row !== null);
+  return [...updates.filter(([entry]) => isOverSpaces(entry)), ...readers];
+}
+
+interface PastRead extends Span {
   readonly name: string;
   readonly atMs: number;
   readonly lists: Lists;
@@ -93,29 +127,13 @@ function mustGrow(reads: readonly PastRead[]): void {
   inOrder.forEach((read, index) => {
     const before = inOrder[index - 1];
     if (before === undefined) return;
-    for (const [list, values] of read.lists) {
-      const earlier = before.lists.get(list) ?? [];
+    for (const [space, values] of read.lists) {
+      const earlier = before.lists.get(space) ?? [];
       const isSame = values.slice(0, earlier.length).join() === earlier.join() &&
         (before.atMs < read.atMs || values.length === earlier.length);
       if (isSame) continue;
       throw new Violation('the past does not change',
-        `${list} has ${values.join()} in ${read.name}, but ${earlier.join()} in ${before.name}`);
+        `the list of ${space} has ${values.join()} in ${read.name}, but ${earlier.join()} in ${before.name}`);
     }
   });
-}
-
-function appendsIn(
-  truths: ReadonlyMap<string, Truth>, spans: ReadonlyMap<string, ReadonlyMap<number, Span> | undefined>,
-): readonly Transaction[] {
-  const rows = new Map(Array.from(truths, ([space, { entries }]) => [space, rowsAfter(entries)]));
-  const lists = new Map([...rows].flatMap(([space, { list = [] }]) => list.map(([, row]) => {
-    // reason: rows of the simulated app's list table.
-    const { id, values } = row as List;
-    return [listName(space, id), values] as const;
-  })));
-  // reason: rows of the simulated app's table of what was found.
-  const found = [...rows.values()].flatMap(({ found = [] }) => found.map(([, row]) => row as Found));
-  const told = new Map([...truths].flatMap(([space, { entries }]) => entries.flatMap(({ csn, effects }) =>
-    effects.filter(({ table }) => table === 'found').map(({ row }) => [row?.['id'], spans.get(space)?.get(csn)] as const))));
-  return [...transactionsFrom(found, lists, (value) => told.get(value)), readOf('the last read', lists, AT_LAST)];
 }

@@ -61,7 +61,7 @@ export const LIST = 'list';
  */
 const again = (wish: unknown): string => `${String(wish)}-undo`;
 
-const wishOf = (args: unknown): unknown =>
+export const wishOf = (args: unknown): unknown =>
   // reason: the workload gives every mutation a wish (workload.ts).
   (args as { readonly wish?: unknown }).wish;
 

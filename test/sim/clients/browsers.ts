@@ -167,10 +167,12 @@ export class Browsers implements Part {
   #live(profile: Profile): void {
     const swarm = this.#swarm;
     const turmoil = this.#turmoil;
+    this.#setting.undos.hasTabs(profile.name);
     this.#openTab(profile);
     const anyTab = (which?: (tab: SimTab) => boolean): SimTab | undefined => this.#anyTab(profile, which);
     turmoil.every(this.#setting.swarm.mutateEveryMs, () => anyTab()?.write());
     turmoil.every(this.#setting.swarm.sharing?.closeEveryMs ?? 0, () => anyTab()?.openOrClose());
+    turmoil.every(swarm.readEveryMs, () => anyTab()?.read(this.#random));
     turmoil.every(swarm.openEveryMs, () => {
       if (profile.isAlone) this.#turnToAnother(profile);
       else if (this.#open(profile).length < swarm.tabsMax) this.#openTab(profile);

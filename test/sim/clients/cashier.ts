@@ -12,13 +12,13 @@ import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-sp
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { askPast } from '../../../packages/sdk/src/features/multi-space/machine/past-questions.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { listName, valuesIn } from '../../checkers/list-workload.js';
+import { valuesIn } from '../../checkers/list-workload.js';
 import { checkSum, Violation } from '../checks/checkers.js';
 import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import type { Process } from '../world/world.js';
 import { LIST, moneyIn, type app } from './app.js';
-import { spaceId } from './open-space.js';
+import { shownIn, spaceId } from './open-space.js';
 
 /**
  * How many different ids there are for swaps. There are so few that most of them are used several
@@ -59,7 +59,8 @@ export class Cashier {
 
   /** Reads the money and the lists of all spaces as of one moment, and checks the sum. */
   count(host: ReplicaHost<typeof app>): void {
-    const { setting: { swarm, moments }, process } = this.#parts;
+    const { setting, process } = this.#parts;
+    const { swarm, moments } = setting;
     const parts = this.#momentOf(host, swarm.spaces);
     const asked = moments.asked(process.name);
     const stop = whenTogether(parts, process.bound(({ rows, csns }: Moment) => {
@@ -67,8 +68,8 @@ export class Cashier {
         ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
       checkSum(found.map(({ euros }) => euros));
       asked.answered({
-        lists: new Map(found.map(({ space, values }) => [listName(space, LIST), values])),
-        csns: Object.fromEntries(csns),
+        lists: new Map(found.map(({ space, values }) => [space, values])),
+        shown: new Map(Array.from(csns, ([space, csn]) => [space, { ...shownIn(setting, space, parts.replicaOf(space)), csn }])),
       });
     }));
     process.clock.after(PATIENCE_MS, stop);
@@ -100,7 +101,7 @@ export class Cashier {
         const found = queryRows(parts, rows, (tx) => swarm.spaces.map((space) =>
           ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
         if (timestamps.areAllBound) checkSum(found.map(({ euros }) => euros));
-        asked.answered(new Map(found.map(({ space, values }) => [listName(space, LIST), values])));
+        asked.answered(new Map(found.map(({ space, values }) => [space, values])));
       },
       failed: (error) => {
         // This server keeps less, or has lost what it had.

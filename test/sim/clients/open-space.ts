@@ -3,6 +3,7 @@
  * commits that the servers chose.
  */
 import { updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import {
   checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, liftedRows, rowsAfter, SessionChecker,
@@ -10,8 +11,10 @@ import {
 } from '../checks/checkers.js';
 import { userNamed } from '../world/network.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
+import type { Shown } from '../checks/order-history.js';
 import { truthOf, type Setting } from '../setting.js';
 import { keepsFrames } from '../swarm.js';
+import type { Process } from '../world/world.js';
 import type { app, Version } from './app.js';
 import { Typist } from './typist.js';
 
@@ -54,6 +57,21 @@ export class OpenSpace {
     this.session = new SessionChecker(parts.viewer.name, this.truth);
     const { setting: { swarm, seeds, world }, viewer } = parts;
     this.typist = swarm.text && new Typist(viewer.name, this, seeds.fork(`typist ${viewer.name} ${name} ${world.events}`));
+  }
+
+  /** Makes a linearizable read, and records what it shows. */
+  read(machine: Pick<ReplicaMachine, 'read'>, process: Process, done?: () => void): void {
+    const { name, replica } = this;
+    const { orders, moments } = this.#setting;
+    const answered = orders.get(name)?.read(process.name);
+    // The read must also include what updates of other spaces did here.
+    const moment = moments.asked(process.name);
+    machine.read(spaceId(name), process.bound(() => {
+      const shown = shownIn(this.#setting, name, replica);
+      answered?.(shown);
+      moment.answered({ lists: new Map(), shown: new Map([[name, shown]]) });
+      done?.();
+    }));
   }
 
   /** Checks all commits that the client has received since the last call. */
@@ -134,9 +152,13 @@ export class OpenSpace {
   }
 
   get #truth(): Truth {
-    return truthOf(this.#setting, this.name).of(this.replica.head.history);
+    return shownIn(this.#setting, this.name, this.replica).history;
   }
 }
+
+/** The commits that a replica has at the moment. */
+export const shownIn = (setting: Setting, space: string, { head }: SpaceReplica<typeof app>): Shown =>
+  ({ history: truthOf(setting, space).of(head.history), csn: head.csn });
 
 /** Converts the server's rows to the version of the app that the client runs. */
 export const shownBy = ({ version }: Viewer, rows: RowsByTable): RowsByTable =>

@@ -28,7 +28,7 @@ import { appOf, type app, type Member, type Version } from './app.js';
 import { Cashier } from './cashier.js';
 import { forgetSpace } from './forgetting.js';
 import type { Nearby } from './nearby.js';
-import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
+import { countIn, OpenSpace, shownBy, shownIn, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
 import { withPresence } from './presences.js';
 import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
@@ -302,6 +302,7 @@ export class SimProgram implements Viewer, Customer {
 
   #forgot(): void {
     this.saved.clear();
+    this.#parts.setting.undos.forgot(this.process);
     this.#parts.setting.serverless()?.forgot(this.name);
   }
 
@@ -373,12 +374,13 @@ export class SimProgram implements Viewer, Customer {
     return receipt;
   }
 
-  #wrote({ name, session, replica }: OpenSpace, receipt: Receipt): void {
+  #wrote(open: OpenSpace, receipt: Receipt): void {
+    const { name, session, replica } = open;
     this.#parts.nearby?.wrote(this.process, name, receipt, replica);
     session.wrote(receipt);
     if (this.#host !== undefined) this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
-    this.#follow(name, receipt);
+    this.#follow(open, receipt);
     this.#made.push({ space: name, id: receipt.id });
   }
 
@@ -493,17 +495,7 @@ export class SimProgram implements Viewer, Customer {
   }
 
   readIn(name: string): void {
-    const replica = this.#spaces.get(name)?.open.replica;
-    const asked = this.#parts.setting.orders.get(name)?.read(this.name);
-    if (replica === undefined || asked === undefined) return;
-    // The read must also include what updates of other spaces did here.
-    const moment = this.#parts.setting.moments.asked(this.name);
-    this.#host?.machine.read(spaceId(name), this.process.bound(() => {
-      this.reads++;
-      const { csn } = replica.head;
-      asked.answered(`${csn}`);
-      moment.answered({ lists: new Map(), csns: { [name]: csn } });
-    }));
+    if (this.#host !== undefined) this.#spaces.get(name)?.open.read(this.#host.machine, this.process, () => this.reads++);
   }
 
   /** Swaps the money of two spaces. */
@@ -646,7 +638,7 @@ export class SimProgram implements Viewer, Customer {
       this.#spaces.set(name, space);
       this.#across?.opened(name, replica);
       for (const pending of replica.pending()) {
-        if (pending.own && pending.receipt !== undefined) this.#follow(name, pending.receipt);
+        if (pending.own && pending.receipt !== undefined) this.#follow(open, pending.receipt);
       }
       this.#checkNothingSavedIsGone(open);
       this.#look(space);
@@ -680,9 +672,9 @@ export class SimProgram implements Viewer, Customer {
    * Adds the update to `saved` as soon as it is saved. If the update gets a new id, that replaces
    * the old one.
    */
-  #follow(space: string, receipt: Receipt): void {
+  #follow({ name: space, replica }: OpenSpace, receipt: Receipt): void {
     const { setting } = this.#parts;
-    const first = updateKey(this.#spaces.get(space)?.open.replica.insides.state.held(receipt.id)?.firstId ?? receipt.id);
+    const first = updateKey(replica.insides.state.held(receipt.id)?.firstId ?? receipt.id);
     let noted: string | undefined;
     let isSaved = false;
     const note = (): void => {
@@ -706,7 +698,7 @@ export class SimProgram implements Viewer, Customer {
         setting.orders.get(space)?.forgotten(receipt);
         return;
       }
-      setting.orders.get(space)?.settled(receipt);
+      setting.orders.get(space)?.settled(receipt, shownIn(setting, space, replica).history);
       this.#parts.told(space);
     };
     note();

@@ -140,7 +140,7 @@ export class Programs implements Part {
     this.#drawer.readAll(this.#programs);
     for (const program of this.#programs) program.repeatSwaps();
     const [reader] = this.#programs;
-    if (reader === undefined || this.#setting.orders.size === 0) return;
+    if (reader === undefined || this.#swarm.readEveryMs === 0) return;
     this.#lastRead = { reader, answers: reader.reads };
     reader.withSpaces(this.#setting.swarm.spaces, () => reader.read());
   }
@@ -187,7 +187,7 @@ export class Programs implements Part {
   }
 
   #tellOthers(space: string, author: string): void {
-    if (!this.#setting.orders.has(space) || !this.#turmoil.isOn || !this.#gossip.chance(GOSSIP)) return;
+    if (this.#swarm.readEveryMs === 0 || !this.#turmoil.isOn || !this.#gossip.chance(GOSSIP)) return;
     const others = this.#programs.filter(({ name }) => name !== author);
     if (others.length === 0) return;
     const reader = this.#gossip.pick(others);

@@ -335,6 +335,7 @@ export class SimTab implements Viewer, Customer {
     this.mutations++;
     session.wrote(receipt);
     this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
+    this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#written.add(receipt);
     this.#follow(name, receipt);
     this.#parts.profile.lastMade = { space: name, receipt };
@@ -354,6 +355,11 @@ export class SimTab implements Viewer, Customer {
     } catch (error) {
       if (!(error instanceof OxbowError) || !CANNOT_UNDO.has(error.code)) throw error;
     }
+  }
+
+  /** Makes a linearizable read in one of the open spaces. */
+  read(random: Random): void {
+    if (this.canWrite && this.isReady) random.pick([...this.#spaces.values()]).open.read(this.#host.machine, this.process);
   }
 
   /** The user dismisses from the list of conflicts what a restored server has lost. */
@@ -533,7 +539,12 @@ export class SimTab implements Viewer, Customer {
    */
   #checkReceipt(space: string, receipt: Receipt, first: UpdateId): void {
     const truth = this.#truthOf(space);
-    if (receipt.outcome.kind !== 'unknown') return checkReceipt(truth, receipt);
+    const order = this.#parts.setting.orders.get(space);
+    if (receipt.outcome.kind !== 'unknown') {
+      order?.settled(receipt, truth.of(this.#host.machine.space(spaceId(space))?.head.history ?? ''));
+      return checkReceipt(truth, receipt);
+    }
+    order?.forgotten(receipt);
     const made = madeAs(first, receipt);
     if (everMadeIn(truth).has(made)) return;
     throw new Violation('a receipt tells the truth', `${made} is in no log, and settled at ${this.name}`);

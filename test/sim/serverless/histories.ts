@@ -42,7 +42,7 @@ export class Histories {
 
   constructor(setting: Setting) {
     this.#setting = setting;
-    this.#empty = new Map([...setting.truths, [GROUP_SPACE, new Truth({ isOnce: false })]]);
+    this.#empty = new Map([...setting.truths, [GROUP_SPACE, new Truth({ hasUniqueArgs: false })]]);
   }
 
   /** Call this when a database has got a history, with the data that it then has. */

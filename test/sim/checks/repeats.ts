@@ -1,0 +1,82 @@
+/**
+ * Checks that no update is undone twice, and counts how many requests were done twice. `Truth`
+ * checks the requests themselves, as they are committed.
+ *
+ * Two things guard against a repetition: the device remembers what it has done, and the server
+ * recognizes what it has committed. So a repetition is excused only if faults have hit both of
+ * them between the first commit and the second one (docs/failures.md).
+ */
+import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
+import { wishOf } from '../clients/app.js';
+import { userOf } from '../world/network.js';
+import type { Process } from '../world/world.js';
+import { firstIdOf, Violation, type Truth } from './checkers.js';
+import { count, type Tally } from './coverage.js';
+
+const FORGOTTEN = 'it came again when the server no longer kept its first commit';
+
+export function countRequests(truth: Truth, tally: Tally): void {
+  const { histories } = truth;
+  for (const entry of new Set(histories.flatMap(({ requests }) => requests))) {
+    count(tally, histories.some(({ repeated }) => repeated.has(entry)) ? FORGOTTEN : undefined);
+  }
+}
+
+export class UndoChecks {
+  /** When devices have lost writes, each by its own clock, which also dates its updates. */
+  readonly #losses: { readonly user: string; readonly at: number }[] = [];
+  readonly #usersWithTabs = new Set<string | null>();
+
+  /** Call this when a device has lost writes, among which an undo may have been. */
+  forgot(process: Process): void {
+    this.#losses.push({ user: userOf(process), at: process.clock.now() });
+  }
+
+  /** Two tabs can undo the same update before either hears of the other. */
+  hasTabs(user: string): void {
+    this.#usersWithTabs.add(user);
+  }
+
+  /** An undo that was rejected does not count, so its update may be undone again. */
+  check(truth: Truth, tally: Tally): void {
+    const counted = new Set<CommitEntry>();
+    for (const history of truth.histories) {
+      const lastUndos = new Map<string, CommitEntry>();
+      for (const entry of history.entries) {
+        const undone = undoneBy(entry);
+        if (undone === undefined) continue;
+        const first = lastUndos.get(undone);
+        lastUndos.set(undone, entry);
+        const excuse = first && this.#excuseOf(history, first, entry);
+        if (!counted.has(entry)) count(tally, excuse);
+        counted.add(entry);
+      }
+    }
+  }
+
+  /** Returns undefined if the second undo has changed nothing. */
+  #excuseOf(history: Truth, first: CommitEntry, again: CommitEntry): string | undefined {
+    const isSameUndo = firstIdOf(first) === firstIdOf(again);
+    if (isSameUndo || this.#mayBeUnaware(first, again)) {
+      if (again.effects.length === 0) return undefined;
+      if (isSameUndo ? history.mayHaveMissed(first, again) : history.mayHaveForgotten(first, again)) return FORGOTTEN;
+    }
+    throw new Violation('an update is undone once',
+      `${undoneBy(again)} by ${updateKey(first.id)} at csn ${first.csn} and ${updateKey(again.id)} at csn ${again.csn}`);
+  }
+
+  #mayBeUnaware(first: CommitEntry, again: CommitEntry): boolean {
+    const times = [first, again].map(({ body }) => body?.at ?? NaN);
+    return this.#usersWithTabs.has(again.user) || this.#losses.some(({ user, at }) =>
+      user === again.user && Math.min(...times) <= at && at <= Math.max(...times));
+  }
+}
+
+/**
+ * Names the update that a commit undoes. Its wish is a better name than its id, which may change,
+ * and which two updates may share. Only updates over several spaces lose their arguments.
+ */
+function undoneBy({ body, outcome }: CommitEntry): string | undefined {
+  if (body?.needs?.undoes === undefined || outcome.kind === 'rejected') return undefined;
+  return body.args === null ? updateKey(body.needs.undoes) : String(wishOf(body.args));
+}
