@@ -171,7 +171,7 @@ function sweep(from: number, to: number): boolean {
     if (result.violation === undefined) addCoverage(coverage, result.coverage);
     else commands.push(reportFailure(seed, values.world, result.violation));
     for (const key of ['mutations', 'commits'] as const) sum[key] += result[key];
-    for (const [what, count] of Object.entries(result.files ?? result.deeds)) counts.set(what, (counts.get(what) ?? 0) + count);
+    for (const [what, count] of Object.entries({ ...result.files, ...result.deeds })) counts.set(what, (counts.get(what) ?? 0) + count);
     for (const step of result.killedAt) kills.set(step, (kills.get(step) ?? 0) + 1);
     if ((seed - from + 1) % 100 === 0) console.log(`  ${seed - from + 1} seeds, ${sum.mutations} mutations`);
   }

@@ -3,9 +3,16 @@ import type { Random } from './world/random.js';
 
 export const FEATURES = [
   'rights from rows', 'files', 'jobs', 'feed', 'several spaces', 'closed spaces', 'restore',
-  'erasure', 'migration',
+  'erasure', 'migration', 'ordered lists', 'undo stack', 'workspaces',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
+
+export const hasFeature = ({ features }: { readonly features?: readonly Feature[] }, feature: Feature): boolean =>
+  features?.includes(feature) === true;
+
+/** An app has one access rule: that of workspaces, or that of members.ts. */
+export const withOneRule = (features: readonly Feature[]): readonly Feature[] =>
+  features.filter((feature) => feature !== 'workspaces' || !features.includes('rights from rows'));
 
 export function drawFeatures(random: Random): readonly Feature[] {
   const drawn = FEATURES.filter((feature) => random.fork(feature).chance(0.5));

@@ -23,6 +23,7 @@ import {
 import { emptyCoverage, type Coverage } from './checks/coverage.js';
 import { checkDevices } from './checks/devices.js';
 import { checkErasedDevices } from './checks/erased-devices.js';
+import { checkLists } from './checks/lists.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
@@ -34,6 +35,7 @@ import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Presences } from './clients/presences.js';
 import { Programs } from './clients/programs.js';
+import { hasFeature } from './combined.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
@@ -47,6 +49,8 @@ import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
+import { STAFF, WORKSPACE_SPACES } from './workspaces/app.js';
+import { Staff } from './workspaces/staff.js';
 import { Network, userNamed } from './world/network.js';
 import { Random } from './world/random.js';
 import { World } from './world/world.js';
@@ -76,7 +80,7 @@ export interface RunResult {
   readonly files: FileCounts | undefined;
   /** How many updates were committed from the files of nodes alone (keep/). */
   readonly keptUpdates?: number | undefined;
-  /** What people have done in a group without a server. */
+  /** What people have done in a group without a server, or in a workspace. */
   readonly deeds: Deeds;
   readonly log: readonly string[];
 }
@@ -122,21 +126,25 @@ class Run {
   readonly #backends: Backends | undefined;
   readonly #files: FileWorld | undefined;
   readonly #keep: KeepWorld | undefined;
+  readonly #staff: Staff | undefined;
   readonly #parts: readonly Part[];
   readonly #coverage = emptyCoverage();
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
     const network = new Network(world, { random: random.fork('network'), faults: swarm.network });
     const access = swarm.members && new AccessChecks(world);
-    const truths = new Map([...swarm.spaces, ...spacesOf(swarm.backends)].map((space) => [space, new Truth({
+    const hasStaff = hasFeature(swarm, 'workspaces');
+    const spaces = [...swarm.spaces, ...spacesOf(swarm.backends), ...hasStaff ? WORKSPACE_SPACES : []];
+    const truths = new Map(spaces.map((space) => [space, new Truth({
       keptEntries: surelyKept(swarm),
-      // Backends call their mutations again with the same arguments.
+      // Backends and the staff of a workspace call their mutations again with the same arguments.
       hasUniqueArgs: swarm.spaces.includes(space),
       onEmptied: (csn) => access?.emptied(space, csn),
       onChosen: (entry) => {
         access?.chosen(space, entry);
         this.#backends?.chosen(space, entry);
         this.#files?.checks.chosen(space);
+        this.#staff?.checks.chosen(space, entry);
       },
     })]));
     const events = new EventCounter();
@@ -160,12 +168,15 @@ class Run {
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
     this.#keep = swarm.keep && new KeepWorld(this.#setting, swarm.keep);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
-    const clients = (): readonly string[] =>
-      [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? []];
+    this.#staff = hasStaff ? new Staff(this.#setting) : undefined;
+    const clients = (): readonly string[] => [
+      ...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? [],
+      ...hasStaff ? STAFF : [],
+    ];
     this.#servers = this.#people() ?? (swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients));
-    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files]
+    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff]
       .filter((part) => part !== undefined);
   }
 
@@ -192,7 +203,7 @@ class Run {
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
-      deeds: this.#servers instanceof People ? this.#servers.deeds : {},
+      deeds: this.#servers instanceof People ? this.#servers.deeds : this.#staff?.checks.counts ?? {},
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }
@@ -241,7 +252,8 @@ class Run {
     const { swarm, truths } = this.#setting;
     if (swarm.features === undefined || ![...truths.values()].some(({ wasErased }) => wasErased)) return;
     this.#programs.restart();
-    checkErasedDevices(this.#setting, this.#programs.devices);
+    this.#browsers.restart();
+    checkErasedDevices(this.#setting, [...this.#programs.devices, ...this.#browsers.stores]);
     this.#settle();
   }
 
@@ -314,6 +326,7 @@ class Run {
     checkNoDoubleBooking(rows, `the order of ${space}`);
     checkCounters(truth, rows);
     checkText(truth, space);
+    checkLists(truth, space);
     checkLifts(rows, this.#servers.isUpgraded);
     checkNeeds(truth);
     undos.check(truth, this.#coverage['an update is undone once']);

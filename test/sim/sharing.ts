@@ -9,7 +9,7 @@ import type { Random } from './world/random.js';
 export interface SharingScene {
   /** 0: everybody may do everything. 1: some have only the right `w`. 2: also, rights end. */
   readonly rights?: number;
-  /** 1: an operator deletes spaces, unless the run has browsers or a restored server. */
+  /** 1: an operator deletes spaces. If the seed draws this, runs with browsers are spared. */
   readonly erasure?: number;
   /** 1: people carry files of unsynced updates, unless the app is upgraded. */
   readonly files?: number;

@@ -9,7 +9,7 @@
  */
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
 import { drawBackends, drawGrowth, type BackendSwarm, type RoleName } from './backends/draw.js';
-import { drawFeatures, type Feature } from './combined.js';
+import { drawFeatures, withOneRule, type Feature } from './combined.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
@@ -451,7 +451,7 @@ function drawWithPresence(random: Random, scene: Scene): Swarm {
   return { ...all, presence: true, programs: { ...all.programs, isCopied: false, runs: NO_RUNS } };
 }
 
-/** Text meets copies, tabs, peers, rights, restores, erasures, migrations and a group. */
+/** Text meets copies, tabs, peers, rights, restores, erasures, migrations and all servers. */
 const TEXT_SCENES: readonly Scene[] = [
   { servers: 1, programs: 3, browsers: 0 },
   { servers: 1, programs: 1, browsers: 2 },
@@ -460,6 +460,10 @@ const TEXT_SCENES: readonly Scene[] = [
   { servers: 1, combined: 1, features: ['restore', 'migration', 'closed spaces'] },
   { servers: 1, combined: 1, features: ['erasure', 'several spaces', 'rights from rows'] },
   { serverless: 1 },
+  { servers: 1, programs: 3, combined: 1, peers: 1, features: ['restore', 'erasure', 'several spaces'] },
+  { servers: 3, programs: 3, browsers: 0, partitions: 0, peers: 1 },
+  { servers: 3, programs: 2, browsers: 0, partitions: 2 },
+  { postgres: 1, programs: 2, browsers: 0, peers: 0 },
 ];
 
 function drawWithText(random: Random, scene: Scene): Swarm {
@@ -519,18 +523,19 @@ function withReads(swarm: Swarm, random: Random, scene: Scene): Swarm {
 
 /**
  * The features make the faults here, so most of the usual ones are left out. The checks can restore
- * only a single server. Those of tabs need all commits, so browsers meet no erasure.
+ * only a single server.
  */
 function drawCombined(random: Random, scene: Scene): Swarm {
   const dice = random.fork('around features');
-  const { features = drawFeatures(random.fork('features')) } = scene;
+  const features = withOneRule(scene.features ?? drawFeatures(random.fork('features')));
   const has = (feature: Feature): boolean => features.includes(feature);
   const isAlone = has('restore') || scene.servers === 1;
   const place = isAlone ? 'alone' : dice.pick(['alone', 'alone', 'partitions', 'database'] as const);
   const turmoilMs = scene.faults?.turmoilMs ?? dice.int(...COMBINED_MS) * (place === 'database' ? 2 : 1);
-  const mayBrowse = place === 'alone' && !has('erasure') && !(has('restore') && has('migration'));
+  const mayBrowse = place === 'alone' && !(has('restore') && has('migration'));
+  const browserDice = has('erasure') ? random.fork('tabs with erasure') : dice;
   const all = drawAll(random, {
-    ...AROUND[place], programs: dice.int(2, 4), browsers: mayBrowse ? dice.maybe(0.3, 1) : 0,
+    ...AROUND[place], programs: dice.int(2, 4), browsers: mayBrowse ? browserDice.maybe(0.3, 1) : 0,
     peers: 0, history: 0, outage: 'none', sharing: 1, files: 0,
     closing: Number(has('closed spaces')), erasure: Number(has('erasure')),
     ...(has('rights from rows') && { rights: 0 }), ...scene,
@@ -824,7 +829,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const titleChars = random.fork('titles').chance(database ? 0.05 : 0.15) ? 12_000 : 0;
   const sharing = counts.sharing > 0 ? drawSharing(random.fork('sharing'), scene) : undefined;
   const isLossy = database?.isSynchronous === false;
-  const eraseEveryMs = hasBrowsers || isLossy ? 0 : sharing?.eraseEveryMs;
+  const eraseEveryMs = (hasBrowsers && scene.erasure !== 1) || isLossy ? 0 : sharing?.eraseEveryMs;
   // Restore only a server that is alone, and only if no replica was copied. After a restore, a
   // replica and its copy would both give up their common id. And a backup undoes a deletion.
   const mayRestore = !isGroup && !isCopied && (eraseEveryMs ?? 0) === 0;
@@ -1027,8 +1032,7 @@ function drawServers(
     failEveryMs: random.maybe(0.2, 2_500),
     loseEveryMs: random.maybe(0.4, 700, 1_500),
     orderEveryMs,
-    // In runs with browsers, no operator deletes a space, because the checks of the tabs need its
-    // whole history.
+    // Tabs meet erasure only if the scene asks for it, as that of `combined` does.
     eraseEveryMs: hasBrowsers ? 0 : random.pick([0, 0, 700, 3_000]),
   };
 }

@@ -11,7 +11,7 @@ const LOOK_EVERY_MS = 1_000;
 /** The keys of these tables are random, so no other text contains them. */
 const MARKED_TABLES: ReadonlySet<string> = new Set(['booking', 'pin']);
 
-export function checkErasedDevices(setting: Setting, devices: readonly Device[]): void {
+export function checkErasedDevices(setting: Setting, devices: readonly Pick<Device, 'name' | 'user' | 'disk'>[]): void {
   const { world, rights, swarm: { spaces } } = setting;
   const deadline = world.now + RESTED_MS;
   const marks = spaces.map((space) => [space, marksOf(truthOf(setting, space))] as const);

@@ -28,6 +28,7 @@ function rowsOf(tx: SimTx): RowsByTable {
     list: tx.list.all().map((row) => [row.id, row] as const),
     found: tx.found.all().map((row) => [row.id, row] as const),
     member: tx.member.all().map((row) => [row.id, row] as const),
+    card: tx.card.all().map((row) => [row.id, row] as const),
     body: tx.body.all().map((row) => [row.id, row] as const),
   };
 }

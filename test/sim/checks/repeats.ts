@@ -7,7 +7,7 @@
  * them between the first commit and the second one (docs/failures.md).
  */
 import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
-import { wishOf } from '../clients/app.js';
+import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
 import { firstIdOf, Violation, type Truth } from './checkers.js';

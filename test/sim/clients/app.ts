@@ -12,6 +12,7 @@
  * - `post` writes a pin to other spaces, if a booking is there. `answer` depends on such a pin.
  * - `shift` moves a booking to another space. `invite` sets the right of a user to a site.
  * - `write` edits a shared text, which takes no edit while the counter `x` has certain totals.
+ * - `moveCard` and `pasteCard` change ordered lists (cards.ts).
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
 import { defineApp, mutation, reject, table, unchecked, type TableOf } from '@oxbow/sdk/model';
@@ -19,6 +20,10 @@ import { textMutation, textTable, type TextTable } from '@oxbow/sdk/text';
 import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
+import { hasFeature, type Feature } from '../combined.js';
+import { withWorkspaces } from '../workspaces/app.js';
+import { cardMutations, cardTables } from './cards.js';
+import { undoWishOf } from './wishes.js';
 
 export interface Booking {
   readonly id: string;
@@ -54,16 +59,6 @@ export interface Book extends Booking {
 export const HOURS = 6;
 /** The name of the list that each space has. */
 export const LIST = 'list';
-
-/**
- * The arguments of an undo. Each call of a mutation has a text `wish` that makes its arguments
- * unique, so an undo needs another one than the update that it undoes.
- */
-const again = (wish: unknown): string => `${String(wish)}-undo`;
-
-export const wishOf = (args: unknown): unknown =>
-  // reason: the workload gives every mutation a wish (workload.ts).
-  (args as { readonly wish?: unknown }).wish;
 
 /** Converts the arguments of `add` from version 1 of the app to version 2. */
 const lifted = ({ by = 0, ...args }: Add): Add => ({ ...args, amount: by });
@@ -160,6 +155,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
       found: table<Found>()({ key: 'id' }),
       member: table<Member>()({ key: 'id' }),
       body: textTable(),
+      ...cardTables,
     },
     mutations: {
       book: mutation({
@@ -168,7 +164,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, hour: a.hour, title: a.title }),
         alternatives: (a) => a.orElse.map((slot) => ({ ...a, ...slot })),
         merge: (_tx, a) => reject('room-taken', { room: a.room, hour: a.hour }),
-        inverse: (a) => ({ name: 'cancel', args: { id: a.id, wish: again(wishOf(a)) } }),
+        inverse: (a) => ({ name: 'cancel', args: { id: a.id, wish: undoWishOf(a) } }),
       }),
       firstFree: mutation({
         args: unchecked<{ id: string; room: string }>(),
@@ -199,7 +195,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         apply: (tx, a) => tx.booking.delete(a.id),
         inverse: (a, { before }) => {
           const row = before.booking.get(a.id);
-          return row && { name: 'book', args: { ...row, orElse: [], wish: again(wishOf(a)) } };
+          return row && { name: 'book', args: { ...row, orElse: [], wish: undoWishOf(a) } };
         },
       }),
       add: mutation({
@@ -214,7 +210,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         },
         inverse: (a) => ({
           name: 'add',
-          args: { id: a.id, [version === 1 ? 'by' : 'amount']: -amountOf(a), wish: again(a.wish) },
+          args: { id: a.id, [version === 1 ? 'by' : 'amount']: -amountOf(a), wish: undoWishOf(a) },
         }),
       }),
       pin: mutation({ args: unchecked<PinArgs>(), apply: pin, ifNeededIsRefused: 'reject' }),
@@ -266,6 +262,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
           (site === space ? tx : tx.in(site)).member.put({ id, right }),
       }),
       write,
+      ...cardMutations,
       brittle: mutation({
         args: unchecked<{ id: string }>(),
         apply: (tx, a) => {
@@ -283,6 +280,7 @@ const apps = { 1: app, 2: makeApp(2) } as const;
 export type Version = keyof typeof apps;
 
 const appsWithAccess = { 1: makeApp(1, true), 2: makeApp(2, true) } as const;
+const appsWithWorkspaces = { 1: withWorkspaces(apps[1]), 2: withWorkspaces(apps[2]) } as const;
 
 /** What a tab shows to the others in a run with presence. */
 export interface Shown {
@@ -293,15 +291,17 @@ export interface Shown {
 }
 export const SHOWN = unchecked<Shown>();
 
-type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>>;
+type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>> & {
+  readonly features?: readonly Feature[];
+};
 
-const plainOf = ({ members }: Kinds, version: Version): typeof app =>
-  (members === undefined ? apps : appsWithAccess)[version];
+const plainOf = (kinds: Kinds, version: Version): typeof app =>
+  (hasFeature(kinds, 'workspaces') ? appsWithWorkspaces : kinds.members === undefined ? apps : appsWithAccess)[version];
 
 const backendApps = new Map<string, BackendApp>();
 
 export function backendAppOf(kinds: Kinds, version: Version, lacked?: string): BackendApp {
-  const key = `${kinds.members === undefined} ${version} ${lacked}`;
+  const key = `${kinds.members === undefined} ${hasFeature(kinds, 'workspaces')} ${version} ${lacked}`;
   const made = backendApps.get(key) ?? withBackends(plainOf(kinds, version), lacked);
   backendApps.set(key, made);
   return made;

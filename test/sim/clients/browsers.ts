@@ -71,6 +71,11 @@ export class Browsers implements Part {
     return this.#tabs.filter(({ canWrite }) => canWrite);
   }
 
+  /** The disk of each profile. */
+  get stores(): readonly { name: string; user: string; disk: ProfileDisk }[] {
+    return this.#profiles.map(({ name, disk }) => ({ name, user: name, disk }));
+  }
+
   get mutations(): number {
     return this.#tabs.reduce((sum, tab) => sum + tab.mutations, this.#mutationsOfGone);
   }
@@ -96,6 +101,14 @@ export class Browsers implements Part {
       }
       this.#bringBack(profile);
       this.#mustOpen(profile);
+    }
+  }
+
+  /** Ends each browser, and opens one tab again. */
+  restart(): void {
+    for (const profile of this.#profiles) {
+      for (const tab of this.#open(profile)) this.#crash(tab);
+      this.#openTab(profile);
     }
   }
 

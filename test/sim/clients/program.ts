@@ -18,6 +18,7 @@ import { committedRows, tentativeRows } from '../checks/oracle.js';
 import { OwnCommits } from '../checks/own-commits.js';
 import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
+import { hasFeature } from '../combined.js';
 import { truthOf, type Setting } from '../setting.js';
 import { forgetsNothing, learnsOutcomes, programsKeepAll, showsGone } from '../swarm.js';
 import { userOf } from '../world/network.js';
@@ -31,7 +32,8 @@ import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, shownIn, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
 import { withPresence } from './presences.js';
-import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
+import { Undoer } from './undoer.js';
+import { CANNOT_UNDO, drawMutation, drawPlain, type Drawn } from './workload.js';
 
 /**
  * By how much the clock of a copied program differs from that of the original. Both may write
@@ -100,6 +102,7 @@ export class SimProgram implements Viewer, Customer {
   readonly #ownCommits: OwnCommits;
   #host: ReplicaHost<typeof app> | undefined;
   #across: AcrossView | undefined;
+  #undoer: Undoer | undefined;
   #isStarted = false;
   #spaces = new Map<string, ProgramSpace>();
   /** The spaces that the program has closed since its start. They must not go back in time. */
@@ -195,6 +198,12 @@ export class SimProgram implements Viewer, Customer {
       },
     });
     this.#host = host;
+    this.#undoer = !hasFeature(swarm, 'undo stack') ? undefined : new Undoer({
+      name: this.name,
+      spaces: () => [...this.#spaces.values()].map(({ open }) => open).filter(({ name }) => this.#rightTo(name) !== 'w'),
+      write: (open, call) => this.#mutate(open, call),
+      undo: (open, id) => this.#takeBack(open, id),
+    }, swarm, random.fork(`undoer-${world.now}`));
     this.#isStarted = false;
     host.start(this.process.bound((result) => {
       if (!result.ok) throw result.error;
@@ -235,6 +244,7 @@ export class SimProgram implements Viewer, Customer {
     // The replica may not have noticed yet that its store is gone.
     if (this.#deletions === 0) this.#closed.set(name, space.open);
     this.#across?.closed(name);
+    this.#undoer?.closed(name);
     const { members } = setting.swarm;
     const isForgotten = members !== undefined && random.chance(members.forgets);
     if (isForgotten) this.#dismissAll(space.open);
@@ -359,6 +369,7 @@ export class SimProgram implements Viewer, Customer {
     if (this.#rightTo(space.open.name) === 'w') return;
     for (let i = random.int(1, swarm.burst + 1); i > 0; i--) this.writeIn(space.open.name, false);
     if (swarm.app.pins > 0) this.#lookBack(space);
+    this.#undoer?.act();
     this.look();
   }
 
@@ -366,8 +377,11 @@ export class SimProgram implements Viewer, Customer {
     const { random, setting: { swarm } } = this.#parts;
     const open = this.#spaces.get(space)?.open;
     if (open === undefined) throw new Error(`${this.name} has not opened ${space}`);
-    const { name, args } = isPlain ? drawPlain(random, open.replica)
-      : open.typist?.draw() ?? drawMutation(random, open.replica, swarm);
+    return this.#mutate(open, isPlain ? drawPlain(random, open.replica)
+      : open.typist?.draw() ?? drawMutation(random, open.replica, swarm));
+  }
+
+  #mutate(open: OpenSpace, { name, args }: Drawn): Receipt {
     this.mutations++;
     const receipt = open.replica.mutate(name, args, this.process.clock.now());
     this.#wrote(open, receipt);
@@ -403,20 +417,25 @@ export class SimProgram implements Viewer, Customer {
     this.#wrote(space.open, replica.retry(id, undefined, this.process.clock.now()));
   }
 
-  #undo(space: ProgramSpace, id: UpdateId): void {
-    const { open } = space;
+  /** Errors: those of `SpaceReplica.undo`. */
+  #takeBack(open: OpenSpace, id: UpdateId): Receipt {
     const { replica } = open;
     const { nextSeq } = replica.insides.state;
+    const receipt = replica.undo(id, this.process.clock.now());
+    this.#undone.add(updateKey(id));
+    // If this update was undone before, `undo` has written no new update.
+    if (replica.insides.state.nextSeq === nextSeq) return receipt;
+    if (replica.undo(id, this.process.clock.now()) !== receipt) {
+      throw new Violation('an update is undone once', `${updateKey(id)} at ${this.name}`);
+    }
+    this.#undos.add(updateKey(receipt.id));
+    this.#wrote(open, receipt);
+    return receipt;
+  }
+
+  #undo(space: ProgramSpace, id: UpdateId): void {
     try {
-      const receipt = replica.undo(id, this.process.clock.now());
-      this.#undone.add(updateKey(id));
-      // If this update was undone before, `undo` has written no new update.
-      if (replica.insides.state.nextSeq === nextSeq) return;
-      if (replica.undo(id, this.process.clock.now()) !== receipt) {
-        throw new Violation('an update is undone once', `${updateKey(id)} at ${this.name}`);
-      }
-      this.#undos.add(updateKey(receipt.id));
-      this.#wrote(open, receipt);
+      this.#takeBack(space.open, id);
     } catch (error) {
       if (!(error instanceof OxbowError) || !CANNOT_UNDO.has(error.code)) throw error;
       // The mutation may be unknown here because a newer version of the app has called it.

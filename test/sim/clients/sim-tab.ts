@@ -3,7 +3,7 @@
  * of its browser profile. It writes at random, and is frozen, left, closed or crashed. Everything
  * that the tab receives and shows is checked.
  */
-import { isSeatOf, isSpaceId, OxbowError, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { isSeatOf, isSpaceId, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
 import type { MemoryTab, MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import type { HostConfig } from '../../../packages/sdk/src/host/host-config.js';
 import { comeBack } from '../../../packages/sdk/src/features/page-cache/page-return.js';
@@ -17,6 +17,7 @@ import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth }
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
+import { hasFeature } from '../combined.js';
 import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
@@ -28,7 +29,8 @@ import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
 import { withPresence } from './presences.js';
-import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
+import { Undoer } from './undoer.js';
+import { drawMutation, drawPlain, unlessImpossible, type Drawn } from './workload.js';
 
 /** What the tabs of a browser profile share. */
 export interface Profile {
@@ -120,12 +122,13 @@ export class SimTab implements Viewer, Customer {
    */
   readonly #receipts = new Map<Receipt, { readonly space: string; first: UpdateId }>();
   readonly #written = new Set<Receipt>();
+  readonly #undoer: Undoer | undefined;
   #across: AcrossView | undefined;
   #isClosing = false;
   #lastAt = 0;
 
   constructor(name: string, parts: TabParts) {
-    const { setting: { world, network, addresses, swarm, serverless }, random, profile, nearby } = parts;
+    const { setting: { world, network, addresses, swarm, serverless, rights }, random, profile, nearby } = parts;
     this.name = name;
     this.#parts = parts;
     const wanted = random.fork('wanted');
@@ -160,6 +163,12 @@ export class SimTab implements Viewer, Customer {
         if (error.code === 'store-evicted') profile.losses.reported(this.#host.storage.evicted?.unsynced ?? []);
       },
     };
+    this.#undoer = !hasFeature(swarm, 'undo stack') ? undefined : new Undoer({
+      name,
+      spaces: () => [...this.#spaces.values()].map(({ open }) => open).filter((open) => rights.of(this.user, open.name) !== 'w'),
+      write: (open, call) => this.#mutate(open, call),
+      undo: (open, id) => this.#takeBack(open, id),
+    }, swarm, random.fork('undoer'));
     this.#host = this.#newHost(this.#config);
     this.#host.start(this.process.bound((started) => {
       if (!started.ok) throw started.error;
@@ -185,11 +194,11 @@ export class SimTab implements Viewer, Customer {
     return this.#parts.profile.name;
   }
 
-  /** Starts what a page has in a run with members. Call this for each new host. */
+  /** Starts what a page has in a run with members or features. Call this for each new host. */
   #useMembers(): void {
-    if (this.#parts.setting.swarm.members === undefined) return;
-    this.#across = new AcrossView(this.name, this.#host);
-    checkClosedSpaces(this.#host);
+    const { members, features } = this.#parts.setting.swarm;
+    if (members !== undefined) this.#across = new AcrossView(this.name, this.#host);
+    if ((members ?? features) !== undefined) checkClosedSpaces(this.#host);
   }
 
   #newHost(config: HostConfig<typeof app>): ReplicaHost<typeof app> {
@@ -275,6 +284,7 @@ export class SimTab implements Viewer, Customer {
     this.#spaces.delete(name);
     this.#wanted = this.#wanted.filter((other) => other !== name);
     this.#across?.closed(name);
+    this.#undoer?.closed(name);
     const { members } = setting.swarm;
     const isForgotten = members !== undefined && random.chance(members.forgets);
     const { replica } = space.open;
@@ -317,6 +327,7 @@ export class SimTab implements Viewer, Customer {
     // An app offers no way to write in a space that its user cannot see.
     if (rights.of(this.user, open.name) === 'w') return;
     for (let i = random.int(1, swarm.burst + 1); i > 0; i--) this.writeIn(open.name, false);
+    this.#undoer?.act();
     this.look();
   }
 
@@ -324,8 +335,11 @@ export class SimTab implements Viewer, Customer {
     const { random, setting: { swarm } } = this.#parts;
     const open = this.#spaces.get(space)?.open;
     if (open === undefined) throw new Error(`${this.name} has not opened ${space}`);
-    const { name, args } = isPlain ? drawPlain(random, open.replica)
-      : open.typist?.draw() ?? drawMutation(random, open.replica, swarm);
+    return this.#mutate(open, isPlain ? drawPlain(random, open.replica)
+      : open.typist?.draw() ?? drawMutation(random, open.replica, swarm));
+  }
+
+  #mutate(open: OpenSpace, { name, args }: Drawn): Receipt {
     const receipt = open.replica.mutate(name, args, this.process.clock.now());
     this.#wrote(open, receipt);
     return receipt;
@@ -347,14 +361,15 @@ export class SimTab implements Viewer, Customer {
    */
   undo({ space, receipt: { id } }: Made): void {
     const open = this.#spaces.get(space)?.open;
-    if (!this.canWrite || open === undefined) return;
+    if (this.canWrite && open !== undefined) unlessImpossible(() => this.#takeBack(open, id));
+  }
+
+  /** Errors: those of `SpaceReplica.undo`. */
+  #takeBack(open: OpenSpace, id: UpdateId): Receipt {
     const { nextSeq } = open.replica.insides.state;
-    try {
-      const receipt = open.replica.undo(id, this.process.clock.now());
-      if (open.replica.insides.state.nextSeq !== nextSeq) this.#wrote(open, receipt);
-    } catch (error) {
-      if (!(error instanceof OxbowError) || !CANNOT_UNDO.has(error.code)) throw error;
-    }
+    const receipt = open.replica.undo(id, this.process.clock.now());
+    if (open.replica.insides.state.nextSeq !== nextSeq) this.#wrote(open, receipt);
+    return receipt;
   }
 
   /** Makes a linearizable read in one of the open spaces. */

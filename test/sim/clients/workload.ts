@@ -1,6 +1,9 @@
 /** Chooses at random what the simulated users do. */
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { ReadTx } from '@oxbow/sdk/model';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { columnsOf, spotOf } from '../checks/lists.js';
+import { hasFeature } from '../combined.js';
 import { HOURS, LIST, POSTED, type app, type Booking, type Pin } from './app.js';
 import type { Random } from '../world/random.js';
 import type { Swarm } from '../swarm.js';
@@ -16,11 +19,24 @@ export interface Drawn {
  */
 export const CANNOT_UNDO = new Set(['undo-rejected', 'undo-unknown', 'app-outdated', 'mutation-unknown']);
 
+/** Returns undefined if the undo fails with one of these errors. */
+export function unlessImpossible<T>(undo: () => T): T | undefined {
+  try {
+    return undo();
+  } catch (error) {
+    if (error instanceof OxbowError && CANNOT_UNDO.has(error.code)) return undefined;
+    throw error;
+  }
+}
+
 /**
  * Draws a call of a mutation. Its argument `wish` makes the arguments of each call unique, so that
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (hasFeature(swarm, 'ordered lists') && random.chance(0.35)) {
+    return random.chance(0.3) ? drawPaste(random) : drawMove(random, replica);
+  }
   if (swarm.members !== undefined && random.chance(swarm.members.shifts)) {
     const id = anyBooking(random, replica)?.id;
     const to = random.pick(swarm.spaces.filter((name) => name !== replica.insides.state.space));
@@ -50,6 +66,37 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
 /** Draws a call that uses one space, and depends on no other update. */
 export const drawPlain = (random: Random, replica: SpaceReplica<typeof app>): Drawn =>
   ({ name: 'add', args: { ...inForm(replica, { id: 'x', by: 1 }), wish: random.uint32() } });
+
+/** Draws a call whose mutation has an inverse. It often changes what the call before has written. */
+export function drawUndoable(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (hasFeature(swarm, 'ordered lists') && random.chance(0.5)) return drawMove(random, replica);
+  if (random.chance(0.25)) return drawPlain(random, replica);
+  const wish = random.uint32();
+  const booking = anyBooking(random, replica);
+  if (booking !== undefined && random.chance(0.5)) return { name: 'cancel', args: { id: booking.id, wish } };
+  const id = `b${random.uint32().toString(36)}`;
+  return { name: 'book', args: { id, room: random.pick(swarm.rooms), hour: random.int(0, 2), title: `by ${id}`, orElse: [], wish } };
+}
+
+const COLUMNS = ['todo', 'todo', 'done'];
+const CARDS = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6'];
+/** No rank of at most 32 characters fits between these. */
+const LONG_RANKS = ['V', 'W'].map((last) => `a0${last.padStart(30, 'V')}`);
+
+const drawPaste = (random: Random): Drawn => ({
+  name: 'pasteCard',
+  args: { id: random.pick(CARDS), column: random.pick(COLUMNS), rank: random.pick(LONG_RANKS), wish: random.uint32() },
+});
+
+/** Draws a new card, a move or a deletion, as by dragging in the lists that the user sees. */
+function drawMove(random: Random, replica: SpaceReplica<typeof app>): Drawn {
+  const [id, column] = [random.pick(CARDS), random.pick(COLUMNS)];
+  const { from, columns } = replica.query((tx: ReadTx<typeof app>) => ({ from: spotOf(tx, id), columns: columnsOf(tx.card.all()) }));
+  const others = (columns[column] ?? []).filter((other) => other !== id);
+  const index = random.int(0, others.length + 1);
+  const to = from !== null && random.chance(0.2) ? null : { column, after: others[index - 1] ?? null, before: others[index] ?? null };
+  return { name: 'moveCard', args: { id, to, from, wish: random.uint32() } };
+}
 
 /** Draws a post to other spaces, or an answer. Most answers are to a post that still waits. */
 function drawPost(random: Random, space: SpaceReplica<typeof app>, { spaces }: Swarm): Drawn {

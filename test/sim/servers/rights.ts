@@ -3,12 +3,14 @@
  * the spaces. Others lose the right to a space, for a while or until all other work is settled.
  * In runs with members, the tokens say `ask`, and the owner changes rows instead.
  */
+import { workspaceRights } from '@oxbow/sdk/workspaces';
 import type { Claims } from '../../../packages/server/src/clients/outputs.js';
 import { HIDDEN, spacesOf } from '../backends/draw.js';
 import type { AccessChecks } from '../checks/access.js';
 import { siteOf, type Member } from '../clients/app.js';
 import { OWNER } from '../members.js';
 import type { Swarm } from '../swarm.js';
+import { STAFF } from '../workspaces/app.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import type { World } from '../world/world.js';
@@ -127,6 +129,7 @@ export class Rights {
 
   inTokenOf(user: string | null): Claims['spaces'] {
     if (user === STRANGER) return { '*': 'ask' };
+    if (user !== null && STAFF.includes(user)) return workspaceRights(user);
     const isBackend = user?.startsWith('backend') === true;
     if (this.#parts.access !== undefined && user !== OWNER && !isBackend) return { '{*': 'ask' };
     const { backends, spaces } = this.#parts.swarm;

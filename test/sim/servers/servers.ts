@@ -56,6 +56,8 @@ export class Servers implements Part {
   #hasLostData = false;
   /** The server that stays down after the other faults have ended. */
   #away: SimNode | undefined;
+  /** The nodes that `#restartLater` is about to start. */
+  readonly #returning = new Set<SimNode>();
   #outage: ClusterOutage | undefined;
 
   /** `clients` returns the names of all clients. */
@@ -256,6 +258,9 @@ export class Servers implements Part {
    */
   get isSettled(): boolean {
     if (this.#away !== undefined || this.#regroupings?.isSettled === false) return false;
+    // An outage works out who must be served from the nodes that run when it begins.
+    const isOutageAhead = this.#setting.swarm.outage !== undefined && this.#outage === undefined;
+    if (isOutageAhead && [...this.#returning].some(({ process }) => !process.isAlive)) return false;
     const truths = this.#setting.swarm.spaces.map((space) => truthOf(this.#setting, space));
     if (this.isUpgraded && this.#areAllOpen && !truths.every((truth) => truth.isOf(2))) return false;
     const members = this.#members();
@@ -391,7 +396,9 @@ export class Servers implements Part {
    * operator may still be stopping the node then. By then a lasting outage may have ended the node.
    */
   #restartLater(node: SimNode): void {
+    this.#returning.add(node);
     this.#setting.world.after(this.#random.exponential(this.#swarm.downMs), () => {
+      this.#returning.delete(node);
       if (this.#outage?.keepsDown(node) === true) return;
       if (!node.process.isAlive && node !== this.#away) node.start();
     });
