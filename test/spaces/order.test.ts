@@ -208,6 +208,20 @@ describe('a user who has lost the right to a space in which an update waits', ()
     expect([ann.money('home'), ann.open('team').pending().length]).toEqual([5, 2]);
   });
 
+  it('lets no update wait at the server for one of a space that may only be read', () => {
+    const { server, ann } = scene('home');
+    const older = ann.open('team').mutate('setMoney', { home: 1 }, 2);
+    const newer = ann.open('home').mutate('add', { id: 'money', by: 5 }, 3);
+    server.tokens.set('ann', { user: 'ann', spaces: { team: 'r', home: 'rw' } });
+    const frames = vi.spyOn(server.machine, 'frame');
+    ann.online();
+    pass(server, [ann], 10);
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame))
+      .flatMap((one) => (one.kind === 'updates' && one.space === 'home' ? one.updates : []));
+    expect(sent.map(({ order }) => order?.follows ?? [])).toEqual([[]]);
+    expect(ends(older, newer)).toEqual([expect.stringMatching(/ overtaken$/), 'committed applied']);
+  });
+
   it('finds the overtaken update among the conflicts when the right returns, and the newer rows stay', () => {
     const { server, ann, allow, plain, older } = removed();
     pass(server, [ann], 10);

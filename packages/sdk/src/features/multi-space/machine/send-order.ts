@@ -120,7 +120,10 @@ export class SendOrder implements AuthorOrder {
     const held = this.#find(one);
     if (held === undefined) return this.#ofAbsent(placed, one, link);
     if (held.isDecided === true) return 'dropped';
-    const isSent = link.hasSent(space, held.update.id);
+    // The server may refuse the predecessor if the user can only read its space. This update would
+    // then wait there for seconds, and would never get through on links that end sooner.
+    const isReadOnly = held.isAwaited && this.#machine.spaces.get(space)?.right.value === 'r';
+    const isSent = link.hasSent(space, held.update.id) && !isReadOnly;
     if (isSent && link.keepsOrder && !this.#awaitsUnsent(space, placed.home, link)) {
       const after = this.#sentAfter.get(placed.home) ?? new Map<SpaceId, LogEntry>();
       this.#sentAfter.set(placed.home, after.set(space, held));
