@@ -2,6 +2,9 @@
  * Simulates shared text and watches. `npm run sim -- --world text --seeds A..B` runs more seeds.
  */
 import { test } from 'vitest';
+import { COUNTED_CHECKS } from './checks/coverage.js';
 import { mustHold } from './sweep.js';
+import { WORLDS } from './worlds.js';
 
-test('a simulation with a shared text and watches keeps every guarantee', () => mustHold(1, 30, { text: 1 }));
+test('a simulation with a shared text and watches keeps every guarantee', () =>
+  mustHold(1, 30, WORLDS['text'], COUNTED_CHECKS));

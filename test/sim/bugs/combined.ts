@@ -5,6 +5,7 @@ import type { ListedBug, PlantedBug } from './planted-bug.js';
 
 const sdk = 'packages/sdk/src';
 const feed = `${sdk}/features/backend/feed/delivery.ts`;
+const invitations = `${sdk}/features/workspaces/machine/invitations.ts`;
 
 type CombinedBug = ListedBug & { readonly features: readonly Feature[] };
 
@@ -80,6 +81,61 @@ const bugs: readonly CombinedBug[] = [
     file: 'packages/server/src/space/admission.ts',
     find: '      || isMadeBefore(deleted, { at }, now);',
     put: ';',
+  },
+  {
+    name: 'card-lands-before-its-neighbour',
+    what: '`place` puts a row before the one that it should follow',
+    breaks: 'a card stands where its author put it, and no other card moves',
+    features: ['ordered lists'],
+    file: `${sdk}/features/order/machine/place.ts`,
+    find: "list.rankAt(list.behind(previous) ?? 'end', id)",
+    put: 'list.rankAt(previous, id)',
+  },
+  {
+    name: 'new-ranks-turn-the-order',
+    what: 'the rows that get new ranks to make room change their order',
+    breaks: 'a card stands where its author put it, and no other card moves',
+    features: ['ordered lists'],
+    faults: { spaces: ['team'], burst: 6 },
+    file: `${sdk}/features/order/machine/place.ts`,
+    find: '...left.first(width).reverse(), undefined,',
+    put: '...left.first(width), undefined,',
+  },
+  {
+    name: 'step-undone-forwards',
+    what: 'the undo stack takes back the oldest update of a step first',
+    breaks: 'the undo stack takes back the last step that stands, its newest update first',
+    features: ['undo stack'],
+    file: `${sdk}/features/undo/undo-stack.ts`,
+    find: '[...step.updates.keys()].reverse()',
+    put: '[...step.updates.keys()]',
+  },
+  {
+    name: 'invitation-admits-many',
+    what: 'an invitation to a workspace is not used up',
+    breaks: 'a stranger joins a workspace only by a valid invitation, which is then used up',
+    features: ['workspaces'],
+    file: invitations,
+    find: 'there.invitation.delete(invitation.id);',
+    put: '',
+  },
+  {
+    name: 'invitation-ends-by-the-guest',
+    what: 'the clock of the guest decides whether an invitation has expired',
+    breaks: "the server's clock decides when an invitation ends",
+    features: ['workspaces'],
+    file: invitations,
+    find: 'invitation.endsAt <= serverNow',
+    put: 'invitation.endsAt <= tx.now',
+  },
+  {
+    name: 'removed-manager-keeps-links',
+    what: 'the invitations of a former manager stay valid',
+    breaks: 'the invitations of a manager end with that role',
+    features: ['workspaces'],
+    file: invitations,
+    find: 'if (by === user) tx.invitation.delete(id);',
+    put: "if (by === '') tx.invitation.delete(id);",
   },
 ];
 

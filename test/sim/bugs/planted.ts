@@ -60,13 +60,17 @@ export async function hunt(bug: PlantedBug, known?: number): Promise<Catch | und
 
 /**
  * Runs the program without a planted bug. Returns the first seed that shows a broken guarantee, or
- * undefined. All calls share one thread, because a new one would have to compile everything again.
+ * undefined.
  */
-export async function searchUnchanged(home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
-  const entry = entryOf(home);
-  const hunter = unchanged.get(entry) ?? await start(entry, []);
-  unchanged.set(entry, hunter);
-  return ask(hunter, { home }, seeds);
+async function searchUnchanged(home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
+  return ask(await unchangedThread(entryOf(home)), { home }, seeds);
+}
+
+/** All calls share one thread, because a new one would have to compile everything again. */
+export async function unchangedThread(entry: string): Promise<Worker> {
+  const thread = unchanged.get(entry) ?? await start(entry, []);
+  unchanged.set(entry, thread);
+  return thread;
 }
 
 const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' : HUNTERS[home]);

@@ -67,7 +67,7 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
 export const drawPlain = (random: Random, replica: SpaceReplica<typeof app>): Drawn =>
   ({ name: 'add', args: { ...inForm(replica, { id: 'x', by: 1 }), wish: random.uint32() } });
 
-/** Draws a call whose mutation has an inverse. It often changes what the call before has written. */
+/** Draws a call whose mutation has an inverse. Such calls often write the same rows. */
 export function drawUndoable(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
   if (hasFeature(swarm, 'ordered lists') && random.chance(0.5)) return drawMove(random, replica);
   if (random.chance(0.25)) return drawPlain(random, replica);

@@ -1,0 +1,163 @@
+/** Gives small histories to the checks, to see what they refuse and what they excuse. */
+import { describe, expect, test } from 'vitest';
+import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import { EventCounter } from '../checkers/history.js';
+import { Truth } from './checks/checkers.js';
+import { addCoverage, describeTally, emptyCoverage, type Tally } from './checks/coverage.js';
+import { Moments } from './checks/moments.js';
+import { OrderHistory } from './checks/order-history.js';
+import { countRequests, UndoChecks } from './checks/repeats.js';
+
+const newTally = (): Tally => ({ examined: 0, excused: {} });
+const excusedIn = ({ excused }: Tally): number => Object.values(excused).reduce((sum, count) => sum + count, 0);
+const idOf = (replica: string): UpdateId => ({ replica: replica as ReplicaId, seq: 1 });
+const ROW: Effect = { table: 'counter', key: 'x', row: { id: 'x' } };
+
+/** Commits the first update of a replica, and returns what its receipt would show. */
+function commit(truth: Truth, replica: string, body: object = {}, more: Partial<CommitEntry> = {}) {
+  const csn = truth.entries.length + 1;
+  truth.chosen({
+    csn, at: csn, id: idOf(replica), lamport: csn, user: 'ann', outcome: { kind: 'applied' }, effects: [ROW],
+    body: { context: { csn: 0, vector: {} }, name: 'add', version: 1, at: 1, args: { wish: replica }, ...body },
+    ...more,
+  }, 0);
+  return { id: idOf(replica), at: 1 };
+}
+
+/** The server keeps only one commit, so `first` has left its log when `between` is called. */
+function twice(first: object, again: object, between: (truth: Truth) => void): Truth {
+  const truth = new Truth({ keptEntries: 1 });
+  commit(truth, 'a', first);
+  commit(truth, 'b');
+  between(truth);
+  commit(truth, 'c', again);
+  return truth;
+}
+
+describe('a request that is applied twice', () => {
+  const reissued = { formerly: idOf('old'), args: { wish: 1 } };
+
+  test('is refused while the server must remember it', () => {
+    expect(() => twice(reissued, reissued, () => undefined)).toThrow('no request is applied twice');
+  });
+
+  test('is excused, and nothing else is, if the server was restarted without its commit', () => {
+    const tally = newTally();
+    countRequests(twice(reissued, reissued, (truth) => truth.woke()), tally);
+    expect([tally.examined, excusedIn(tally)]).toEqual([2, 1]);
+  });
+});
+
+describe('an update that is undone twice', () => {
+  const undo = { args: { wish: '1-undo' }, needs: { policy: 'reject', seqs: {}, undoes: idOf('undone') } };
+  const check = (hasTabs: boolean, isRestarted: boolean): Tally => {
+    const [undos, tally] = [new UndoChecks(), newTally()];
+    if (hasTabs) undos.hasTabs('ann');
+    undos.check(twice(undo, undo, (truth) => isRestarted && truth.woke()), tally);
+    return tally;
+  };
+
+  test('is refused if either the device or the server must have known of the first undo', () => {
+    expect(() => check(true, false)).toThrow('an update is undone once');
+    expect(() => check(false, true)).toThrow('an update is undone once');
+  });
+
+  test('is excused if neither can have known of it', () => {
+    const tally = check(true, true);
+    expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+describe('a linearizable read', () => {
+  function write(order: OrderHistory, truth: Truth, replica: string): void {
+    const receipt = commit(truth, replica);
+    order.wrote(replica, receipt);
+    order.settled(receipt, truth);
+  }
+
+  /** The commit of `a` is in the backup, that of `b` is lost, and `c` commits after the restore. */
+  function afterRestore() {
+    const [order, former] = [new OrderHistory(new EventCounter()), new Truth()];
+    write(order, former, 'a');
+    write(order, former, 'b');
+    const present = former.restoredTo(1, 'first');
+    order.read('reader')({ history: present, csn: 1 });
+    write(order, present, 'c');
+    return { order, former, present };
+  }
+
+  test('need not show a commit that a restore has taken back', () => {
+    const [{ order, present }, tally] = [afterRestore(), newTally()];
+    order.check(present, tally, false);
+    expect(tally).toEqual({ examined: 1, excused: {} });
+  });
+
+  test('must show the commits that were reported after a restore', () => {
+    const { order, present } = afterRestore();
+    order.read('reader')({ history: present, csn: 1 });
+    expect(() => order.check(present, newTally(), true)).toThrow('began after commit 2 by c had ended');
+  });
+
+  test('must not show less than an earlier read, but may if the two overlap', () => {
+    const [order, history] = [new OrderHistory(new EventCounter()), new Truth()];
+    commit(history, 'a');
+    const slow = order.read('slow');
+    order.read('first')({ history, csn: 1 });
+    slow({ history, csn: 0 });
+    order.check(history, newTally(), false);
+    order.read('late')({ history, csn: 0 });
+    expect(() => order.check(history, newTally(), false)).toThrow('the read of late up to csn 0 began after');
+  });
+
+  test('is excused in an outdated history only where a replaced primary may linger', () => {
+    const [{ order, former, present }, tally] = [afterRestore(), newTally()];
+    order.read('reader')({ history: former, csn: 2 });
+    expect(() => order.check(present, newTally(), false)).toThrow('reads and updates are linearizable');
+    order.check(present, tally, true);
+    expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+describe('two updates that each append to one list and read the other', () => {
+  /** `seenByB`: how many values the second one has found in the list of the first one. */
+  function check(seenByB: number, then: (truths: Map<string, Truth>) => void): Tally {
+    const truths = new Map([['a', new Truth()], ['b', new Truth()]]);
+    for (const [space, truth] of truths) {
+      const seen = space === 'a' ? { b: { count: 0, last: '' } } : { a: { count: seenByB, last: 'a' } };
+      commit(truth, space, {}, { effects: [
+        { table: 'list', key: 'list', row: { id: 'list', values: [space] } },
+        { table: 'found', key: space, row: { id: space, list: 'list', to: [space], seen } },
+      ] });
+    }
+    then(truths);
+    const tally = newTally();
+    new Moments(new EventCounter()).check(truths, new Map(), true, tally);
+    return tally;
+  }
+  const restore = (truths: Map<string, Truth>): void => {
+    for (const [space, truth] of truths) truths.set(space, truth.restoredTo(0, 'first'));
+  };
+  const deleteSpace = (space: string) => (truths: Map<string, Truth>): void =>
+    truths.get(space)?.erased({ space: space as SpaceId, what: 'space', at: 9 }, 9);
+
+  test('are refused if neither has seen the other, even if a restore has taken both back', () => {
+    expect(() => check(0, () => undefined)).toThrow('updates over several spaces have one order');
+    expect(() => check(0, restore)).toThrow('updates over several spaces have one order');
+    expect(check(1, restore)).toEqual({ examined: 2, excused: {} });
+  });
+
+  test('are examined after a deletion, unless it leaves open which list was empty', () => {
+    expect(check(1, deleteSpace('a'))).toEqual({ examined: 2, excused: {} });
+    const tally = check(1, deleteSpace('b'));
+    expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+test('a sweep adds up what the checks of its runs have examined and excused', () => {
+  const [sum, run] = [emptyCoverage(), emptyCoverage()];
+  Object.assign(run['linearizable reads'], { examined: 2, excused: { 'a split': 1 } });
+  addCoverage(sum, run);
+  addCoverage(sum, run);
+  expect(describeTally('linearizable reads', sum['linearizable reads']))
+    .toBe('linearizable reads: examined 4 of 6 reads (66.6 %)\n  2 excused: a split');
+});
