@@ -35,9 +35,9 @@ export function checkErasedDevices(setting: Setting, devices: readonly Pick<Devi
 function marksOf({ entries, erasedEntries, deletions }: Truth): readonly string[] {
   const { length } = erasedEntries;
   const wasDeleted = deletions.some(({ csn }) => csn > length);
-  const left = JSON.stringify([
-    wasDeleted ? {} : rowsAfter(erasedEntries), entries.slice(length + Number(wasDeleted)),
-  ]);
+  // Some commits decode their fields in getters, which `JSON.stringify` would leave out.
+  const later = entries.slice(length + Number(wasDeleted)).map(({ effects, body, outcome }) => [effects, body, outcome]);
+  const left = JSON.stringify([wasDeleted ? {} : rowsAfter(erasedEntries), later]);
   return erasedEntries.flatMap(({ effects }) => effects)
     .filter(({ table, key }) => MARKED_TABLES.has(table) && !left.includes(key))
     .map(({ key }) => key);

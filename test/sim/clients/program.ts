@@ -498,8 +498,10 @@ export class SimProgram implements Viewer, Customer {
       if (entry.outcome.kind === 'applied' || this.#acknowledged.has(key) || listed.has(key)) continue;
       // These updates need not be in the list: updates that the user has undone, undos whose update
       // was rejected, and undos that the user has repeated.
-      const isUndone = [key, firstIdOf(entry)].some((id) => this.#undone.has(id)) || truth.isUndone(entry.id);
-      if (isUndone || this.#undos.has(key) || entry.body?.needs?.undoes !== undefined) continue;
+      // The commit does not name the first id if the space was deleted.
+      const ids = [key, firstIdOf(entry), this.#origins.get(`${key} ${name}`)?.first ?? key];
+      const isUndone = ids.some((id) => this.#undone.has(id)) || truth.isUndone(entry.id);
+      if (isUndone || ids.some((id) => this.#undos.has(id)) || entry.body?.needs?.undoes !== undefined) continue;
       throw new Violation('a conflict stays until it is acknowledged', `${key} is not in the list of ${this.name}`);
     }
   }
