@@ -14,7 +14,7 @@ import { Turmoil } from '../world/turmoil.js';
 import { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
 import { ProfileDisk } from './profile-disk.js';
-import { askedIn, everAskedIn, madeAs, SimTab, type Profile } from './sim-tab.js';
+import { askedIn, everAskedIn, firstIdIn, madeIn, SimTab, tooOldIn, type Profile } from './sim-tab.js';
 
 /**
  * The longest time for which a disk is full. It is short, so that no update is sent before it is
@@ -135,9 +135,11 @@ export class Browsers implements Part {
     const areTabs = this.#profiles.every((profile) => this.#isOpen(profile)) &&
       this.#tabs.every((tab) => tab.isClosing || tab.isSettled);
     if (!areTabs) return false;
-    const asked = new Map([...this.#setting.truths].map(([space, truth]) => [space, everAskedIn(truth)]));
-    return this.#profiles.every(({ name, saved }) => [...saved].every(([key, space]) =>
-      asked.get(space)?.has(key) === true || this.#setting.rights.of(name, space) !== 'all'));
+    const { swarm, rights } = this.#setting;
+    return this.#profiles.every((profile) => swarm.spaces.every((space) => {
+      const asked = everAskedIn(truthOf(this.#setting, space), profile);
+      return rights.of(profile.name, space) !== 'all' || [...profile.saved].every(([key, where]) => where !== space || asked.has(key));
+    }));
   }
 
   lastActs(): void {
@@ -416,7 +418,8 @@ export class Browsers implements Part {
   #checkSaved(profile: Profile, space: string, truth: Truth): void {
     this.#checkMade(profile, space, truth);
     const asked = askedIn(truth);
-    const missing = [...profile.saved].filter(([key, where]) => where === space && !asked.has(key));
+    const tooOld = new Set(truth.histories.flatMap((one) => tooOldIn(one, profile).map(firstIdIn)));
+    const missing = [...profile.saved].filter(([key, where]) => where === space && !asked.has(key) && !tooOld.has(key));
     const leaderTab = this.#open(profile).find(({ isLeaderTab }) => isLeaderTab);
     const listed = leaderTab?.replica(space).conflicts() ?? [];
     const rolledBack = listed.filter(({ outcome }) => outcome.kind === 'rolled-back');
@@ -435,11 +438,10 @@ export class Browsers implements Part {
    * Checks that each saved update is committed with its own content, perhaps under a new id. If it
    * is missing, another update has got the same id.
    */
-  #checkMade({ made }: Profile, space: string, truth: Truth): void {
+  #checkMade(profile: Profile, space: string, truth: Truth): void {
     if (this.#setting.swarm.restore !== undefined || this.#swarm.store.evicted > 0) return;
-    const done = new Set(truth.entries.flatMap(({ id, body }) =>
-      (body === undefined ? [] : madeAs(body.formerly ?? id, body))));
-    const gone = [...made].find(([key, where]) => where === space && !done.has(key));
+    const done = new Set(madeIn(truth, profile));
+    const gone = [...profile.made].find(([key, where]) => where === space && !done.has(key));
     if (gone !== undefined) throw new Violation('no two updates have the same id', `${gone[0]} is gone`);
   }
 }

@@ -253,6 +253,10 @@ export class SimTab implements Viewer, Customer {
     this.#isAway = false;
     this.#useMembers();
     this.#parts.setting.serverless()?.started(this.process, next);
+    // The page also brings the updates of spaces that it has closed.
+    for (const [{ id }, of] of this.#receipts) {
+      of.first = next.machine.space(spaceId(of.space))?.insides.state.held(id)?.firstId ?? of.first;
+    }
     for (const space of this.#spaces.values()) {
       const { open } = space;
       const replica = isSpaceId(open.name) ? next.machine.space(open.name) : undefined;
@@ -260,9 +264,6 @@ export class SimTab implements Viewer, Customer {
       open.replica = replica;
       this.#across?.opened(open.name, replica);
       space.profileId = replica.profile;
-      for (const [{ id }, of] of this.#receipts) {
-        if (of.space === open.name) of.first = replica.insides.state.held(id)?.firstId ?? of.first;
-      }
       this.#checkNothingSavedIsGone(open);
       this.#look(space);
     }
@@ -512,7 +513,7 @@ export class SimTab implements Viewer, Customer {
   #checkNothingSavedIsGone({ name, replica }: OpenSpace): void {
     if (this.process.isPaused) return;
     const held = new Set(replica.tentative.map(({ id, formerly }) => updateKey(formerly ?? id)));
-    const asked = everAskedIn(this.#truthOf(name));
+    const asked = everAskedIn(this.#truthOf(name), this.#parts.profile);
     for (const [key, space] of this.#parts.profile.saved) {
       if (space !== name || held.has(key) || asked.has(key)) continue;
       const isUnderOwnId = key.startsWith(`${replica.replica}/`) && !this.#parts.profile.renamed.has(key);
@@ -561,7 +562,7 @@ export class SimTab implements Viewer, Customer {
     }
     order?.forgotten(receipt);
     const made = madeAs(first, receipt);
-    if (everMadeIn(truth).has(made)) return;
+    if (everMadeIn(truth, this.#parts.profile).has(made)) return;
     throw new Violation('a receipt tells the truth', `${made} is in no log, and settled at ${this.name}`);
   }
 
@@ -630,10 +631,30 @@ export const askedIn = ({ entries }: Truth): ReadonlySet<string> =>
  * The first ids of all updates that were ever committed in one space, also before the server was
  * restored from a backup.
  */
-export const everAskedIn = (truth: Truth): ReadonlySet<string> =>
-  new Set([truth, ...truth.formers.map((former) => former.truth)].flatMap((one) => [...askedIn(one)]));
+export const everAskedIn = (truth: Truth, profile: Profile): ReadonlySet<string> =>
+  new Set(truth.histories.flatMap((one) => [...askedIn(one), ...tooOldIn(one, profile).map(firstIdIn)]));
 
 /** All updates that were ever committed in one space, each as the text that `madeAs` returns. */
-const everMadeIn = (truth: Truth): ReadonlySet<string> =>
-  new Set([truth, ...truth.formers.map((former) => former.truth)].flatMap(({ entries }) =>
-    entries.flatMap(({ id, body }) => (body === undefined ? [] : [madeAs(body.formerly ?? id, body)]))));
+const everMadeIn = (truth: Truth, profile: Profile): ReadonlySet<string> =>
+  new Set(truth.histories.flatMap((one) => madeIn(one, profile)));
+
+/** The same for one history. */
+export const madeIn = (truth: Truth, profile: Profile): readonly string[] => [
+  ...truth.entries.flatMap(({ id, body }) => (body === undefined ? [] : madeAs(body.formerly ?? id, body))),
+  ...tooOldIn(truth, profile),
+];
+
+/**
+ * The updates of the profile that were rejected because their space was deleted. Such a commit does
+ * not keep the first id, so only its name and time tell which update it is.
+ */
+export function tooOldIn(truth: Truth, { name: user, made }: Profile): readonly string[] {
+  if (truth.deletions.length === 0) return [];
+  return [...made.keys()].filter((text) => {
+    const [, name = '', at] = text.split(' ');
+    return truth.tooOld({ name, at: Number(at) }).some((entry) => entry.user === user);
+  });
+}
+
+/** The first id in a text of `madeAs`. */
+export const firstIdIn = (text: string): string => text.slice(0, text.indexOf(' '));
