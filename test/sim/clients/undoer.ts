@@ -40,7 +40,7 @@ interface Written {
 
 type Step = readonly Written[];
 
-const hasEffect = ({ receipt }: Written): boolean => !['rejected', 'rolled-back'].includes(receipt.outcome.kind);
+const hasEffect = ({ receipt }: Written): boolean => receipt.outcome.kind !== 'rejected';
 const stands = (step: Step): boolean => step.some(hasEffect);
 
 export class Undoer {
@@ -62,6 +62,7 @@ export class Undoer {
 
   act(): void {
     if (this.#client.spaces().length === 0) return;
+    for (const open of this.#client.spaces()) this.#forgetLost(open);
     const action = this.#random.pick(['step', 'step', 'step', 'undo', 'undo', 'redo', 'toast'] as const);
     if (action === 'step') this.#makeStep();
     else if (action === 'toast') this.#undoOne();
@@ -71,6 +72,14 @@ export class Undoer {
   closed(space: string): void {
     this.#stack.closed(space);
     this.#drop((written) => written.space === space);
+  }
+
+  /** A page tells the stack what a restored server has lost, because the receipts do not. */
+  #forgetLost({ name, replica }: OpenSpace): void {
+    const lost = replica.conflicts().filter(({ outcome }) => outcome.kind === 'rolled-back').map(({ id }) => id);
+    this.#stack.forget(name, lost);
+    const keys = lost.map(updateKey);
+    this.#drop(({ space, receipt }) => space === name && keys.includes(updateKey(receipt.id)));
   }
 
   #makeStep(): void {
