@@ -61,6 +61,7 @@ export class Network {
   readonly #deaf = new Set<string>();
   /** Pairs of a client and a server that cannot reach each other, each as one text. */
   readonly #parted = new Set<string>();
+  readonly #worn = new Set<string>();
 
   constructor(world: World, options: { random: Random; faults: NetworkFaults }) {
     this.#world = world;
@@ -171,6 +172,16 @@ export class Network {
 
   #isApart({ name }: Process, server: Process): boolean {
     return this.#partitioned.has(name) || this.isParted(name, server.name);
+  }
+
+  /**
+   * The first link of a client that has carried too much ends as if a proxy had refused a large
+   * message. So the client and its servers go on with small ones.
+   */
+  reasonOfWear(client: string): string {
+    if (this.#worn.has(client)) return 'worn out';
+    this.#worn.add(client);
+    return 'code 1009';
   }
 
   delayMs(): number {
@@ -299,7 +310,7 @@ class Wire {
     if (!isReordered) to.lastAt = when;
     world.after(when - world.now, () => {
       this.#charsLeft -= frame.length;
-      if (this.#charsLeft < 0) this.cut('worn out');
+      if (this.#charsLeft < 0) this.cut(this.#network.reasonOfWear(this.client));
       if (!this.#isLost && !to.isClosed && !this.#isHole(to)) to.received(frame);
     });
   }

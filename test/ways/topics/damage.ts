@@ -120,6 +120,22 @@ export function damage(site: Site): void {
       await rows.expectAllRows();
     }, 240_000);
 
+    it('a space whose row and newest commit cannot be decoded is listed, and can be deleted and used again', async () => {
+      const [space, text] = [site.own('hopeless'), site.own('garbled')];
+      const ann = await site.device('ann');
+      await put(ann, space, 'card', text);
+      await ann.close();
+      await site.stop();
+      await sql(site.engine ?? '', "update oxbow.row set value = 'x' || value where strpos(value, $1) > 0", [text]);
+      await sql(site.engine ?? '', "update oxbow.commit set entry = 'x' || entry where space = $1", [space]);
+      await site.resume();
+      expect(await site.must('space', 'list', ...site.door())).toContain(space);
+      await site.must('space', 'delete', space, '--yes', ...site.door());
+      const bob = await site.device('bob');
+      await put(bob, space, 'new');
+      expect(await titlesIn(bob, space)).toEqual(['new']);
+    }, 240_000);
+
     it('spaces with a row that SQL has made unreadable are refused until it is mended, and the others are served', async () => {
       const rows = await scene();
       const change = (value: string) =>

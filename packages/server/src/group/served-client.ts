@@ -103,8 +103,10 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#beatMs = connection.openedMs;
     const { certifier } = node.config;
     const presentClaims = (): Claims => this.#claims;
+    const messageChars = features?.includes(SMALL_MESSAGES) === true
+      ? protocolLimits.smallMessageChars : protocolLimits.messageCharsTarget;
     this.#certified = certifier && new CertifiedClient(node, certifier, {
-      replica, send: (frame) => connection.send(frame),
+      replica, messageChars, send: (frame) => connection.send(frame),
       get claims() {
         return presentClaims();
       },
@@ -113,8 +115,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#exchanges = new LinkExchanges({
       send: (frame) => connection.send(frame),
       encode: (message) => this.#certified?.encode(message) ?? encodeMessage(message),
-      messageChars: features?.includes(SMALL_MESSAGES) === true
-        ? protocolLimits.smallMessageChars : undefined,
+      messageChars,
       wanted: (space) => this.#onWanted(space),
       failed: ({ code, space }) => this.#onFailed(space, code),
       refused: ({ code, space }) => this.#onRefused(space, code),

@@ -1,6 +1,6 @@
 /** Turns commits into the records of one statement, and reads a ledger from such records. */
 import {
-  appliedEntry, invariant, OxbowError, storedEntry,
+  appliedEntry, invariant, storedEntry,
   type AppliedEntry, type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
 import { ANY_USER, erasureEntry, type Erasure } from '../../space/erasure.js';
@@ -43,8 +43,8 @@ const recordOf = (
 /** The kept commits of a space, and the last line of the ledger for each replica. */
 export interface SpaceLog {
   readonly commits: readonly Omit<CommitRecord, 'space'>[];
-  /** Decoded when it is read, which fails if a line is damaged. */
-  readonly ledger: readonly LedgerLine[];
+  /** The line of each replica in the ledger. Undefined: it cannot be decoded. */
+  readonly ledger: readonly (LedgerLine | undefined)[];
 }
 
 /** `trimmed` was read after the commits, so its lines may be those of some of the commits. */
@@ -52,16 +52,12 @@ export function spaceLogOf(
   commits: SpaceLog['commits'], trimmed: readonly Pick<CommitRecord, 'replica' | 'line'>[],
 ): SpaceLog {
   const lines = new Map([...trimmed, ...commits].map(({ replica, line }) => [replica, line]));
-  return { commits, get ledger() { return [...lines.values()].map(readLine); } };
+  return { commits, ledger: [...lines.values()].map(readLine) };
 }
 
-/** Errors: `store-damaged`. */
-function readLine(text: string): LedgerLine {
+const readLine = (text: string): LedgerLine | undefined =>
   // reason: only nodes write these lines.
-  const line = ifReadable(() => JSON.parse(text) as LedgerLine);
-  if (line !== undefined) return line;
-  throw new OxbowError('store-damaged', 'A line of the ledger cannot be decoded. Restore a backup.');
-}
+  ifReadable(() => JSON.parse(text) as LedgerLine);
 
 /**
  * What the newest commit says about its space. If its text is damaged, the columns beside it stand
@@ -82,7 +78,7 @@ export function erasureBatch(
   const { space, what } = erasure;
   const last = commits.at(-1);
   if (last === undefined) return EMPTY_BATCH;
-  const own = ledger.find(({ replica }) => replica === LIFTER);
+  const own = ledger.find((line) => line?.replica === LIFTER);
   const entry = erasureEntry(erasure, headOf(last), own);
   const deleted = what === 'space' ? { csn: entry.csn, at: entry.at } : undefined;
   const commit = recordOf(space, appliedEntry(entry), timestampUs);
@@ -92,5 +88,7 @@ export function erasureBatch(
 /** What a line of the ledger becomes when its space is deleted. */
 export function withoutUser(text: string): string {
   const line = readLine(text);
+  // A damaged line may name its user, too. It must stay unreadable, or updates could run twice.
+  if (line === undefined) return '';
   return line.replica === LIFTER ? text : JSON.stringify({ ...line, user: ANY_USER });
 }

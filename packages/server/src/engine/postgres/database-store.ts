@@ -195,8 +195,12 @@ function rowsOf(page: RowPage): Rows {
 }
 
 function decoded(
-  space: SpaceId, { commits, ledger }: SpaceLog,
+  space: SpaceId, { commits, ledger: lines }: SpaceLog,
 ): Pick<StoredSpace, 'head' | 'ledger' | 'entries'> & { readonly entriesChars: number } {
+  const ledger = lines.flatMap((line) => line ?? []);
+  if (ledger.length < lines.length) {
+    throw new Error(`A line in the ledger of '${space}' cannot be decoded. Restore a backup.`);
+  }
   const reading = new StoredCommits();
   for (const { csn, entry } of commits) reading.add(csn, entry);
   const stored = reading.finish();

@@ -48,6 +48,8 @@ interface PeerParts {
 }
 
 interface Client {
+  /** A message with several commits ends at this size. Default: `limits.messageCharsTarget`. */
+  readonly messageChars?: number;
   readonly replica: ReplicaId;
   readonly claims: Claims;
   send(frame: string): void;
@@ -283,12 +285,13 @@ export class CertifiedClient implements Present {
 
   /** The signatures of the first of these commits, as many as fit into a message. */
   signaturesOf(space: SpaceId, entries: readonly CommitEntry[]): Signatures {
+    const { messageChars = limits.messageCharsTarget } = this.#client;
     const signed: Signed[] = [];
     let chars = 0;
     for (const entry of entries.map((one) => publicEntry(one, this.#node.config.app))) {
       if (!isSignable(entry)) continue;
       chars += encodeEntry(entry).length;
-      if (signed.length > 0 && chars > limits.messageCharsTarget) break;
+      if (signed.length > 0 && chars > messageChars) break;
       signed.push(this.#signed(space, entry));
     }
     return { kind: 'signatures', space, history: this.#node.config.history, entries: signed };

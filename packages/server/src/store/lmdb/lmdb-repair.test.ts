@@ -59,9 +59,10 @@ describe.each(KINDS)('in the file %j', (kind) => {
     await expectWhole([3, 4]);
   });
 
-  test('a space opens although an old commit is damaged', async () => {
+  test('a space opens although an old commit is damaged, also for two readers at once', async () => {
     const { store, told } = await damagedAt('team 2!');
-    expect((await mustLoad(store, TEAM)).entries).toHaveLength(2);
+    const loaded = await Promise.all([mustLoad(store, TEAM), mustLoad(store, TEAM)]);
+    expect(loaded.map(({ entries }) => entries.length)).toEqual([2, 2]);
     expect(told).toEqual(['team is saved']);
     await apply(store, 5, [commit(TEAM, 5)]);
     await close(store);

@@ -206,11 +206,16 @@ export class LmdbStore implements StateStore {
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
     bytesMax = Infinity,
   ): void {
-    const inTurn = (): void => this.#queue(() => {
+    const { onCommitsDropped } = this.#file.options;
+    const inTurn = (mayRepair = true): void => this.#queue(() => {
       if (this.#error !== undefined) return done(undefined, this.#error);
       this.#load(space, bytesMax).then(done, async (error: unknown) => {
         if (error instanceof SpaceTooLarge || isHarmless(error)) return done(undefined, error);
-        if (await this.#dropDamagedCommits(space)) return inTurn();
+        if (mayRepair && onCommitsDropped !== undefined) {
+          if (await this.#dropDamagedCommits(space)) onCommitsDropped(space);
+          // Even if nothing was dropped, another load or the scrub may just have done it.
+          return inTurn(false);
+        }
         done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error), space));
       });
     });
@@ -221,11 +226,9 @@ export class LmdbStore implements StateStore {
       (error instanceof SpaceTooLarge ? done(undefined, error) : inTurn()));
   }
 
-  /** Returns true if commits were dropped. If that fails, the error of the load is reported. */
-  #dropDamagedCommits(space: SpaceId): Promise<boolean> | false {
+  /** Returns true if commits were dropped. If this fails, so will the next load, which tells. */
+  #dropDamagedCommits(space: SpaceId): Promise<boolean> {
     const file = this.#file;
-    const { onCommitsDropped } = file.options;
-    if (onCommitsDropped === undefined) return false;
     return file.inTurn(async () => {
       const writes: KeyedRecord[] = [];
       const error = await file.errorOf(async () => {
@@ -233,9 +236,7 @@ export class LmdbStore implements StateStore {
         const put = (...record: KeyedRecord): void => void writes.push(record);
         if (dropDamagedCommits(part.viewOf(), space, put)) await file.write(part.keyed(writes));
       });
-      if (error !== undefined || writes.length === 0) return false;
-      onCommitsDropped(space);
-      return true;
+      return error === undefined && writes.length > 0;
     });
   }
 
