@@ -161,19 +161,24 @@ export class Cache {
   }
 
   /**
-   * Leaves out the files that a waiting update may yet show to be older than their space's
-   * deletion. The commit at which a file was added does not tell that if there was none, or if the
-   * server was restored since. The update may wait in any space.
+   * The unsent files that may be sent now. A waiting update, of any space, may yet show that a file
+   * is older than its space's deletion. The commit at which the file was added does not tell that
+   * if there was none, or if the server was restored since.
    */
-  withoutUndecided(unsent: readonly NamedCopy[]): NamedCopy[] {
+  sendable(unsent: readonly NamedCopy[]): NamedCopy[] {
     if (unsent.length === 0) return [];
     const { machine } = this.#parts;
     const undecided = this.#named.inUndecidedUpdates();
     // Spaces with waiting updates are still being opened.
     const isHeld = machine.joint?.order.isHeld === true;
     return unsent.filter(({ space, id, csn }) => {
-      const isInDoubt = csn === 0 || (machine.space(space)?.insides.state.deletedCsn ?? 0) > 0;
-      return !isInDoubt || !(isHeld || undecided.has(id));
+      const replica = machine.space(space);
+      // Rows that have not arrived may say that a file is stored, or that its space was deleted.
+      if (replica === undefined || !isCurrent(machine, space)) return false;
+      if (csn > 0 && replica.insides.state.deletedCsn === 0) return true;
+      if (!isHeld && undecided.get(space)?.has(id) !== true) return true;
+      // The update may wait for long, and must not hold back a file that others need already.
+      return this.#named.inRows(replica, 'committed')?.has(id) === true;
     });
   }
 

@@ -17,7 +17,7 @@ import { Cache, DAY_MS } from './cache.js';
 import { Copies, damaged, hasId, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import {
-  FileServer, isCurrent, stateOnServer, unavailable, type FileAddress,
+  FileServer, stateOnServer, unavailable, type FileAddress,
 } from './file-server.js';
 import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
 import type { NewPeerFiles, PeerFiles } from './peer-files.js';
@@ -418,10 +418,7 @@ export class FileMachine implements Extension {
 
     const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
-    // Rows that have not arrived yet may say that a file is stored, or that its space was deleted.
-    const current = [...this.#unsentIn].filter((space) => isCurrent(this.#machine, space));
-    this.#uploads.plan(this.#cache.withoutUndecided(unsent)
-      .filter(({ space }) => current.includes(space)));
+    this.#uploads.plan(this.#cache.sendable(unsent));
     this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]
       .filter((id) => sizeOfFile(id) > (copies.of(space, id)?.bytes ?? 0))
       .map((id) => [space, id] as const)));

@@ -3,7 +3,7 @@
  * no index. Each search reads everything, and its result is kept until its source has changed.
  */
 import { fileIdsIn } from '../../../protocol/files/file-id.js';
-import type { FileId } from '../../../protocol/index.js';
+import type { FileId, SpaceId } from '../../../protocol/index.js';
 import { FILE_TABLE } from '../../../model/rows/file-row.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { FinalOutcome } from '../../../replica/log/receipt.js';
@@ -98,12 +98,12 @@ export class NamedFiles {
   }
 
   /**
-   * The files that updates of this device name while they wait in any space. From now on,
-   * `takeErased` follows these updates.
+   * For each space, the files that are named by waiting updates of this device which use that
+   * space, wherever they were made. From now on, `takeErased` follows these updates.
    */
-  inUndecidedUpdates(): ReadonlySet<FileId> {
-    const all = new Set<FileId>();
-    for (const { replica } of this.#parts.machine.spaces.values()) {
+  inUndecidedUpdates(): ReadonlyMap<SpaceId, ReadonlySet<FileId>> {
+    const bySpace = new Map<SpaceId, Set<FileId>>();
+    for (const { space: home, replica } of this.#parts.machine.spaces.values()) {
       const undecided = this.#undecided.get(replica) ?? new Map<LogEntry, ReadonlySet<FileId>>();
       this.#undecided.set(replica, undecided);
       for (const entry of replica.insides.state.ground.log.entries) {
@@ -114,9 +114,15 @@ export class NamedFiles {
         const ids = collect([args, effects, elsewhere], new Set());
         if (ids.size > 0) undecided.set(entry, ids);
       }
-      for (const ids of undecided.values()) for (const id of ids) all.add(id);
+      for (const [{ execution: { parts } }, ids] of undecided) {
+        for (const space of [home, ...parts?.keys() ?? []]) {
+          const named = bySpace.get(space) ?? new Set();
+          for (const id of ids) named.add(id);
+          bySpace.set(space, named);
+        }
+      }
     }
-    return all;
+    return bySpace;
   }
 
   /**
