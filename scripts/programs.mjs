@@ -36,11 +36,14 @@ const NEEDS = {
 
 /** Where `.ci/run` installs programs that Debian does not have. */
 const INSTALLED = ['programs', 'seaweedfs'].map((name) => fileURLToPath(new URL(`../.tmp/${name}/bin`, import.meta.url)));
+const POSTGRES_18 = 'postgres-18';
+const POSTGRES_18_BIN = process.env.OXBOW_POSTGRES_18 ?? fileURLToPath(new URL('../.tmp/postgres-18/bin', import.meta.url));
 const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 
 /** @returns {string | undefined} the path of the program, or undefined if there is none. */
 export function findProgram(name) {
   const within = (folders) => folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+  if (name === POSTGRES_18) return [join(POSTGRES_18_BIN, 'postgres')].find((path) => existsSync(path));
   const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => folder !== '');
   return within([...path, '/usr/sbin', ...INSTALLED]) ?? within(postgresFolders());
 }

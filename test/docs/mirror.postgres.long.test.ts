@@ -23,6 +23,8 @@ const sectionOf = (title: string): string => page.split(/^## /m).find((text) => 
 const filesIn = (text: string): Record<string, string> => Object.fromEntries(
   [...text.matchAll(/```\w+\n(?:\/\/|--) ([\w.]+)\n([\s\S]*?)```/g)].map(([, name = '', code = '']) => [name, code]));
 
+const FILE_HEADER = /^(?:\/\/|--) mirror[\w-]*\.(?:ts|sql)\n/m;
+
 const top = newFolder();
 let postgres: PostgresServer;
 beforeAll(async () => {
@@ -122,19 +124,20 @@ test.concurrent('init keeps odd names, changes nothing, and its schemas accept t
   const { expect } = context;
   const url = await postgres.createDatabase();
   await query(url, `
-    create schema "My Shop"; create type mood as enum ('glad', 'it''s "fine"'); create domain big as bigint;
+    create extension hstore; create schema "My Shop"; create type mood as enum ('glad', 'it''s "fine"'); create domain big as bigint;
     create table "My Shop"."Price ""list""; $body$" (
       "Item No" int, "it's" text, "a\\b" big not null, constructor numeric, key timestamptz, doc jsonb, moods mood[],
       day date, ok boolean, ratio real, "$body$" int default 1, primary key ("it's", "Item No"));
     insert into "My Shop"."Price ""list""; $body$"
     values (1, 'x', 5, 1.50, '2026-01-01Z', '{"a": 1}', '{glad}', '2026-01-02', true, 0.5);
-    create table "user" (id uuid not null unique, "$body$" int); create table loose (a int);`);
+    create table "user" (id uuid not null unique, "$body$" int, tags hstore default 'a=>1, b=>null', grid int[][] default '{{1}}', undeclared int[]);
+    insert into "user" (id, undeclared) values (gen_random_uuid(), '{{2}}'); create table loose (a int);`);
   const init = (...args: string[]) => oxbow('mirror', 'init', '--database', url, ...args);
   const objects = () => query(url, 'select (select count(*) from pg_class), (select count(*) from pg_proc) as functions');
   const before = await objects();
   const printed = await init('My Shop.Price "list"; $body$', 'user', '--space', `'odd/' || "$body$"`, '--spaces', 'odd/*');
   expect(await objects()).toEqual(before);
-  const [, tables = '', options = '', sql = ''] = printed.split(/^(?:\/\/|--) mirror[\w-]*\.(?:ts|sql)\n/m);
+  const [, tables = '', options = '', sql = ''] = printed.split(FILE_HEADER);
   await query(url, sql);
   const { cwd } = project('odd', { ...filesIn(sectionOf('Start')), 'mirrored-tables.ts': tables, 'mirror-options.ts': options });
   const { rows } = await serve(context, cwd, { 'odd/*': 'rw', 'feeds/mirror-main': 'all' }, { DATABASE_URL: url });
@@ -142,15 +145,41 @@ test.concurrent('init keeps odd names, changes nothing, and its schemas accept t
     key_: '["x", 1]', 'Item No': 1, "it's": 'x', 'a\\b': 5n, constructor_: '1.50', key: new Date('2026-01-01Z'),
     doc: { a: 1 }, moods: ['glad'], day: '2026-01-02', ok: true, ratio: 0.5, $body$: 1,
   }]);
-  await query(url, 'insert into "user" values (gen_random_uuid(), 2)');
-  await expect.poll(() => rows('odd/2', 'user_')).toHaveLength(1);
+  await query(url, 'update "user" set "$body$" = 2');
+  await expect.poll(() => rows('odd/2', 'user_')).toMatchObject([{ tags: { a: '1', b: null }, grid: [[1]], undeclared: [[2]] }]);
   await expect(init('loose')).rejects.toThrow(/public.loose has no key/);
   await expect(init('User')).rejects.toThrow(/has no table 'User'/);
   await expect(init('user', '--space', 'shop', '--spaces', '*')).rejects.toThrow(/column "shop" does not exist/);
 });
 
+test.concurrent('init follows the foreign keys, so that each store gets its rentals and payments', async (context) => {
+  const { expect } = context;
+  const url = await postgres.createDatabase();
+  const section = sectionOf('From the database to the devices');
+  await query(url, `${filesIn(section)['rentals.sql']}
+    insert into store values (1, 'North'), (2, 'South'); insert into inventory values (7, 1);
+    insert into rental values (8, 7); insert into payment values (9, 8, 2.50)`);
+  const args = [.../^oxbow (.*)$/m.exec(section)?.[1]?.matchAll(/"(.*?)"|'(.*?)'|\S+/g) ?? []]
+    .map(([word, double, single]) => (double === '$DATABASE_URL' ? url : double ?? single ?? word));
+  const [, tables = '', options = '', sql = ''] = (await oxbow(...args)).split(FILE_HEADER);
+  expect(options.replaceAll('\n    ', '\n')).toContain(/```js\n([^`]*)```/.exec(section)?.[1]?.trimEnd());
+  await query(url, sql);
+  const { cwd } = project('stores', { ...filesIn(sectionOf('Start')), 'mirrored-tables.ts': tables, 'mirror-options.ts': options });
+  const { rows } = await serve(context, cwd, { 'store/*': 'rw', 'feeds/mirror-main': 'all' }, { DATABASE_URL: url });
+  const payments = () => Promise.all(['store/1', 'store/2'].map((store) => rows(store, 'payment')));
+  const payment = { payment_id: 9, rental_id: 8, amount: '2.50' };
+  await expect.poll(payments).toEqual([[payment], []]);
+  await query(url, 'update inventory set store_id = 2');
+  await expect.poll(payments).toEqual([[], [payment]]);
+
+  await query(url, `create table staff (id int primary key, store_id int);
+    alter table payment add staff_id int not null default 1, add foreign key (staff_id) references staff not valid`);
+  expect(await oxbow(...args, '--only', 'options')).toMatch(/Another chain.* to public.inventory\s+parents: \[\s+{ foreignKey: 'staff_id'/);
+  expect(await oxbow(...args, '--only', 'options', '--through', 'inventory')).toMatch(/Another chain.* to public.staff\s+parents: \[\s+{ foreignKey: 'rental_id'/);
+});
+
 test('the files of the page and those of init pass the type checker', async () => {
-  const files = ['start', 'shop', 'odd'].flatMap((name) =>
+  const files = ['start', 'shop', 'odd', 'stores'].flatMap((name) =>
     readdirSync(join(top, name)).filter((file) => file.endsWith('.ts')).map((file) => join(top, name, file)));
   const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
   const checked = promisify(execFile)(process.execPath, ['node_modules/typescript/bin/tsc', ...flags, ...files]);

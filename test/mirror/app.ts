@@ -11,11 +11,14 @@ export interface Order {
   readonly more?: Readonly<Record<string, unknown>>;
 }
 
+const plain = () => table<{ id: number; value: number }>()({ key: 'id' });
+
 const outside = mirrored({
   product: table({ key: 'id', schema: z.object({ id: z.number(), name: z.string(), cents: z.number().min(0) }) }),
   stock: table<{ id: number; count: number }>()({ key: 'id' }),
   /** Takes rows of any form. */
   thing: table<{ id: string | number | bigint }>()({ key: 'id' }),
+  store: plain(), inventory: plain(), rental: plain(), payment: plain(),
 });
 
 const app = defineApp({
@@ -39,6 +42,18 @@ const app = defineApp({
         tx.order.delete(id);
         tx.item.delete(JSON.stringify([id, 1]));
       },
+    }),
+    /** Puts and deletes orders without their items, in one commit. */
+    edit: mutation({
+      args: unchecked<{ put?: readonly Order[]; remove?: readonly string[] }>(),
+      apply: (tx, { put = [], remove = [] }) => {
+        for (const order of put) tx.order.put(order);
+        for (const id of remove) tx.order.delete(id);
+      },
+    }),
+    editItem: mutation({
+      args: unchecked<{ id: string; text: string | null }>(),
+      apply: (tx, { id, text }) => (text === null ? tx.item.delete(id) : tx.item.put({ id, text })),
     }),
     cheat: mutation({
       args: z.enum(['put', 'update', 'delete']),

@@ -3,58 +3,18 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { lead } from '@oxbow/sdk/backend';
 import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
-import type { OxbowError } from '@oxbow/sdk/node';
-import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
-import { optionsFor, TABLES, type Options } from './app.js';
+import { optionsFor, type Options } from './app.js';
+import { preparing, SOME, thingOf } from './prepare.js';
 import { linesInDatabase, linesInOxbow, oxbow, Site } from './site.js';
 
 let site: Site;
-let count = 0;
 beforeAll(async () => {
   site = await Site.start({ flags: ['--space-quota', '4'], postgres: { settings: { max_connections: 300 } } });
 });
 afterAll(() => site.close());
-
-/** Installs a mirror. `start` runs it. */
-async function prepare(
-  { onTestFinished, expect }: TestContext, setUp = '', change: (usual: ReturnType<typeof optionsFor>) => Partial<Options> = () => ({}),
-) {
-  const name = `m${++count}`;
-  const url = await site.postgres.createDatabase();
-  const pool = site.pool(url);
-  const options: Options = { ...optionsFor(name), ...change(optionsFor(name)) };
-  await pool.query(TABLES + setUp);
-  await pool.query(mirrorSql(options));
-  const reports: OxbowError[] = [];
-  const rights = { [`${name}/*`]: 'rw' };
-  const backend = await site.connect('backend', { ...rights, [`feeds/mirror-${name}`]: 'all' }, (error) => reports.push(error));
-  const device = await site.connect('ann', rights);
-  const start = (more: Partial<Options> = {}, through = pool): (() => Promise<void>) => {
-    const end = new AbortController();
-    const running = mirror(backend, through, { ...options, ...more, signal: end.signal });
-    const stop = (): Promise<void> => (end.abort(), running);
-    onTestFinished(stop);
-    return stop;
-  };
-  const status = () => mirrorStatus(pool, name);
-  return {
-    name, url, pool, options, backend, device, start, status, reports,
-    sql: async (text: string): Promise<unknown[]> => [await pool.query(text)].flat().at(-1)?.rows ?? [],
-    shop: await device.open(`${name}/1`),
-    said: (code: string) => reports.filter((error) => error.code === code).map(({ message }) => message).join('\n'),
-    idle: () => expect.poll(status).toMatchObject({ waitingNotes: 0, uncomparedSpaces: 0, comparedAt: expect.any(Number) }),
-    equal: (shops = ['1', '2']) => expect.poll(async () => {
-      const here = await linesInOxbow(device, shops.map((shop) => `${name}/${shop}`));
-      const there = await linesInDatabase(pool, name);
-      return [here.filter((line) => !there.includes(line)), there.filter((line) => !here.includes(line))];
-    }).toEqual([[], []]),
-  };
-}
-
-const SOME = "insert into products values (1, '1', 'nail', 5), (2, '1', 'saw', 900), (3, '2', 'glue', 70);";
-const thingOf = (name: string, key: string | string[], columns: string, table = 'things'): Partial<Options> =>
-  ({ read: { thing: { table, key, columns, space: `'${name}/1'` } } });
+const prepare = preparing(() => site);
 
 describe.concurrent('from the database to the devices', () => {
   test('the first copy and later writes arrive, and the status counts the notes that wait', async (context) => {
@@ -138,8 +98,8 @@ describe.concurrent('from the database to the devices', () => {
     expect(said('mirror-table-failed')).toBe('');
   });
 
-  test('writes that went past the triggers are found on request, and by the routine comparison', async (context) => {
-    const { sql, start, equal, idle, status, url, name } = await prepare(context, SOME);
+  test('writes that went past the triggers are found on request, and by the routine comparison, which reports them', async (context) => {
+    const { sql, start, equal, idle, status, url, name, said } = await prepare(context, SOME);
     const secretly = (text: string) => site.postgres.admin(`set session_replication_role = replica; ${text}`, url);
     const stop = start();
     await idle();
@@ -147,10 +107,13 @@ describe.concurrent('from the database to the devices', () => {
     context.expect(await status()).toMatchObject({ waitingNotes: 0 });
     await sql(`update mirror_${name}.state set requests = requests + 1`);
     await equal();
+    await idle();
     await stop();
+    context.expect(said('mirror-write-missed')).toBe('');
     await secretly("update products set shop = '2'");
     start({ compareEveryMs: 500 });
     await equal();
+    context.expect(said('mirror-write-missed')).toMatch(/row "1" of 'product' \(products\).*without a note/);
   });
 
   test('a row that does not fit is reported with its table and key, blocks no other, and goes when it is corrected', async (context) => {
@@ -409,8 +372,8 @@ describe.concurrent('a mirror', () => {
 describe('after a restore', () => {
   beforeAll(() => site.endClients());
 
-  test('of the server, the devices get the present products, and the database loses the lost orders', async (context) => {
-    const { sql, start, shop, equal, idle, device, name, pool } = await prepare(context, SOME);
+  test('of the server, the devices get the present products, and the database loses the lost orders when the operator confirms it', async (context) => {
+    const { sql, start, shop, equal, idle, device, name, pool, status } = await prepare(context, SOME);
     start({ leaseMs: 1_500 });
     await shop.mutate.order({ id: 'kept', product: 1, amount: 1 }).until('committed');
     await equal();
@@ -418,6 +381,7 @@ describe('after a restore', () => {
     await oxbow('backup', '--to', backup, ...site.door);
     await sql("update products set cents = 1; delete from products where id = 3; insert into stock values (1, '4')");
     await (await device.open(`${name}/3`)).mutate.order({ id: 'lost', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'late', product: 1, amount: 1 }).until('committed');
     await equal(['1', '2', '3', '4']);
     await idle();
     await device.close();
@@ -425,7 +389,16 @@ describe('after a restore', () => {
     rmSync(site.nodes.data(0), { recursive: true });
     await oxbow('restore', '--from', backup, '--data', site.nodes.data(0));
     site.nodes.spawn(0);
+    const keptIn = async () => (await status()).failures.filter(({ code }) => code === 'mirror-rows-kept').map(({ space }) => space).sort();
+    await expect.poll(keptIn).toEqual([`${name}/1`, `${name}/3`]);
+    expect(await sql('select from orders')).toHaveLength(3);
+    const confirm = async (space: string) =>
+      sql(/run: (.*)\.$/.exec((await status()).failures.find((failure) => failure.space === space)?.message ?? '')?.[1] ?? '');
+    await confirm(`${name}/3`);
+    await expect.poll(() => sql('select id from orders order by id')).toEqual([{ id: 'kept' }, { id: 'late' }]);
+    await confirm(`${name}/1`);
     await expect.poll(() => sql('select id from orders')).toEqual([{ id: 'kept' }]);
+    await expect.poll(keptIn).toEqual([]);
     const fresh = await site.connect('bob', { '*': 'r' });
     await expect.poll(() => linesInOxbow(fresh, [1, 2, 3, 4].map((one) => `${name}/${one}`))).toEqual(await linesInDatabase(pool, name));
   });

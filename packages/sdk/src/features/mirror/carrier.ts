@@ -4,9 +4,12 @@
  * 1. It takes the next spaces that have notes, in turn.
  * 2. In one snapshot, it reads all notes of these spaces and the present rows of their keys. So a
  *    transaction of the database appears in a space at once, unless the space exceeds one update.
+ *    A table that is locked or altered waits, and the step begins again without it.
  * 3. It sends one update. The server checks the lock, which fences a frozen process.
  * 4. It deletes exactly the notes that it has read. After a crash, step 3 is repeated with newer
  *    rows, which does no harm.
+ *
+ * When all spaces have had their turn, the carrier reads no table until some transaction commits.
  */
 import { modelLimits } from '../../model/index.js';
 import { isSpaceId, OxbowError } from '../../protocol/index.js';
@@ -14,28 +17,48 @@ import type { FinalOutcome } from '../../replica/log/receipt.js';
 import { FEEDS } from '../backend/feed/delivery.js';
 import type { Lock } from '../backend/locks/lead.js';
 import { LOCK_LOST } from '../backend/rows/tickets.js';
-import { BY_INDEX, rowsOf, transaction, type Queries } from './database.js';
-import { TRIGGER_FAILED } from './install.js';
+import { BY_INDEX, isBlocked, isTimeout, type Queries } from './database.js';
 import { MUTATION, type Part, type Write } from './mirrored.js';
+import {
+  deleteNotes, notedSpaces, NOTES_AT_ONCE, readNotes, withoutWaiting, type Note,
+} from './notes.js';
 import { isInPattern } from './options.js';
-import { called, Pauses, type Run } from './run.js';
-import { charsOf, KEYS_AT_ONCE, STRAY, strayOf, UPDATE_CHARS, type Loaded } from './source.js';
+import { markGone, markPlaced, placeNotes, unplacedTabs } from './parents.js';
+import { called, Pauses, requestSql, type Run } from './run.js';
+import {
+  charsOf, KEYS_AT_ONCE, STRAY, strayOf, UPDATE_CHARS, type Loaded, type Source,
+} from './source.js';
 import type { Sources } from './sources.js';
 import { noteFailures, type MirrorFailure } from './status.js';
+import { nameIn, TRIGGER_FAILED } from './triggers.js';
 
 const POLL_MS = 50;
+/** The notes of a waiting table are read in vain, so the carrier then looks less often. */
+const WAITING_POLL_MS = 250;
+/**
+ * After a search that finds nothing, the carrier pauses so many times as long as the search took.
+ */
+const IDLE = { factor: 30, maxMs: 10_000 };
+const SHARE_MIN = 1 / 1_024;
 /** Of the rows that fail in one step, so many are reported. The status has all. */
 const REPORTS_MAX = 10;
 
-/** All notes of one key. */
-interface Note {
-  readonly space: string;
-  readonly tab: string;
-  readonly key: string;
-  /** Their numbers, as the text of an array. */
-  readonly numbers: string;
-  /** `dropped`: no row is read for this note. Undefined: the update has no room for it. */
-  loaded?: Loaded | 'dropped' | undefined;
+/** What one step knows. The tables are those of its start, which is before its snapshot. */
+interface Step {
+  readonly working: ReadonlyMap<string, Source>;
+  /** The tables of the notes that must wait. */
+  readonly waiting: readonly string[];
+  /** The tables that it has read. */
+  readonly used: Set<Source>;
+  /** The table that it is reading, and which is to blame for an error. */
+  reading?: Source | undefined;
+}
+
+interface Batch {
+  readonly notes: readonly Note[];
+  /** The last space that has had its turn. Undefined: no later space has notes. */
+  readonly after: string | undefined;
+  readonly searchMs: number;
 }
 
 type Rejected = Extract<FinalOutcome, { kind: 'rejected' }>;
@@ -50,6 +73,17 @@ export class Carrier {
   readonly #pauses: Pauses;
   /** The last space that had its turn. */
   #after: string | undefined;
+  /**
+   * The state of the database and of the pauses when the carrier last began with the first space.
+   */
+  #beganIn: string | undefined;
+  /** The last such state for which all spaces have had their turn. */
+  #finishedIn: string | undefined;
+  #hasCarried = false;
+  /** How long the last searches took that found nothing. */
+  #searchesMs = [0, 0, 0, 0];
+  /** The part of a full step that the carrier takes. A statement timeout halves it. */
+  #share = 1;
   /** True: this step has seen a sign of writes that may have no note. */
   #needsComparison = false;
   #step: Promise<unknown> = Promise.resolve();
@@ -77,71 +111,136 @@ export class Carrier {
   }
 
   async #carry(): Promise<number> {
-    if (!this.#sources.isDescribed) return POLL_MS;
-    const isFromStart = this.#after === undefined;
-    const spaces = await this.#nextSpaces();
-    this.#after = undefined;
-    if (spaces.length === 0) return isFromStart ? POLL_MS : 0;
-    const notes = await transaction(this.#run.database, 'snapshot', (db) => this.#read(db, spaces));
-    this.#after = notes.at(-1)?.space;
-    const refused = await this.#deliver(this.#partsOf(notes));
-    await this.#settle(notes, refused);
-    return 0;
+    const { database } = this.#run;
+    const sources = this.#sources;
+    if (!sources.isDescribed) return POLL_MS;
+    const waiting = [...sources.tables].filter(([name]) => sources.waiting.includes(name))
+      .flatMap(([name, table]) => [name, ...unplacedTabs(name, table)]);
+    const step: Step = { working: new Map(sources.working), waiting, used: new Set() };
+    if (this.#after === undefined) {
+      const commits = await database.commitsSoFar();
+      this.#beganIn = JSON.stringify([commits, this.#pauses.names(), waiting]);
+      if (this.#beganIn === this.#finishedIn) return POLL_MS;
+      this.#hasCarried = false;
+    }
+    try {
+      const mode = [...step.working.values()].some(({ hasParents }) => hasParents) ? 'place' : 'snapshot';
+      const batch = await database.transaction(mode, async (db) => {
+        const read = await this.#read(db, step);
+        await this.#verify(db, step);
+        return read;
+      });
+      if (batch.notes.length > 0) {
+        const present = withParents(batch.notes, step).filter((note) => !isGone(note));
+        await markPlaced(database, database.schema, present);
+        await this.#settle(batch.notes, await this.#deliver(this.#partsOf(batch.notes)), step);
+        this.#share = Math.min(1, this.#share * 1.1);
+      }
+      if (this.#needsComparison) await database.query(requestSql(database, 'read'));
+      this.#needsComparison = false;
+      return this.#pauseAfter(batch, step);
+    } catch (error) {
+      if (isTimeout(error) && this.#share > SHARE_MIN) this.#share /= 2;
+      else if (step.reading !== undefined) await sources.setAside(step.reading.shape.name, error);
+      else if (!isBlocked(error)) throw error;
+      return 0;
+    }
   }
 
-  /** A skip scan, so that the notes of a space that waits cost nothing. */
-  async #nextSpaces(): Promise<string[]> {
-    const { pool, schema } = this.#run.database;
-    const first = (where: string): string =>
-      `(select space from ${schema}.note where ${where} order by space limit 1)`;
-    const found = await rowsOf<{ space: string }>(pool, `
-      with recursive noted (space) as (
-        select ${first(this.#after === undefined ? 'space >= $1' : 'space > $1')}
-        union all select ${first('space > noted.space')} from noted where space is not null
-      )
-      select space from noted where space is not null and space <> all ($2) limit ${modelLimits.spacesMax}`,
-    [this.#after ?? '', this.#pauses.names()]);
-    return found.map(({ space }) => space);
+  #pauseAfter({ notes, after, searchMs }: Batch, { waiting }: Step): number {
+    this.#after = after;
+    this.#hasCarried ||= notes.length > 0;
+    if (after !== undefined) return 0;
+    this.#finishedIn = this.#beganIn;
+    if (this.#hasCarried) return 0;
+    // A single search may be slow on a busy machine, or because it is the first after a backlog.
+    this.#searchesMs = [...this.#searchesMs.slice(1), searchMs];
+    const idleMs = Math.min(IDLE.maxMs, IDLE.factor * Math.min(...this.#searchesMs));
+    return Math.max(waiting.length > 0 ? WAITING_POLL_MS : POLL_MS, idleMs);
   }
 
   /** Returns the notes of as many whole spaces as fit into an update, or a part of the first. */
-  async #read(db: Queries, spaces: readonly string[]): Promise<Note[]> {
-    const notes = await rowsOf<Note>(db, `
-      select space, tab, key, array_agg(n)::text as numbers from ${this.#run.database.schema}.note
-      where space = any ($1) group by space, tab, key order by space, tab, key
-      limit ${modelLimits.writesMax + 1}`, [spaces]);
+  async #read(db: Queries, step: Step): Promise<Batch> {
+    const { schema } = this.#run.database;
+    const search = () => notedSpaces(db, schema, this.#after, this.#pauses.names());
+    let { spaces, searchMs } = await search();
+    // Unplaced notes are in the empty space, which comes first. A later step of this pass cannot
+    // know of new ones without looking.
+    if (this.#after === undefined ? spaces[0] === '' : spaces.length > 0) {
+      if (await this.#place(db, step)) ({ spaces, searchMs } = await search());
+    }
+    if (spaces.length === 0) return { notes: [], after: undefined, searchMs };
+
+    const keysMax = this.#part(modelLimits.writesMax);
+    const unplaced = [...step.working].flatMap(([name, { table }]) => unplacedTabs(name, table));
+    const noted = await readNotes(db, schema, spaces, {
+      waiting: [...step.waiting, ...unplaced], keys: keysMax + 1, notes: this.#part(NOTES_AT_ONCE),
+    });
+    const ready = (await withoutWaiting(db, schema, noted.slice(0, keysMax), step.waiting))
+      .filter(({ tab }) => !unplaced.includes(tab));
     let [count, chars] = [0, 0];
-    for (const note of notes.slice(0, modelLimits.writesMax)) {
+    for (const note of ready) {
       if (note.loaded === undefined) {
-        await this.#load(db, note, notes.slice(count, count + KEYS_AT_ONCE));
+        await this.#load(db, step, note, ready.slice(count, count + this.#part(KEYS_AT_ONCE)));
       }
       if (note.loaded === undefined) break;
-      chars += note.loaded === 'dropped' ? 0 : charsOf(note.loaded);
+      chars += charsOf(note.loaded);
       if (chars > UPDATE_CHARS) break;
       count += 1;
     }
-    const whole = notes.slice(0, count).filter(({ space }) => space !== notes[count]?.space);
-    return whole.length > 0 ? whole : notes.slice(0, count);
+    const cut = (ready[count] ?? noted[keysMax])?.space;
+    const whole = ready.slice(0, count).filter(({ space }) => space !== cut);
+    const notes = whole.length > 0 ? whole : ready.slice(0, count);
+    const last = spaces.length < modelLimits.spacesMax ? undefined : spaces.at(-1);
+    return { notes, searchMs, after: cut === undefined ? last : notes.at(-1)?.space ?? cut };
+  }
+
+  #part(most: number): number {
+    return Math.ceil(most * this.#share);
+  }
+
+  /**
+   * Gives the notes of tables with parents their spaces. Returns false if there is no such table.
+   */
+  async #place(db: Queries, step: Step): Promise<boolean> {
+    for (const source of step.working.values()) {
+      if (!source.hasParents) continue;
+      step.used.add(step.reading = source);
+      const isComplete = await placeNotes(
+        db, this.#run.database.schema, source, this.#part(NOTES_AT_ONCE));
+      this.#needsComparison ||= !isComplete;
+      step.reading = undefined;
+    }
+    return step.used.size > 0;
   }
 
   /** Loads the row of `first`, and those of its table among the next notes. */
-  async #load(db: Queries, first: Note, next: readonly Note[]): Promise<void> {
+  async #load(db: Queries, step: Step, first: Note, next: readonly Note[]): Promise<void> {
     const notes = next.filter(({ tab }) => tab === first.tab);
-    const source = this.#sources.working.get(first.tab);
-    const loaded = source && await this.#sources.guard(first.tab, async () => {
-      this.#needsComparison ||= await source.hasOtherPartitions(db);
-      return source.load(db, notes);
-    });
-    if (source !== undefined && loaded === undefined) await db.query('rollback to reading');
-    for (const [at, note] of notes.entries()) {
-      if (loaded !== undefined) note.loaded = this.#inSpace(note, loaded[at]);
-      else note.loaded = note.tab.startsWith(STRAY) ? strayOf(note.key) : 'dropped';
+    const source = step.working.get(first.tab);
+    if (source === undefined) {
+      for (const note of notes) note.loaded = note.tab.startsWith(STRAY) ? strayOf(note.key) : 'dropped';
+      return;
     }
+    step.used.add(step.reading = source);
+    const loaded = await source.load(db, notes);
+    step.reading = undefined;
+    for (const [at, note] of notes.entries()) note.loaded = this.#inSpace(note, loaded[at]);
+  }
+
+  async #verify(db: Queries, step: Step): Promise<void> {
+    for (const source of step.used) {
+      step.reading = source;
+      const { hasOtherPartitions } = await source.verify(db);
+      this.#needsComparison ||= hasOtherPartitions;
+    }
+    step.reading = undefined;
   }
 
   #inSpace({ space }: Note, loaded: Loaded | undefined): Note['loaded'] {
-    if (loaded === undefined || isMirrorSpace(this.#run, space)) return loaded;
+    if (typeof loaded !== 'object' || isMirrorSpace(this.#run, space)) return loaded;
     if ('row' in loaded && loaded.row === null) return 'dropped';
+    if ('problem' in loaded && space === '') return loaded;
     return {
       problem: isSpaceId(space)
         ? `its space is not one of '${this.#run.options.spaces}'`
@@ -187,45 +286,28 @@ export class Carrier {
   }
 
   /** Replaces the notes, and earlier failures of their keys, by the failures of this step. */
-  async #settle(all: readonly Note[], refused: readonly MirrorFailure[]): Promise<void> {
+  async #settle(
+    all: readonly Note[], refused: readonly MirrorFailure[], step: Step,
+  ): Promise<void> {
     const { database, home } = this.#run;
     const { schema } = database;
+    const { working, stopped } = this.#sources;
     const notes = all.filter((note) => !refused.some(({ space }) => space === note.space));
     const invalid = notes.flatMap((note) => this.#invalid(note) ?? []);
-    const tables = new Set(notes.map(({ tab }) => tab));
-    const stopped = [...this.#sources.stopped.values()]
-      .filter(({ table }) => tables.has(table) || tables.has(TRIGGER_FAILED + table));
+    const names = [...new Set(notes.map(({ tab }) => tab))].map(nameIn);
     const missed = notes.filter(({ tab }) =>
-      tab.startsWith(TRIGGER_FAILED) && this.#sources.working.has(tab.slice(1)));
+      tab.startsWith(TRIGGER_FAILED) && !stopped.has(nameIn(tab)));
     // A table that was stopped may have begun to work again during this step.
-    const isMissed = this.#needsComparison || missed.length > 0 || notes.some((note) =>
-      note.loaded === 'dropped' && this.#sources.working.has(note.tab)
-      && isMirrorSpace(this.#run, note.space));
-    // With a join, the planner could scan all keys for each note of a table that it takes as empty.
-    const ofDone = (table: string, where: string, more = ''): string => `ctid = any (array(
-      select found.ctid from done d, ${more} lateral (
-        select ctid from ${schema}.${table}
-        where space = d.space and tab = d.tab and key = d.key and ${where} offset 0) found))`;
-    await transaction(database, 'write', async (db) => {
+    const isMissed = missed.length > 0
+      || names.some((name) => working.has(name) && !step.working.has(name));
+    await database.transaction('own', async (db) => {
       await db.query(`${BY_INDEX}; set local synchronous_commit = off`);
-      await db.query(`
-        with done as (
-          select * from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as done (space, tab, key, numbers)
-        ), mended as (
-          delete from ${schema}.failure
-          where exists (select from ${schema}.failure) and ${ofDone('failure', "direction = 'read'")}
-        ), accepted as (
-          delete from ${schema}.failure where direction = 'read' and space = any ($5) and tab = ''
-        )
-        delete from ${schema}.note where ${ofDone('note', 'n = number', 'unnest(numbers::bigint[]) number,')}`,
-      [
-        ...(['space', 'tab', 'key', 'numbers'] as const).map((field) => notes.map((note) => note[field])),
-        [...new Set(notes.map(({ space }) => space))],
-      ]);
-      await noteFailures(db, schema, [...refused, ...invalid, ...stopped]);
-      if (isMissed) await db.query(`update ${schema}.state set requests = requests + 1 where direction = 'read'`);
+      await markGone(db, schema, withParents(notes, step).filter(isGone));
+      await deleteNotes(db, schema, notes);
+      const ofTables = names.flatMap((name) => stopped.get(name) ?? []);
+      await noteFailures(db, schema, [...refused, ...invalid, ...ofTables]);
+      if (isMissed) await db.query(requestSql(database, 'read'));
     });
-    this.#needsComparison = false;
     for (const { message } of invalid.slice(0, REPORTS_MAX)) {
       const more = invalid.length > REPORTS_MAX ? ` It is one of ${invalid.length}: mirrorStatus counts all.` : '';
       home.report(new OxbowError('mirror-row-invalid', message + more));
@@ -239,10 +321,16 @@ export class Carrier {
 
   #invalid({ space, tab, key, loaded }: Note): MirrorFailure | undefined {
     if (typeof loaded !== 'object' || !('problem' in loaded)) return undefined;
-    const message = `The row ${JSON.stringify(key)} of '${tab}' (${this.#sources.tables.get(tab)?.table}) cannot go to ${JSON.stringify(space)}: ${loaded.problem}. Correct the row, the table's schema or the mirror's options. Until then, devices keep what they have.`;
+    const message = `The row ${JSON.stringify(key)} of '${tab}' (${this.#sources.tables.get(tab)?.table}) ${space === '' ? 'has no space' : `cannot go to ${JSON.stringify(space)}`}: ${loaded.problem}. Correct the row, the table's schema or the mirror's options. Until then, devices keep what they have.`;
     return { direction: 'read', space, table: tab, key, code: 'mirror-row-invalid', message };
   }
 }
+
+const withParents = (notes: readonly Note[], { working }: Step): Note[] =>
+  notes.filter(({ tab }) => working.get(tab)?.hasParents === true);
+
+const isGone = ({ loaded }: Note): boolean =>
+  typeof loaded !== 'object' || ('row' in loaded && loaded.row === null);
 
 const CURES: Readonly<Partial<Record<string, string>>> = {
   'space-full': 'Raise --space-quota, delete rows, or spread them over more spaces',

@@ -3,8 +3,7 @@
  * and repairs what went past the triggers. It writes only notes, and a needless note does no harm.
  * So it needs no common snapshot of both sides, and runs beside the `Carrier`.
  *
- * A space has no index in the database, so reading one would scan the whole table. The *plan* scans
- * each table once, and stores its keys by space. The next holder of the lock goes on from there.
+ * The plan (plan.ts) is stored in the database, so the next holder of the lock goes on from there.
  */
 import type { Replica } from '../../api/replica.js';
 import { throwIfAborted } from '../../host/closing.js';
@@ -16,15 +15,18 @@ import { rowsOf as rowsOfBase } from '../backend/feed/change.js';
 import { SpaceReader, type Read, type ReaderHost } from '../backend/feed/space-reader.js';
 import { HeadWatch, type WatchHost } from '../heads/head-watch.js';
 import { isMirrorSpace, type Carrier } from './carrier.js';
-import { IN_UTC, rowsOf, transaction } from './database.js';
-import { keySqlOf, spaceSql } from './install.js';
-import { basisOf, called, LOOK_MS, Pauses, type Run } from './run.js';
-import { KEYS_AT_ONCE, type Source } from './source.js';
+import { rowsOf } from './database.js';
+import { placingSql } from './parents.js';
+import { IN_OXBOW, makePlan, POSTPONED } from './plan.js';
+import { basisOf, called, LOOK_MS, Pauses, requestSql, type Run } from './run.js';
+import { KEYS_AT_ONCE, strayNote, type Source } from './source.js';
 import type { Sources } from './sources.js';
+import { noteFailures } from './status.js';
+import { nameIn } from './triggers.js';
 
 export const COMPARE_EVERY_MS = 86_400_000;
-/** A row of `uncompared` with this table says that Oxbow has the space. */
-const IN_OXBOW = '';
+/** The key of the row in `failure` for a space that cannot be read. */
+const UNREADABLE = 'comparison';
 
 export interface ComparisonParts {
   readonly run: Run;
@@ -50,6 +52,8 @@ export class Comparison {
   /** The last space that had its turn. A new plan goes on from there, so that none starves. */
   #after = '';
   #isRoutine = false;
+  /** True: the last look has found no comparison under way. */
+  #isDone = false;
 
   /** Call `stop` in the end. */
   constructor(parts: ComparisonParts) {
@@ -66,20 +70,19 @@ export class Comparison {
 
   /** Compares one space, if one is left. Returns the pause until the next step. */
   async step(): Promise<number> {
-    const { home: { clock }, database: { pool, schema } } = this.#parts.run;
+    const { home: { clock }, database } = this.#parts.run;
+    const { schema } = database;
     if (!this.#watch.isListed) return 20;
     if (Math.abs(clock.now() - this.#lookedAt) >= LOOK_MS) await this.#look();
     const next = (where: string): string =>
       `(select space from ${schema}.uncompared where ${where} and space <> all ($2) order by space limit 1)`;
-    const [found] = await rowsOf<{ space: string }>(
-      pool, `${next('space > $1')} union all ${next('true')} limit 1`, [this.#after, this.#pauses.names()]);
+    const [found] = this.#isDone ? [] : await rowsOf<{ space: string }>(
+      database, `${next('space > $1')} union all ${next('true')} limit 1`,
+      [this.#after, [POSTPONED, ...this.#pauses.names()]]);
     if (found === undefined) {
       this.#reader?.stop();
       this.#reader = undefined;
-      await pool.query(`
-        update ${schema}.state set compared = now()
-        where direction = 'read' and planned > coalesce(compared, '-infinity')
-          and not exists (select from ${schema}.uncompared)`);
+      if (!this.#isDone) await this.#finish();
       return LOOK_MS;
     }
     const began = clock.now();
@@ -89,112 +92,190 @@ export class Comparison {
     return this.#isRoutine ? Math.min(clock.now() - began, LOOK_MS) : 0;
   }
 
+  /**
+   * Ends the comparison if nothing is left, or asks for another one if a postponed table is free.
+   */
+  async #finish(): Promise<void> {
+    const { run: { database }, sources } = this.#parts;
+    const { schema } = database;
+    await database.query(`${requestSql(database, 'read')}
+      and exists (select from ${schema}.uncompared where space = $1 and tab <> all ($2))`, [POSTPONED, sources.waiting]);
+    await database.query(`
+      update ${schema}.state set compared = now()
+      where direction = 'read' and planned > coalesce(compared, '-infinity')
+        and not exists (select from ${schema}.uncompared)`);
+  }
+
   /** Makes a new plan if the basis has changed, or the last comparison is old. */
   async #look(): Promise<void> {
-    const { run: { app, options, database, home }, sources, carrier } = this.#parts;
+    const { run, sources, carrier } = this.#parts;
+    const { app, options, database, home } = run;
     const { spaces, read, obeysPolicies, compareEveryMs = COMPARE_EVERY_MS } = options;
+    const tables = [...sources.tables.values()].flatMap((one) => [one, ...one.parents ?? []]);
     const basis = await basisOf(
-      database, 'read', [...sources.tables.values()].map(({ table }) => table),
+      database, 'read', tables.map(({ table }) => table),
       [this.#watch.history, app.version, spaces, read, obeysPolicies]);
     await sources.refresh(basis);
-    const [due] = await rowsOf<{ isRoutine: boolean }>(database.pool, `
-      select basis is not distinct from $1 as "isRoutine" from ${database.schema}.state
-      where direction = 'read' and (basis is distinct from $1
-        or (compared >= planned and now() - compared > $2 * interval '1 ms'))`, [basis, compareEveryMs]);
-    if (due !== undefined) {
-      this.#isRoutine = due.isRoutine;
+    const [state] = await rowsOf<{ isSame: boolean; isDone: boolean; isOld: boolean }>(database, `
+      select basis is not distinct from $1 as "isSame", (compared >= planned) is true as "isDone",
+        (now() - compared > $2 * interval '1 ms') is true as "isOld"
+      from ${database.schema}.state where direction = 'read'`, [basis, compareEveryMs]);
+    const { isSame = false, isDone = false, isOld = false } = state ?? {};
+    this.#isDone = isSame && isDone && !isOld;
+    if (!isSame || (isDone && isOld)) {
+      this.#isRoutine = isSame;
       await carrier.flush();
-      await this.#plan(basis);
+      await database.query(`
+        delete from ${database.schema}.failure where direction = 'read' and tab = '' and key = $1 and space <> ''`,
+      [UNREADABLE]);
+      await makePlan(run, sources, basis, await this.#spacesInOxbow());
     }
     this.#lookedAt = home.clock.now();
   }
 
-  async #plan(basis: string): Promise<void> {
-    const { run: { options, database }, sources, replica, signal } = this.#parts;
-    const { schema } = database;
-    const inOxbow: string[] = [];
+  async #spacesInOxbow(): Promise<string[]> {
+    const { run, replica, signal } = this.#parts;
+    const names: string[] = [];
     for (let after: string | undefined, isLast = false; !isLast;) {
-      const page = await replica.spaces(options.spaces, { signal, after, limit: 500 });
-      inOxbow.push(...page.names);
+      const page = await replica.spaces(run.options.spaces, { signal, after, limit: 500 });
+      names.push(...page.names);
       [after, isLast] = [page.next, page.next === undefined];
     }
-    await transaction(database, 'write', async (db) => {
-      await db.query(`${IN_UTC}; set local statement_timeout = 0;
-        lock ${schema}.uncompared in exclusive mode; delete from ${schema}.uncompared; savepoint table_begins`);
-      for (const [name, { table }] of [...sources.working]) {
-        const done = await sources.guard(name, () => db.query(`
-          insert into ${schema}.uncompared
-          select space, $1, array_agg(key) from (
-            select ${spaceSql(table)} as space, ${keySqlOf(table)} as key from ${table.table}
-          ) placed where space is not null and key is not null group by space`, [name]));
-        await db.query(done === undefined ? 'rollback to table_begins' : 'savepoint table_begins');
-      }
-      await db.query(`
-        insert into ${schema}.uncompared
-        select unnest($1::text[]), $2, '{}'::text[] union
-        select space, tab, '{}' from ${schema}.failure where direction = 'read' and code = 'mirror-row-invalid'
-        on conflict do nothing`, [inOxbow.filter((space) => isMirrorSpace(this.#parts.run, space)), IN_OXBOW]);
-      await db.query(`update ${schema}.state set basis = $1, planned = now() where direction = 'read'`, [basis]);
-    });
+    return names.filter((space) => isMirrorSpace(run, space));
   }
 
   async #compare(space: string): Promise<void> {
-    const { run: { database }, sources } = this.#parts;
-    const { pool, schema } = database;
+    const { database } = this.#parts.run;
+    const { schema } = database;
     const planned = await rowsOf<{ tab: string; version: string }>(
-      pool, `select tab, xmin::text as version from ${schema}.uncompared where space = $1`, [space]);
+      database, `select tab, xmin::text as version from ${schema}.uncompared where space = $1`, [space]);
     // Without rows in Oxbow, all keys differ, and none has to leave the database.
     const isNew = !planned.some(({ tab }) => tab === IN_OXBOW);
-    const held = isNew ? new Map<string, Held>() : await this.#rowsInOxbow(space);
-    if (held === undefined) return;
-    const notes: Noted[][] = [];
-    for (const [name, source] of isNew ? [] : [...sources.working]) {
-      const rows: Held = held.get(name) ?? new Map();
-      notes.push(await sources.guard(name, () => this.#differing(space, source, rows)) ?? []);
+    const found = isNew ? { notes: [], skipped: [] } : await this.#notesFor(space);
+    if (found === undefined) return;
+    const { notes, skipped } = found;
+    if (this.#isRoutine) {
+      await this.#reportMissed(space, isNew ? await this.#plannedKeys(space) : notes);
     }
     // A frozen process must not end the space in the plan of a later holder, so name the version.
-    await pool.query(`
+    await database.transaction('bulk', (db) => db.query(`
       with done as (
         delete from ${schema}.uncompared where space = $1 and xmin::text = any ($2) returning tab, keys
       ), noted_again as (
         delete from ${schema}.failure
-        where direction = 'read' and space = $1 and code = 'mirror-row-invalid' and exists (select from done)
+        where direction = 'read' and space = $1 and exists (select from done)
+          and (code = 'mirror-row-invalid' or tab = '' and key = '${UNREADABLE}' and space <> '')
         returning tab, key
+      ), postponed as (
+        insert into ${schema}.uncompared select $6, unnest($7::text[]), '{}' on conflict do nothing
       )
       insert into ${schema}.note (space, tab, key)
       select $1, tab, unnest(keys) from done where $3
       union all select $1, * from unnest($4::text[], $5::text[])
-      union all select $1, tab, key from noted_again where length(key) <= ${modelLimits.keyCharsMax}`,
+      union all select $1, tab, key from noted_again where tab <> '' and length(key) <= ${modelLimits.keyCharsMax}`,
     [
       space, planned.map(({ version }) => version), isNew,
-      notes.flat().map(([table]) => table), notes.flat().map(([, key]) => key),
-    ]);
+      notes.map(([table]) => table), notes.map(([, key]) => key), POSTPONED, skipped,
+    ]));
   }
 
-  async #differing(space: string, source: Source, held: Held): Promise<Noted[]> {
+  /** Undefined: the space cannot be read now, and stays in the plan. */
+  async #notesFor(space: string): Promise<{ notes: Noted[]; skipped: string[] } | undefined> {
+    const { run: { database }, sources } = this.#parts;
+    const { schema } = database;
+    const [working, skipped] = [[...sources.working], sources.waiting];
+    const withParents = working.filter(([, { hasParents }]) => hasParents).map(([name]) => name);
+    // Oxbow may have rows that this mirror has not sent. If one moves later, it must leave this
+    // space.
+    if (withParents.length > 0) {
+      await database.transaction('bulk', (db) => db.query(placingSql(schema, `
+        select tab, unnest(keys) collate "C", space from ${schema}.uncompared where space = $1 and tab = any ($2)`),
+      [space, withParents]));
+    }
+    const held = await this.#rowsInOxbow(space);
+    if (held === undefined) return undefined;
+    const places = await this.#plannedKeys(space);
+    const notes: Noted[][] = [];
+    for (const [name, source] of working) {
+      const keys = places.filter(([table]) => table === name).map(([, key]) => key);
+      const rows: Held = held.get(name) ?? new Map();
+      const differing = await sources.guard(name, () => this.#differing(space, source, keys, rows));
+      if (differing !== undefined) notes.push(differing);
+      else if (!sources.stopped.has(name)) skipped.push(name);
+    }
+    return { notes: notes.flat(), skipped };
+  }
+
+  async #plannedKeys(space: string): Promise<Noted[]> {
+    const { database } = this.#parts.run;
+    const places = await rowsOf<{ tab: string; key: string }>(
+      database, `select tab, unnest(keys) as key from ${database.schema}.uncompared where space = $1`, [space]);
+    return places.map(({ tab, key }) => [tab, key]);
+  }
+
+  /** Compares the rows with the planned keys, and all others that Oxbow has. */
+  async #differing(
+    space: string, source: Source, planned: readonly string[], held: Held,
+  ): Promise<Noted[]> {
     const { run: { database }, signal } = this.#parts;
     const { name } = source.shape;
-    const places = await rowsOf<{ space: string; key: string }>(database.pool, `
-      select space, unnest(keys) as key from ${database.schema}.uncompared
-      where space = $1 and tab = $2`, [space, name]);
     const notes: Noted[] = [];
-    for (let at = 0; at < places.length;) {
-      throwIfAborted(signal);
-      const next = places.slice(at, at + KEYS_AT_ONCE);
-      for (const loaded of await transaction(database, 'snapshot', (db) => source.load(db, next))) {
-        const key = places[at++]?.key ?? '';
-        const text = 'row' in loaded ? keyText(loaded.key) : '';
-        const isEqual = 'row' in loaded && sameValue(held.get(text)?.row ?? null, loaded.row);
-        held.delete(text);
-        if (!isEqual) notes.push([name, key]);
+    const compare = async (keys: readonly string[]): Promise<void> => {
+      for (let at = 0; at < keys.length;) {
+        throwIfAborted(signal);
+        const next = keys.slice(at, at + KEYS_AT_ONCE).map((key) => ({ space, key }));
+        for (const loaded of await database.transaction('snapshot', (db) => source.load(db, next))) {
+          const key = keys[at++] ?? '';
+          const isRead = typeof loaded === 'object' && 'row' in loaded;
+          const text = isRead ? keyText(loaded.key) : '';
+          const isEqual = isRead && sameValue(held.get(text)?.row ?? null, loaded.row);
+          if (!isEqual) notes.push([name, key]);
+          held.delete(text);
+        }
       }
+    };
+    await compare(planned);
+    const others = [...held.values()].map(({ key }) => key);
+    for (let at = 0; at < others.length; at += KEYS_AT_ONCE) {
+      const keys = others.slice(at, at + KEYS_AT_ONCE);
+      const possible = await database.transaction('snapshot', (db) => source.possible(db, keys));
+      await compare([...possible].map(String));
+      notes.push(...keys.filter((key) => !possible.has(key)).map((key) => strayNote(name, key)));
     }
-    return [...notes, ...[...held.values()].map(({ key }) => source.noteFor(key))];
+    return notes;
+  }
+
+  /**
+   * A routine comparison should find nothing, so a difference means that writes get past the
+   * triggers. But a write may also be on its way. So this reports only a row that has no note or
+   * failure, and that differs again in a second comparison.
+   */
+  async #reportMissed(space: string, differing: readonly Noted[]): Promise<void> {
+    const { run: { database, home }, sources } = this.#parts;
+    const unnoted = async (notes: readonly Noted[]): Promise<Noted[]> => {
+      const found = notes.length === 0 ? [] : await rowsOf<{ tab: string; key: string }>(database, `
+        select * from unnest($2::text[], $3::text[]) as d (tab, key)
+        where not exists (select from ${database.schema}.note where space = $1 and tab = d.tab and key = d.key)
+          and not exists (select from ${database.schema}.note where space = '')
+          and not exists (select from ${database.schema}.failure
+            where direction = 'read' and space = $1 and tab = d.tab and key = d.key)`,
+      [space, notes.map(([table]) => table), notes.map(([, key]) => key)]);
+      return found.map(({ tab, key }) => [tab, key]);
+    };
+    const suspects = new Set((await unnoted(differing.slice(0, KEYS_AT_ONCE))).map(String));
+    if (suspects.size === 0 || !isMirrorSpace(this.#parts.run, space)) return;
+    const again = (await this.#notesFor(space))?.notes ?? [];
+    const [first, ...more] = await unnoted(again.filter((note) => suspects.has(String(note))));
+    if (first === undefined) return;
+    const [name, key] = [nameIn(first[0]), first[1]];
+    home.report(new OxbowError(
+      'mirror-write-missed',
+      `The routine comparison repairs the row ${JSON.stringify(key)} of '${name}' (${sources.tables.get(name)?.table}) in '${space}'${more.length > 0 ? `, and at least ${more.length} more` : ''}. It has changed without a note. Look for writes with session_replication_role = replica, and for a \`space\` or \`columns\` that depends on more than the row.`));
   }
 
   /** Undefined: the space cannot be read now, and stays in the plan. */
   async #rowsInOxbow(space: string): Promise<Map<string, Held> | undefined> {
-    const { run: { app, home }, host, signal } = this.#parts;
+    const { run: { app, home, database }, host, signal } = this.#parts;
     throwIfAborted(signal);
     const reader = (this.#reader ??= new SpaceReader(host()));
     // reason: the server has listed this space.
@@ -206,8 +287,11 @@ export class Comparison {
       this.#pauses.add(space);
       // The server migrates a space by itself when it opens it.
       if (rows !== 'older') {
-        home.report(new OxbowError(
-          'mirror-space-refused', `The mirror cannot read '${space}' to compare it (${why}), and tries again. Look up that code.`));
+        const error = new OxbowError(
+          'mirror-space-refused', `The mirror cannot read '${space}' to compare it (${why}), and tries again. Look up that code.`);
+        const { code, message } = error;
+        home.report(error);
+        await noteFailures(database, database.schema, [{ direction: 'read', space, table: '', key: UNREADABLE, code, message }]);
       }
       return undefined;
     }

@@ -4,64 +4,39 @@
  * database refuses a row, the feed repeats the space with all later commits, and others go on.
  */
 import { throwIfAborted } from '../../host/closing.js';
-import { keyText, type Key } from '../../model/index.js';
-import { OxbowError, type Row } from '../../protocol/index.js';
-import type { AnyChange } from '../backend/feed/change.js';
+import { OxbowError } from '../../protocol/index.js';
+import type { AnyChange, AnyWrite } from '../backend/feed/change.js';
+import type { NewRound } from '../backend/feed/delivery.js';
 import type { FeedCall } from '../backend/feed/feed.js';
+import { formsOf, Refusal, REFUSED, workOf, type Work } from './changes.js';
 import {
-  causeOf, columnsIn, cureOfTable, isAboutRow, isAboutTable, quoted, rowsOf, sqlStateOf,
-  transaction, type Column, type Queries,
+  causeOf, isAboutRow, isAboutTable, isBlocked, rowsOf, type Queries,
 } from './database.js';
-import { columnsOf, entriesOf, isInPattern, type WriteTable } from './options.js';
-import type { Run } from './run.js';
+import { assumeOrigin, checkSpaces, CONFIRMED, isInDoubt, keepRows, originOf } from './kept-rows.js';
+import { entriesOf, isInPattern, type WriteTable } from './options.js';
+import { sleep, type Run } from './run.js';
 import { noteFailures } from './status.js';
+import { columnsIn, type Column } from './target-columns.js';
+import { isConflict, Target, type HasRow } from './target.js';
 
-/** Whether this space of Oxbow has the row now. */
-export type HasRow = (space: string, table: string, key: unknown) => Promise<boolean>;
+/**
+ * The feed merges commits, and the merged rows can block each other in a unique index although no
+ * commit did. These are the ways to write a change, in the order in which they are tried:
+ *
+ * - `at once`: one statement for each table's upserts, and then the deletions.
+ * - `reordered`: the deletions first, and each row after the one that blocks it.
+ * - `by commit`: like that, for one commit after the other.
+ * - `parked`: like `reordered`, but rows in a cycle take an unused value in between.
+ */
+type Way = 'at once' | 'reordered' | 'by commit' | 'parked';
 
-/** A row or a deletion, with its columns as a JSON object. */
-interface Entry {
-  readonly key: unknown;
-  readonly isDeleted: boolean;
-  readonly json: string;
-}
-
-/** What a change does to one table. */
-interface Work {
-  readonly name: string;
-  readonly table: WriteTable;
-  readonly space: string;
-  /** True: the space has no other rows than `kept`. */
-  readonly isWhole: boolean;
-  readonly columns: readonly string[];
-  readonly kept: readonly Entry[];
-  readonly deleted: readonly Entry[];
-}
-
-const REFUSED = 'mirror-row-refused';
-
-class Refusal extends Error {
-  readonly table: string;
-  readonly key: string;
-
-  constructor(work: Pick<Work, 'name' | 'table' | 'space'>, key: unknown, cause: unknown) {
-    const row = key === undefined ? 'rows' : `the row ${JSON.stringify(String(key))}`;
-    const cure = isAboutTable(cause) || key === undefined ? cureOfTable(cause)
-      : 'Correct or delete the row on a device, or change the database or `row` so that it fits';
-    super(
-      `Cannot copy ${row} of '${work.name}' in '${work.space}' to ${work.table.table}: ${causeOf(cause)}. ${cure}.`,
-      { cause });
-    this.table = work.name;
-    this.key = key === undefined ? '' : String(key);
-  }
-}
+/** So often the mirror gives way to the team's locks before it lets the feed pause the space. */
+const BLOCKED_MAX = 3;
 
 export class Copy {
   readonly #run: Run;
   readonly #hasRow: HasRow;
   readonly #tables: readonly (readonly [string, WriteTable])[];
-  /** Other columns give another basis, and with it another `Copy`. */
-  readonly #columns = new Map<string, readonly Column[]>();
 
   constructor(run: Run, hasRow: HasRow) {
     this.#run = run;
@@ -69,221 +44,174 @@ export class Copy {
     this.#tables = entriesOf(run.options.write);
   }
 
-  /** Removes the rows of the spaces that the server does not have. */
-  async keepOnly(spaces: readonly string[], call: FeedCall): Promise<void> {
-    const { database, options, home } = this.#run;
-    const spacesIn = (text: string) =>
-      transaction(database, 'write', (db) => rowsOf<{ space: string }>(db, text));
-    const found = await spacesIn(`select space from ${database.schema}.failure where direction = 'write'`);
-    const lost = new Set(found.map(({ space }) => space));
-    for (const [name, table] of this.#tables) {
-      const column = quoted(table.spaceColumn);
-      const inTable = await spacesIn(`select distinct ${column}::text as space from ${table.table}
-        where ${column} is not null`).catch((cause: unknown) => {
-        if (!isAboutTable(cause)) throw cause;
-        const { message } = new Refusal({ name, table, space: options.spaces }, undefined, cause);
-        // Each space reports this again, with its row, and then stands in the status.
-        home.report(new OxbowError(REFUSED, message, { cause }));
-        return [];
-      });
-      for (const { space } of inTable) lost.add(space);
-    }
-    for (const space of spaces) lost.delete(space);
-    for (const space of lost) {
-      if (!isInPattern(options.spaces, space)) continue;
+  /**
+   * Deals with the spaces that the server does not list, before it gives the rows of the others.
+   */
+  async beginRound(round: NewRound, listed: readonly string[], call: FeedCall): Promise<void> {
+    if (this.#tables.length === 0) return;
+    const run = this.#run;
+    const { history } = round;
+    await assumeOrigin(run, round);
+    await this.#raiseToken(call);
+    await run.database.transaction('own', (db) => this.#fence(db, call));
+    for (const space of await checkSpaces(run, originOf(run, history), listed)) {
       // An error here would stop all spaces. The next round tries this one again.
-      await this.write({ kind: 'rows', space, rows: [], history: '', csn: 0 }, call).catch((error: unknown) => {
+      await this.write({ kind: 'rows', space, rows: [], history, csn: 0 }, call).catch((error: unknown) => {
         if (!(error instanceof OxbowError) || error.code !== REFUSED) throw error;
-        home.report(error);
+        run.home.report(error);
       });
     }
   }
 
   async write(change: AnyChange, call: FeedCall): Promise<void> {
-    const { pool, schema } = this.#run.database;
+    const { database } = this.#run;
     const { space } = change;
     try {
-      const works = this.#tables.map(([name, table]) => workOf(change, name, table))
-        .filter(({ isWhole, kept, deleted }) => isWhole || kept.length + deleted.length > 0);
+      const works = this.#worksOf(change, change.kind === 'rows' ? change.rows : change.commits.flatMap(({ writes }) => writes));
       if (works.length === 0) return;
-      await this.#apply(works, call, false).catch((error: unknown) => {
-        // A new row may have the unique value of a deleted one.
-        if (!(error instanceof Refusal) || sqlStateOf(error.cause) !== '23505') throw error;
-        return this.#apply(works, call, true);
-      });
+      await this.#raiseToken(call);
+      await this.#writeInSomeWay(change, works, call);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       const { table, key, message, cause } = error;
-      await pool.query(`
-        delete from ${schema}.failure where direction = 'write' and space = $1 and message <> $2`,
-      [space, message]);
-      await noteFailures(pool, schema, [{ direction: 'write', space, table, key, code: REFUSED, message }]);
+      await database.query(`
+        delete from ${database.schema}.failure where direction = 'write' and space = $1 and message <> $2 and code <> $3`,
+      [space, message, CONFIRMED]);
+      await noteFailures(database, database.schema, [{ direction: 'write', space, table, key, code: REFUSED, message }]);
       throw new OxbowError(REFUSED, message, { cause });
     }
   }
 
-  async #apply(works: readonly Work[], call: FeedCall, deletesFirst: boolean): Promise<void> {
-    const { lock, signal } = call;
-    const { database } = this.#run;
-    const { pool, schema } = database;
-    await pool.query(`update ${schema}.state set token = $1 where direction = 'write' and token < $1`, [lock.token]);
-    await transaction(database, 'write', async (db) => {
-      const fence = await rowsOf(db, `
-        with mended as (delete from ${schema}.failure where direction = 'write' and space = $2)
-        select from ${schema}.state where direction = 'write' and token = $1 for share`,
-      [lock.token, works[0]?.space]);
-      if (fence.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
-      const upserts = works.map((work) => [work, () => this.#upsert(db, work)] as const);
-      const deletions = works
-        .map((work) => [work, () => this.#delete(db, work)] as const).reverse();
-      const steps = deletesFirst ? [...deletions, ...upserts] : [...upserts, ...deletions];
-      // The detail of a deferred constraint names its row.
-      const last = works.slice(0, 1).map((work) => [work, () => db.query('set constraints all immediate')] as const);
-      for (const [work, step] of [...steps, ...last]) {
-        await step().catch((cause: unknown) => {
-          if (!isAboutTable(cause) && !isAboutRow(cause)) throw cause;
-          throw new Refusal(work, undefined, cause);
-        });
+  #worksOf({ space, kind }: AnyChange, writes: readonly AnyWrite[]): Work[] {
+    return this.#tables.map(([name, table]) => workOf({ name, table, space, isWhole: kind === 'rows' }, writes))
+      .filter(({ isWhole, kept, deleted }) => isWhole || kept.length + deleted.length > 0);
+  }
+
+  async #writeInSomeWay(change: AnyChange, works: readonly Work[], call: FeedCall): Promise<void> {
+    const commits = change.kind === 'commits' ? change.commits : [];
+    const ways: Way[] = ['at once', 'reordered', ...(commits.length > 1 ? ['by commit' as const] : []), 'parked'];
+    let refusal: unknown;
+    for (const way of ways) {
+      try {
+        const steps = way === 'by commit' ? commits.map(({ writes }) => this.#worksOf(change, writes)) : [works];
+        return await this.#givingWay(call, () => this.#transact(change, steps, way, call));
+      } catch (error) {
+        if (!(error instanceof Refusal) || (way === 'at once' && !isConflict(error))) throw error;
+        // The last two ways may fail because of a value that no row has any more.
+        if (way === 'at once' || way === 'reordered') refusal = error;
       }
-      throwIfAborted(signal);
-    });
+    }
+    throw refusal;
   }
 
   /**
-   * Users choose keys, so a row must not replace that of another space, or one of the team's own.
-   * It may only if it has moved: the feed can give its new space before its old one.
+   * The mirror waits only briefly for a lock, so that a deadlock never fails the team's
+   * transaction.
    */
-  async #upsert(db: Queries, work: Work): Promise<void> {
-    if (work.kept.length === 0) return;
-    const { table: { table, key, spaceColumn }, name, space } = work;
-    const [keys, columns] = [columnsOf(key).map(quoted), work.columns.map(quoted)];
-    const given = await this.#recordsOf(db, work, work.columns);
-    const of = (alias: string, names: readonly string[]): string =>
-      names.map((column) => `${alias}.${column}`).join();
-    const inSpace = `held.${quoted(spaceColumn)}::text`;
-    await bisect(db, work, work.kept, async (json, entries) => {
-      const others = await rowsOf<{ at: string; space: string | null }>(db, `
-        select "given at"::text as at, ${inSpace} as space from ${given} join ${table} held
-        on (${of('held', keys)}) = (${of('given', keys)}) where ${inSpace} is distinct from $2`, [json, space]);
-      for (const other of others) {
-        const taken = entries[Number(other.at) - 1]?.key;
-        const isMoved = other.space !== null && isInPattern(this.#run.options.spaces, other.space)
-          && !await this.#hasRow(other.space, name, taken);
-        if (!isMoved) throw new Refusal(work, taken, `a row of ${other.space ?? 'another program'} has this key`);
+  async #givingWay({ signal }: FeedCall, transact: () => Promise<void>): Promise<void> {
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return await transact();
+      } catch (cause) {
+        if (!isBlocked(cause)) throw cause;
+        if (attempts === BLOCKED_MAX) {
+          throw new OxbowError('mirror-database-failed', `Another transaction holds the rows or their table: ${causeOf(cause)}.`, { cause });
+        }
+        await sleep(this.#run.home.clock, 50, signal);
       }
-      const [counts] = await rowsOf<{ raced: boolean }>(db, `
-        with changed as (
-          select ${of('given', columns)} from ${given} where not exists (
-            select from ${table} held where (${of('held', keys)}) = (${of('given', keys)})
-              and row(${of('held', columns)})::text = row(${of('given', columns)})::text)
-        ), written as (
-          insert into ${table} as held (${columns.join()}) overriding system value select * from changed
-          on conflict (${keys.join()}) do update
-          set ${columns.filter((column) => column === quoted(spaceColumn) || !keys.includes(column))
-    .map((column) => `${column} = excluded.${column}`).join()}
-          where ${inSpace} = any ($2) returning 1
-        )
-        select (select count(*) from changed) > (select count(*) from written) as raced`,
-      [json, [space, ...others.map((other) => other.space)]]);
-      if (counts?.raced === true) {
-        throw new Refusal(work, entries[0]?.key, 'a trigger has skipped this row or a later one, or another space has just taken its key');
-      }
-    });
-  }
-
-  /** A deletion names the space, so it cannot remove a row that has moved. */
-  async #delete(db: Queries, work: Work): Promise<void> {
-    const { table: { table, key, spaceColumn }, space, isWhole } = work;
-    if (!isWhole && work.deleted.length === 0) return;
-    const keys = columnsOf(key);
-    const given = await this.#recordsOf(db, work, keys);
-    const listed = keys.map(quoted).join();
-    const remove = (json: string): Promise<unknown> => db.query(`
-      delete from ${table} held where held.${quoted(spaceColumn)} = $2
-      and (${listed}) ${isWhole ? 'not in' : 'in'} (select ${listed} from ${given})`, [json, space]);
-    if (isWhole) return void await remove(jsonOf(work.kept));
-    await bisect(db, work, work.deleted, remove);
-  }
-
-  /** SQL that reads the JSON array in `$1` as the table `given`. */
-  async #recordsOf(db: Queries, { name, table }: Work, names: readonly string[]): Promise<string> {
-    const columns = this.#columns.get(name) ?? await columnsIn(db, table.table);
-    this.#columns.set(name, columns);
-    // PostgreSQL reports a column that the table lacks.
-    const typed = names.map((one) =>
-      `${quoted(one)} ${columns.find((column) => column.name === one)?.type ?? 'text'}`);
-    return `rows from (jsonb_to_recordset($1::jsonb) as (${typed.join()}))
-      with ordinality as given (${names.map(quoted).join()}, "given at")`;
-  }
-}
-
-const jsonOf = (entries: readonly Entry[]): string => `[${entries.map(({ json }) => json).join()}]`;
-
-/** Writes all entries at once. An error seldom names its row, so halves are tried to find it. */
-async function bisect(
-  db: Queries, work: Work, entries: readonly Entry[],
-  write: (json: string, entries: readonly Entry[]) => Promise<unknown>,
-): Promise<void> {
-  await db.query('savepoint entries');
-  try {
-    await write(jsonOf(entries), entries);
-  } catch (error) {
-    if (isAboutTable(error)) throw new Refusal(work, entries[0]?.key, error);
-    if (!isAboutRow(error)) throw error;
-    await db.query('rollback to entries');
-    // No row has a key that the column's type refuses, so there is nothing to delete.
-    if (entries.length === 1 && entries[0]?.isDeleted && sqlStateOf(error).startsWith('22')) return;
-    if (entries.length === 1) throw new Refusal(work, entries[0]?.key, error);
-    const half = entries.length >> 1;
-    await bisect(db, work, entries.slice(0, half), write);
-    await bisect(db, work, entries.slice(half), write);
-  }
-}
-
-function workOf(change: AnyChange, name: string, table: WriteTable): Work {
-  const { space } = change;
-  const writes = change.kind === 'rows' ? change.rows : change.commits.flatMap((one) => one.writes);
-  // The last write of a key counts.
-  const last = new Map(writes.filter((write) => write.table === name)
-    .map((write) => [keyText(write.key), write]));
-  const [kept, deleted, columns] = [new Array<Entry>(), new Array<Entry>(), new Set<string>()];
-  for (const { key, row } of last.values()) {
-    try {
-      // reason: the feed gives the keys and rows of the app's table.
-      const [keyed, rowOf] = [keyColumns(table, key as Key), table.row as (row: Row) => object];
-      if (row === null && keyed === undefined) continue;
-      if (keyed === undefined) throw new Error('its key is not a JSON array with a value for each column of `key`');
-      const values = { ...(row && rowOf(row)), ...keyed, [table.spaceColumn]: space };
-      if (row !== null) for (const column of Object.keys(values)) columns.add(column);
-      const json = JSON.stringify(values, toJson);
-      (row === null ? deleted : kept).push({ key, isDeleted: row === null, json });
-    } catch (cause) {
-      throw new Refusal({ name, table, space }, key, cause);
     }
   }
-  return { name, table, space, isWhole: change.kind === 'rows', columns: [...columns], kept, deleted };
-}
 
-/** Undefined: the key does not fit the columns. */
-function keyColumns({ key: names, spaceColumn }: WriteTable, key: Key): object | undefined {
-  const columns = columnsOf(names).filter((column) => column !== spaceColumn);
-  const parts = columns.length === 1 ? [key] : arrayIn(String(key));
-  if (parts?.length !== columns.length) return undefined;
-  return Object.fromEntries(columns.map((column, at) => [column, parts[at]]));
-}
+  async #raiseToken({ lock }: FeedCall): Promise<void> {
+    const { database } = this.#run;
+    await database.query(`update ${database.schema}.state set token = $1 where direction = 'write' and token < $1`, [lock.token]);
+  }
 
-function arrayIn(text: string): readonly unknown[] | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return Array.isArray(value) ? value : undefined;
-  } catch {
-    return undefined;
+  async #fence(db: Queries, { lock }: FeedCall): Promise<void> {
+    const found = await rowsOf(
+      db, `select from ${this.#run.database.schema}.state where direction = 'write' and token = $1 for share`, [lock.token]);
+    if (found.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
+  }
+
+  async #transact(
+    change: AnyChange, steps: readonly (readonly Work[])[], way: Way, call: FeedCall,
+  ): Promise<void> {
+    const { database, home } = this.#run;
+    const { schema } = database;
+    const { space, kind } = change;
+    const origin = originOf(this.#run, change.history);
+    const kept = await database.transaction('write', async (db) => {
+      await this.#fence(db, call);
+      await db.query('set constraints all deferred');
+      const isDoubted = kind === 'rows' && await isInDoubt(db, schema, origin, space);
+      const [keeping, described] = [new Array<string>(), new Map<string, readonly Column[]>()];
+      for (const works of steps) {
+        const targets: (readonly [Work, Target])[] = [];
+        for (const work of works) {
+          const target = await blaming(work, () => this.#targetOf(db, work, origin, described));
+          targets.push([work, target]);
+        }
+        const upserts = targets.map(([work, target]) => () =>
+          blaming(work, () => (way === 'at once' ? target.upsert() : target.upsertInAnyOrder(way === 'parked'))));
+        const deletions = targets.map(([work, target]) => () => blaming(work, async () => {
+          if (!isDoubted) await target.delete();
+          else if (await target.hasOthers()) keeping.unshift(work.table.table);
+        })).reverse();
+        for (const step of way === 'at once' ? [...upserts, ...deletions] : [...deletions, ...upserts]) await step();
+      }
+      // The detail of a deferred constraint names its row.
+      for (const work of steps.flat().slice(0, 1)) await blaming(work, () => db.query('set constraints all immediate'));
+      // Only all rows of the space can end a doubt, or use up a confirmation.
+      await db.query(`
+        delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
+          and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && keeping.length === 0, CONFIRMED]);
+      const error = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
+      throwIfAborted(call.signal);
+      return error;
+    });
+    if (kept !== undefined) home.report(kept);
+  }
+
+  /**
+   * The feed gives no earlier rows, so `state` remembers two things about them: the columns that
+   * `row` has returned, because a row may lose one, and the forms of their keys. The columns count
+   * only for this `row` and version of the app, since a later one may leave a column to the team.
+   */
+  async #targetOf(
+    db: Queries, work: Work, origin: string, described: Map<string, readonly Column[]>,
+  ): Promise<Target> {
+    const { app, options, database: { schema } } = this.#run;
+    const { name, table, kept } = work;
+    const columns = described.get(name) ?? await columnsIn(db, table);
+    described.set(name, columns);
+    const facts = new Set([
+      ...work.columns.map((column) => `column ${name} ${column}`), ...formsOf(kept).map((form) => `key ${name} ${form}`),
+    ]);
+    const version = `${app.version} ${table.table} ${String(table.row)}`;
+    const found = await rowsOf<{ fact: string }>(db, `
+      with known as (
+        select direction as fact from ${schema}.state
+        where starts_with(direction, $3) and basis = $2 or starts_with(direction, $4)
+      ), learned as (
+        insert into ${schema}.state (direction, basis)
+        select fact, $2 from (select unnest($1::text[]) as fact except select fact from known) fresh order by 1
+        on conflict (direction) do update set basis = excluded.basis
+      ) select fact from known`, [[...facts], version, `column ${name} `, `key ${name} `]);
+    for (const { fact } of found) facts.add(fact);
+    const known = (prefix: string): string[] =>
+      [...facts].filter((fact) => fact.startsWith(prefix)).map((fact) => fact.slice(prefix.length));
+    return new Target({
+      db, work, columns, hasRow: this.#hasRow, owned: known(`column ${name} `),
+      hasMixedKeys: new Set([...known(`key ${name} `), ...formsOf(work.deleted)]).size > 1,
+      hasLeft: async (space, keys) => isInPattern(options.spaces, space)
+        && !await isInDoubt(db, schema, origin, space) && !await this.#hasRow(space, name, keys),
+    });
   }
 }
 
-/** JSON would write null for NaN, and `{}` for a `Map`. */
-function toJson(_field: string, value: unknown): unknown {
-  if (value instanceof Map || value instanceof Set) throw new Error('`row` has returned a Map or a Set');
-  const isBeyondJson = typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value));
-  return isBeyondJson ? String(value) : value;
+/** Turns an error about the table or one of its rows into a `Refusal`. */
+function blaming<R>(work: Work, use: () => Promise<R>): Promise<R> {
+  return use().catch((cause: unknown) => {
+    throw isAboutTable(cause) || isAboutRow(cause) ? new Refusal(work, undefined, cause) : cause;
+  });
 }

@@ -28,74 +28,181 @@ export async function rowsOf<R>(db: Queries, text: string, values?: unknown[]): 
   return (await db.query(text, values)).rows as R[];
 }
 
-export interface Database {
-  readonly pool: Pool;
-  /** The mirror's own schema. */
-  readonly schema: string;
-  readonly obeysPolicies: boolean;
-  readonly leaseMs: number;
-}
+/**
+ * - `own` uses only the mirror's own tables, and `bulk` does that without a statement timeout.
+ * - `write` changes the team's tables.
+ * - `read` reads the team's tables, `snapshot` reads them at one moment, and `place` does that
+ *   while it writes notes.
+ */
+type Mode = 'own' | 'bulk' | 'write' | 'read' | 'snapshot' | 'place';
 
 /**
- * The idle timeout frees the locks of a frozen process, for which the team's writers may wait.
- * Without `row_security`, a policy is an error. Otherwise hidden rows would look deleted.
+ * These settings decide how values become text, so the triggers and the backend must agree on them.
+ * The defaults of a role or a session could change a key, or round a number.
  */
-export async function transaction<R>(
-  { pool, obeysPolicies, leaseMs }: Database, mode: 'snapshot' | 'write',
-  use: (db: Queries) => Promise<R>,
-): Promise<R> {
-  const client = await pool.connect();
-  // A broken connection also fails the next statement. Without a listener it would end the process.
-  const onError = (): void => undefined;
-  client.on('error', onError);
-  let isBroken = false;
-  try {
-    await client.query(`begin isolation level ${mode === 'write' ? 'read committed' : 'repeatable read read only'};
-      set local idle_in_transaction_session_timeout = ${Math.max(leaseMs, 5_000)};
-      set local row_security = ${obeysPolicies}; set local jit = off;
-      ${mode === 'snapshot' ? `${IN_UTC}; ${BY_INDEX}; savepoint reading` : ''}`);
-    const result = await use(client);
-    await client.query('commit');
-    return result;
-  } catch (error) {
-    isBroken = await client.query('rollback').then(() => false, () => true);
-    throw error;
-  } finally {
-    if (!isBroken) client.off('error', onError);
-    client.release(isBroken);
+const FORMATS = [
+  "datestyle = 'ISO, MDY'", 'intervalstyle = postgres', 'bytea_output = hex', 'extra_float_digits = 1',
+];
+export const READ_FORMATS = [...FORMATS, "timezone = 'UTC'"];
+
+/**
+ * PostgreSQL looks for a deadlock after `deadlock_timeout`, and may then abort the team's
+ * transaction. The mirror gives up its wait well before that.
+ */
+export const LOCK_WAIT_MS =
+  "least(200, ceil(extract(epoch from current_setting('deadlock_timeout')::interval) * 200))::int";
+
+/**
+ * Every statement of the mirror runs in a transaction with an explicit isolation level. If it were
+ * serializable by the role's default, reading the notes could make the team's transactions fail.
+ */
+export class Database implements Queries {
+  readonly schema: string;
+  readonly leaseMs: number;
+  readonly #pool: Pool;
+  readonly #obeysPolicies: boolean;
+
+  /** `schema` is the mirror's own. */
+  constructor(pool: Pool, schema: string, leaseMs: number, obeysPolicies: boolean) {
+    this.#pool = pool;
+    this.schema = schema;
+    this.leaseMs = leaseMs;
+    this.#obeysPolicies = obeysPolicies;
+  }
+
+  /** Runs one statement on the mirror's own tables or the catalog. */
+  query(text: string, values?: unknown[]): Promise<SqlResult> {
+    return this.transaction('own', (db) => db.query(text, values));
+  }
+
+  /** Returns a text that changes whenever a transaction commits. It reads no table. */
+  async commitsSoFar(): Promise<string | undefined> {
+    const [found] = await rowsOf<{ text: string }>(this.#pool, 'select txid_current_snapshot()::text as text');
+    return found?.text;
+  }
+
+  async transaction<R>(mode: Mode, use: (db: Queries) => Promise<R>): Promise<R> {
+    const client = await this.#pool.connect();
+    // A broken connection also fails the next statement. Without a listener it would end the
+    // process.
+    const onError = (): void => undefined;
+    client.on('error', onError);
+    let isBroken = false;
+    try {
+      await client.query(this.#begin(mode));
+      const result = await use(client);
+      await client.query('commit');
+      return result;
+    } catch (error) {
+      isBroken = await client.query('rollback').then(() => false, () => true);
+      throw error;
+    } finally {
+      if (!isBroken) client.off('error', onError);
+      client.release(isBroken);
+    }
+  }
+
+  /**
+   * The idle timeout frees the locks of a frozen process, for which the team's writers may wait.
+   * Without `row_security`, a policy is an error, whereas hidden rows would look deleted. Writes
+   * keep the role's time zone, because the team's triggers and defaults may depend on it.
+   */
+  #begin(mode: Mode): string {
+    const isSnapshot = mode === 'snapshot' || mode === 'place';
+    const settings = [
+      `idle_in_transaction_session_timeout = ${Math.max(this.leaseMs, 5_000)}`,
+      `row_security = ${this.#obeysPolicies}`, 'jit = off', ...(mode === 'write' ? FORMATS : READ_FORMATS),
+    ];
+    return [
+      `begin isolation level ${isSnapshot ? 'repeatable read' : 'read committed'}${mode === 'snapshot' ? ' read only' : ''}`,
+      ...settings.map((setting) => `set local ${setting}`),
+      ...(isSnapshot ? [BY_INDEX] : []),
+      ...(mode === 'bulk' ? [NO_TIMEOUT] : []),
+      ...(mode === 'own' || mode === 'bulk' ? [] : [`select set_config('lock_timeout', ${LOCK_WAIT_MS}::text, true)`]),
+    ].join('; ');
   }
 }
 
-/** The text of a key must not depend on the role's settings. */
-export const IN_UTC = "set local timezone = 'UTC'";
+const plansAre = (value: string): string => ['seqscan', 'bitmapscan', 'sort', 'hashagg', 'hashjoin', 'mergejoin']
+  .map((plan) => `set local enable_${plan} = ${value}`).join('; ');
 /** The statistics of a queue are always wrong. A plan that trusted them would read all notes. */
-export const BY_INDEX = ['seqscan', 'bitmapscan', 'sort', 'hashagg', 'hashjoin', 'mergejoin']
-  .map((plan) => `set local enable_${plan} = off`).join('; ');
+export const BY_INDEX = plansAre('off');
+export const ANY_PLAN = plansAre('default');
+/** For a statement that covers a whole table or space, and so cannot be made smaller. */
+export const NO_TIMEOUT = 'set local statement_timeout = 0';
+
+/** Runs `use` in a savepoint. If it fails as `isExpected` says, this undoes it and returns why. */
+export async function attempt(
+  db: Queries, use: () => Promise<unknown>, isExpected: (error: unknown) => boolean = isAboutRow,
+): Promise<{ readonly error: unknown } | undefined> {
+  await db.query('savepoint attempt');
+  try {
+    await use();
+  } catch (error) {
+    if (!isExpected(error)) throw error;
+    await db.query('rollback to attempt; release attempt');
+    return { error };
+  }
+  await db.query('release attempt');
+  return undefined;
+}
+
+/**
+ * Uses all items at once. An error seldom names its row, so halves are tried until `failed` can be
+ * called with a single item. Halves are also tried after a statement timeout.
+ */
+export async function bisect<T>(
+  db: Queries, items: readonly T[], use: (part: readonly T[]) => Promise<unknown>,
+  failed: (item: T, error: unknown) => unknown,
+): Promise<void> {
+  const [first] = items;
+  if (first === undefined) return;
+  const failure = await attempt(
+    db, () => use(items), (error) => isAboutRow(error) || (isTimeout(error) && items.length > 1));
+  if (failure === undefined) return;
+  if (items.length === 1) return void await failed(first, failure.error);
+  const half = items.length >> 1;
+  await bisect(db, items.slice(0, half), use, failed);
+  await bisect(db, items.slice(half), use, failed);
+}
+
+export const literal = (text: string): string =>
+  `${text.includes('\\') ? 'E' : ''}'${text.replaceAll("'", "''").replaceAll('\\', '\\\\')}'`;
+
+export function dollarQuoted(text: string): string {
+  let tag = '$body$';
+  while (text.includes(tag)) tag = `$_${tag.slice(1)}`;
+  return tag + text + tag;
+}
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-export interface Column {
-  readonly name: string;
-  /** As SQL. */
-  readonly type: string;
-}
-
-export const columnsIn = (db: Queries, table: string): Promise<Column[]> => rowsOf(db, `
-  select attname::text as name, format_type(atttypid, atttypmod) as type from pg_attribute
-  where attrelid = $1::regclass and attnum > 0 and not attisdropped`, [table]);
-
-const fieldOf = (error: unknown, name: string): string => {
+export const fieldOf = (error: unknown, name: string): string => {
   const value: unknown = error instanceof Error ? Reflect.get(error, name) : undefined;
   return typeof value === 'string' ? value : '';
 };
 
-export const sqlStateOf = (error: unknown): string => fieldOf(error, 'code');
-
-/** A value or a constraint is the cause, or an exception of the team's own trigger or function. */
-export const isAboutRow = (error: unknown): boolean => /^(22|23|P0|54)...$/.test(sqlStateOf(error));
+/** Empty if the error is not one of PostgreSQL. The code of a socket's error can look like one. */
+export function sqlStateOf(error: unknown): string {
+  const code = fieldOf(error, 'code');
+  return /^[0-9A-Z]{5}$/.test(code) && fieldOf(error, 'syscall') === '' ? code : '';
+}
 
 /** A name or a privilege is the cause. */
-export const isAboutTable = (error: unknown): boolean => /^(42|3F|0A)...$/.test(sqlStateOf(error));
+export const isAboutTable = (error: unknown): boolean => /^(42|3F|0A)/.test(sqlStateOf(error));
+
+/** The classes of errors that concern the connection, the transaction or the server. */
+const NOT_OF_THE_DATA = /^($|08|25|28|3D|40|53|55|57|58|72|F0|XX)/;
+
+/** A value is the cause. That includes every code that the team's own functions may invent. */
+export const isAboutRow = (error: unknown): boolean =>
+  !NOT_OF_THE_DATA.test(sqlStateOf(error)) && !isAboutTable(error);
+
+/** Another transaction was in the way, so the same statement may succeed in a moment. */
+export const isBlocked = (error: unknown): boolean =>
+  /^(55P03|40001|40P01)$/.test(sqlStateOf(error));
+
+export const isTimeout = (error: unknown): boolean => sqlStateOf(error) === '57014';
 
 /** One line, which PostgreSQL can store. */
 export const causeOf = (error: unknown): string =>

@@ -1,90 +1,36 @@
 /**
- * What a mirror keeps in the team's database: a schema with four small tables, and a trigger on
+ * What a mirror keeps in the team's database: a schema with a few small tables, and a trigger on
  * each table that it reads. The trigger notes the space and key of each changed row. A note has no
  * values, and there is no cursor, so a transaction that commits late is simply found later.
  */
-import { modelLimits } from '../../model/index.js';
-import * as limits from '../../protocol/data/limits.js';
 import { OxbowError } from '../../protocol/index.js';
-import { causeOf, isAboutTable, quoted, rowsOf, type Database } from './database.js';
 import {
-  columnsOf, readTablesOf, schemaOf, type InstallOptions, type ReadTable,
-} from './options.js';
+  causeOf, dollarQuoted, isAboutTable, literal, LOCK_WAIT_MS, READ_FORMATS, rowsOf, type Database,
+  type Queries,
+} from './database.js';
+import { readTablesOf, schemaOf, type InstallOptions } from './options.js';
+import { blindSpotSql, isSameBody, listOf, namesSql, spaceSql, triggersOf, type Trigger } from './triggers.js';
 
-/** A note whose table has this prefix says that the trigger has failed. Its key is the error. */
-export const TRIGGER_FAILED = '!';
-
-/** Longer texts are invalid anyway, and the index of the notes would refuse the team's write. */
-export const spaceSql = ({ space }: ReadTable): string =>
-  `left((${space})::text, ${limits.spaceCharsMax + 1}) collate "C"`;
-
-/** JSON writes dates in one way, whatever the settings of the writer are. */
-export const keySql = (parts: readonly string[]): string => `left(${parts.length === 1
-  ? `to_jsonb(${parts.join()}) #>> '{}'` : `jsonb_build_array(${parts.join(', ')})::text`
-}, ${modelLimits.keyCharsMax + 1}) collate "C"`;
-
-export const keySqlOf = ({ key }: ReadTable): string => keySql(columnsOf(key).map(quoted));
-
-/**
- * The handlers keep a changed column from failing the team's writes. After a change of its type, a
- * session keeps the old plan of the first statement, so the second one is planned anew. Neither
- * block writes, so they use up no transaction id.
- */
-function triggerBody(schema: string, name: string, table: ReadTable): string {
-  const placeOf = (row: string): string =>
-    `(select array[${spaceSql(table)}, ${keySqlOf(table)}] from (select ${row}.*) as "row")`;
-  const places = (operation: string, old: string, now: string): string => `select
-      case when ${operation} <> 'INSERT' then ${placeOf(old)} end,
-      case when ${operation} <> 'DELETE' then ${placeOf(now)} end`;
-  const note = (place: string, prefix = ''): string =>
-    `insert into ${schema}.note (tab, space, key) values ('${prefix}${name}', ${place});`;
-  return `
-#variable_conflict use_column
-declare was text[]; now text[];
-begin
-  begin
-    ${places('tg_op', 'old', 'new')}
-    into was, now;
-  exception when others then begin
-    execute ${dollarQuoted(places('$1', '($2)', '($3)'))}
-    into was, now using tg_op, old, new;
-  exception when others then
-    ${note("'', left(sqlerrm, 300)", TRIGGER_FAILED)}
-    return null;
-  end; end;
-  if was[1] is not null and was[2] is not null then
-    ${note('was[1], was[2]')}
-  end if;
-  if now[1] is not null and now[2] is not null and now is distinct from was then
-    ${note('now[1], now[2]')}
-  end if;
-  return null;
-end
-`;
-}
-
-function dollarQuoted(text: string): string {
-  let tag = '$body$';
-  while (text.includes(tag)) tag = `$_${tag.slice(1)}`;
-  return tag + text + tag;
-}
+/** With its pauses, the SQL tries for about ten seconds to get its locks. */
+const ATTEMPTS = 20;
 
 /**
  * Returns the SQL that installs a mirror, for your own migrations. Run it in one transaction, as
- * the owner of the tables. Run it again when `read` has other tables, or another `key` or `space`.
+ * the owner of the tables. Run it again when `read` has other tables, or another `key`, `space` or
+ * `parents`. It changes only what differs, and fails rather than make your queries wait for long.
  * `drop schema mirror_NAME cascade` removes all of it. Errors: `bad-mirror`.
  */
 export function mirrorSql(options: InstallOptions): string {
   const schema = schemaOf(options?.name);
-  const triggers = readTablesOf(options).map(([name, table]) => `
-select ${spaceSql(table)}, ${keySqlOf(table)} from ${table.table} limit 0;
-create function ${schema}.${quoted(name)}() returns trigger
-language plpgsql security definer set search_path = pg_catalog, pg_temp
-as ${dollarQuoted(triggerBody(schema, name, table))};
-revoke all on function ${schema}.${quoted(name)}() from public;
-create trigger ${quoted(`${schema} ${name}`)} after insert or update or delete on ${table.table}
-for each row execute function ${schema}.${quoted(name)}();
-`);
+  const tables = readTablesOf(options);
+  const triggers = tables.flatMap(([name, table]) => triggersOf(schema, name, table));
+  const chains = tables.filter(([, { parents = [] }]) => parents.length > 0)
+    .map(([, table]) => `perform ${spaceSql(table)} from ${table.table} limit 0;`);
+  const placed = `-- The spaces in which Oxbow may have the rows that take their space from a parent.
+create table if not exists ${schema}.placed (
+  tab text collate "C", key text collate "C", space text collate "C", primary key (tab, key, space)
+);
+`;
   return `-- To remove the mirror: drop schema ${schema} cascade;
 create schema if not exists ${schema};
 -- The rows that have changed, and that the devices do not have yet.
@@ -103,42 +49,168 @@ create table if not exists ${schema}.failure (
 create table if not exists ${schema}.uncompared (
   space text collate "C", tab text collate "C", keys text[] not null, primary key (space, tab)
 );
-create table if not exists ${schema}.state (
+${chains.length > 0 ? placed : ''}create table if not exists ${schema}.state (
   direction text primary key, requests bigint not null default 0, token bigint not null default 0,
   basis text, planned timestamptz, compared timestamptz
 );
-insert into ${schema}.state values ('read'), ('write') on conflict do nothing;
-do $$ declare former regprocedure; begin
-  for former in select oid from pg_proc where pronamespace = '${schema}'::regnamespace loop
-    execute format('drop function %s cascade', former);
-  end loop;
-end $$;
-${triggers.join('')}`;
+insert into ${schema}.state select unnest(array['read', 'write']) except select direction from ${schema}.state;
+do ${dollarQuoted(installing(schema, triggers, chains))};
+`;
 }
 
-/** Whether the table has the trigger that `mirrorSql` makes now, and it is switched on. */
+/**
+ * A statement that waits for a lock makes the team's later queries wait behind it. So all waits of
+ * an attempt together are short, and an attempt that fails gives back its locks before the pause.
+ * A migration that holds locks of its own gets one attempt, because it blocks others while it
+ * waits.
+ */
+function installing(
+  schema: string, triggers: readonly Trigger[], chains: readonly string[],
+): string {
+  const arrayOf = (text: (trigger: Trigger) => string): string => `array[${triggers.map(text).join(', ')}]::text[]`;
+  return `
+#variable_conflict use_column
+declare
+  functions text[] = ${arrayOf(({ name }) => literal(name))};
+  tables text[] = ${arrayOf(({ table }) => literal(table))};
+  keys text[] = ${arrayOf(({ key }) => literal(listOf(key)))};
+  expressions text[] = ${arrayOf(({ expression }) => literal(expression))};
+  words text[] = ${arrayOf((trigger) => `${namesSql(trigger)}::text`)};
+  bodies text[] = ${arrayOf(({ body }) => dollarQuoted(body))};
+  usual_path text = current_setting('search_path');
+  usual_wait text = current_setting('lock_timeout');
+  attempts int = case when exists (
+    select from pg_locks join pg_class on oid = relation
+    where pid = pg_backend_pid() and mode <> 'AccessShareLock' and relnamespace <> '${schema}'::regnamespace
+      and relnamespace not in ('pg_catalog'::regnamespace, 'pg_toast'::regnamespace)
+  ) then 1 else ${ATTEMPTS} end;
+  target regclass; routine regprocedure; probe text; meaning text; tree text; problem text; busy text; one record;
+begin
+  perform set_config('lock_timeout', (1 + ${LOCK_WAIT_MS} * 2 / ${Math.max(2, triggers.length)})::text, true);
+  for attempt in 1..attempts loop begin
+    for i in 1..cardinality(functions) loop
+      busy = tables[i];
+      target = tables[i]::regclass;
+${checking(schema)}
+    end loop;
+    ${chains.join('\n    ')}
+    for i in 1..cardinality(functions) loop
+      busy = tables[i];
+      target = tables[i]::regclass;
+${changing(schema)}
+    end loop;
+    busy = 'a table that is no longer mirrored';
+    for routine in select oid from pg_proc where pronamespace = '${schema}'::regnamespace and proname <> all (functions) loop
+      execute format('drop function %s cascade', routine);
+    end loop;
+    exit;
+  exception when lock_not_available then
+    if attempt = attempts then
+      raise lock_not_available using message = format(
+        'Cannot install the mirror, because a long transaction uses %s. Run this SQL again later, in a transaction of its own.', busy);
+    end if;
+    perform pg_sleep(0.3);
+  end; end loop;
+  perform set_config('lock_timeout', usual_wait, true);
+end
+`;
+}
+
+/**
+ * Refuses a table or a `space` for which the trigger would miss writes. A view shows what the
+ * expression refers to. The trigger runs with the search path pg_catalog, so it must mean the same
+ * there.
+ */
+const checking = (schema: string): string => `      probe = format('select (%s)::text as space, row(%s)::text as key', expressions[i], keys[i]);
+      execute format('create view ${schema}.probe as %s from (select (null::%s).*) as "row"', probe, target);
+      select ev_action into tree from pg_rewrite where ev_class = '${schema}.probe'::regclass;
+      problem = coalesce(${blindSpotSql('target', 'words[i]::text[]')},
+        (select format('\`space\` reads the table %s, whose changes the trigger cannot see. Use \`parents\`', found[1]::oid::regclass)
+          from regexp_matches(tree, ':relid ([1-9][0-9]*)', 'g') found
+          where found[1]::oid <> '${schema}.probe'::regclass limit 1),
+        (select format('the result of %s may change while the row does not. Use \`parents\` to read another table, or declare the function immutable if it is', oid::regproc)
+          from regexp_matches(tree, ':(?:op)?funcid ([0-9]+)', 'g') found join pg_proc on oid = found[1]::oid
+          where provolatile = 'v' or provolatile = 's' and (pronamespace <> 'pg_catalog'::regnamespace
+            or pronargs = 0 or proname in ('current_setting', 'age')) limit 1),
+        case when tree like '%{SQLVALUEFUNCTION%' then '\`space\` depends on the time or on the session. Use only columns' end);
+      perform set_config('search_path', 'pg_catalog, pg_temp', true);
+      meaning = pg_get_viewdef('${schema}.probe');
+      if problem is null then begin
+        execute format('create or replace view ${schema}.probe as %s from (select (null::%s).*) as "row"', probe, target);
+        if meaning <> pg_get_viewdef('${schema}.probe') then
+          problem = '\`space\` depends on the search_path. Name functions, operators and types with their schema';
+        end if;
+        execute format('%s from %s as "row" limit 1', probe, target);
+      exception
+        when undefined_function or undefined_object or undefined_table then
+          problem = format('\`space\` depends on the search_path (%s). Name functions, operators and types with their schema, also within functions', sqlerrm);
+        -- The mirror reports a row that has no space, or a table that its role cannot read.
+        when data_exception or raise_exception or insufficient_privilege then null;
+      end; end if;
+      perform set_config('search_path', usual_path, true);
+      drop view ${schema}.probe;
+      if problem is not null then
+        raise feature_not_supported using message = format('Cannot mirror %s: %s.', target, problem);
+      end if;`;
+
+/**
+ * A new body waits for the table's open transactions, because a comparison would not see the rows
+ * that they have noted in the old way. PostgreSQL gives each new partition a copy of the trigger,
+ * for which the table's owner must be allowed to execute the function.
+ */
+const changing = (schema: string): string => `      routine = to_regprocedure(format('${schema}.%I()', functions[i]));
+      select ${isSameBody('prosrc', 'bodies[i]')} as has_body,
+        cardinality(proconfig) = ${READ_FORMATS.length + 1} as has_settings into one from pg_proc where oid = routine;
+      if one.has_body is not true then
+        execute format('lock table %s in share row exclusive mode', target);
+      end if;
+      if (one.has_body and one.has_settings) is not true then
+        execute format($$create or replace function ${schema}.%I() returns trigger language plpgsql security definer
+          set search_path = pg_catalog, pg_temp ${READ_FORMATS.map((format) => `set ${format}`).join(' ')}
+          as %L$$, functions[i], bodies[i]);
+        routine = format('${schema}.%I()', functions[i]);
+        execute format('revoke all on function %s from public', routine);
+      end if;
+      for one in select relowner::regrole as owner from pg_class
+        where oid = target and relkind = 'p' and not has_function_privilege(relowner, routine, 'execute') loop
+        execute format('grant execute on function %s to %s', routine, one.owner);
+      end loop;
+      for one in select tgname, tgrelid::regclass as place from pg_trigger
+        where tgfoid = routine and tgparentid = 0 and tgrelid <> target loop
+        execute format('drop trigger %I on %s', one.tgname, one.place);
+      end loop;
+      if not exists (select from pg_trigger where tgfoid = routine and tgrelid = target) then
+        execute format('create trigger %I after insert or update or delete on %s for each row execute function %s',
+          '${schema} ' || functions[i], target, routine);
+      end if;
+      for one in select tgname, tgrelid::regclass as place from pg_trigger
+        where tgfoid = routine and tgenabled not in ('O', 'A') loop
+        execute format('alter table %s enable trigger %I', one.place, one.tgname);
+      end loop;`;
+
+/** Whether the table has this trigger as `mirrorSql` makes it, switched on in all partitions. */
 export async function hasTrigger(
-  { pool, schema }: Database, name: string, table: ReadTable,
+  db: Queries, schema: string, { table, body }: Trigger,
 ): Promise<boolean> {
-  // Tools for migrations may change line ends and indentation.
-  const found = await rowsOf(pool, `
+  const found = await rowsOf(db, `
     select from pg_trigger t join pg_proc p on p.oid = t.tgfoid
-    where t.tgrelid = to_regclass($1) and t.tgenabled in ('O', 'A')
-      and p.pronamespace = to_regnamespace($2)
-      and regexp_replace(p.prosrc, '[[:space:]]+', ' ', 'g') = regexp_replace($3, '[[:space:]]+', ' ', 'g')`,
-  [table.table, schema, triggerBody(schema, name, table)]);
+    where t.tgrelid = to_regclass($1) and p.pronamespace = to_regnamespace($2) and ${isSameBody('p.prosrc', '$3')}
+      and not exists (select from pg_trigger where tgfoid = p.oid and tgenabled not in ('O', 'A'))`,
+  [table, schema, body]);
   return found.length > 0;
 }
 
 /** Errors: `mirror-not-installed`, and those of the connection. */
 export async function mustBeInstalled(database: Database, options: InstallOptions): Promise<void> {
-  const { pool, schema } = database;
+  const { schema } = database;
+  const tables = readTablesOf(options);
+  const hasParents = tables.some(([, { parents = [] }]) => parents.length > 0);
   try {
-    await pool.query(`select from ${['note', 'failure', 'uncompared', 'state']
+    await database.query(`select from ${['note', 'failure', 'uncompared', 'state', ...(hasParents ? ['placed'] : [])]
       .map((table) => `${schema}.${table}`).join(', ')} limit 0`);
-    for (const [name, table] of readTablesOf(options)) {
-      if (await hasTrigger(database, name, table)) continue;
-      throw notInstalled(schema, `the trigger on ${table.table} is missing, disabled, or made for other options`);
+    for (const trigger of tables.flatMap(([name, table]) => triggersOf(schema, name, table))) {
+      if (await hasTrigger(database, schema, trigger)) continue;
+      throw notInstalled(schema, `the trigger on ${trigger.table} is missing, disabled, or made for other options`);
     }
   } catch (error) {
     throw isAboutTable(error) ? notInstalled(schema, causeOf(error)) : error;

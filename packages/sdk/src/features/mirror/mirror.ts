@@ -11,19 +11,22 @@ import type { TableAccess } from '../../model/rows/table-access.js';
 import { OxbowError } from '../../protocol/index.js';
 import { mustBeWithin, untilClosed } from '../backend/backend-space.js';
 import { FEEDS } from '../backend/feed/delivery.js';
-import { feed } from '../backend/feed/feed.js';
+import { observedFeed } from '../backend/feed/feed.js';
 import { LEASE_MS } from '../backend/locks/candidate.js';
 import { lead, type Lock } from '../backend/locks/lead.js';
 import { LOCK_LOST } from '../backend/rows/tickets.js';
 import { Carrier } from './carrier.js';
 import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
-import { Copy, type HasRow } from './copy.js';
-import type { Pool } from './database.js';
+import { Copy } from './copy.js';
+import { Database, type Pool } from './database.js';
+import { FeedWatch } from './feed-watch.js';
 import { mustBeInstalled } from './install.js';
 import { HOME } from './mirrored.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
 import { basisOf, LOOK_MS, repeat, type Run } from './run.js';
 import { Sources } from './sources.js';
+import { Trouble } from './status.js';
+import type { HasRow } from './target.js';
 
 const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
 /** Each takes a connection, and the other direction needs some of the ten that `pg` opens. */
@@ -54,7 +57,7 @@ export async function mirror<A extends AppDefinition>(
   const { name, signal, leaseMs = LEASE_MS, obeysPolicies = false } = options;
   const app = replica?.[INSIDES]?.app;
   must(app !== undefined && typeof pool?.connect === 'function', `it needs a replica and a pool. Write: ${USAGE}`);
-  const database = { pool, schema: schemaOf(name), leaseMs, obeysPolicies: obeysPolicies === true };
+  const database = new Database(pool, schemaOf(name), leaseMs, obeysPolicies === true);
   mustFitApp(options, app);
   mustBeWithin('leaseMs', leaseMs, 100, COMPARE_EVERY_MS);
   mustBeWithin('compareEveryMs', options.compareEveryMs ?? COMPARE_EVERY_MS, 1, Number.MAX_SAFE_INTEGER);
@@ -109,8 +112,8 @@ async function fromDatabase<A extends AppDefinition>(
     const carrier = new Carrier(run, lock, sources);
     const comparison = new Comparison(
       { run, sources, carrier, replica, signal: lock.signal, host: () => page.present });
-    await Promise.all([carrier, comparison].map((part) =>
-      repeat(run, lock.signal, () => part.step())));
+    await Promise.all(Object.entries({ carrier, comparison }).map(([name, part]) =>
+      repeat(run, lock.signal, () => part.step(), new Trouble(run.database, 'read', name))));
     comparison.stop();
   };
   const asked = { leaseMs: run.database.leaseMs, signal, ...(label !== undefined && { label }) };
@@ -123,36 +126,48 @@ async function fromDatabase<A extends AppDefinition>(
   }
 }
 
-/** Runs a feed for each basis. A new basis begins a round, which writes all rows that differ. */
+/**
+ * Runs a feed for each basis. A new basis begins a round, which writes all rows that differ. A
+ * mirror without `write` needs the feed, too, to learn what operators do to its spaces.
+ */
 async function toDatabase<A extends AppDefinition>(
   run: Run, replica: Replica<A>, signal: AbortSignal,
 ): Promise<void> {
   const { database, home, options: { spaces, write, label } } = run;
   const tables = entriesOf(write);
   const described = tables.map(([name, table]) => [name, table, String(table.row)]);
-  const hasRow: HasRow = (space, table, key) => replica.read([space], (tx) =>
+  const hasRow: HasRow = (space, table, keys) => replica.read([space], (tx) => keys.some((key) =>
     // reason: a `tx` has a getter for each table of the app.
-    (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true);
+    (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true));
   /** Returns the basis as soon as it is not `known`, or undefined if `until` aborts first. */
   const otherBasis = async (known: string | undefined, until: AbortSignal) => {
     const changed = new AbortController();
     let basis = known;
     await repeat(run, AbortSignal.any([until, changed.signal]), async () => {
-      basis = await basisOf(database, 'write', tables.map(([, { table }]) => table), described);
+      basis = tables.length === 0 ? 'no tables'
+        : await basisOf(database, 'write', tables.map(([, { table }]) => table), described);
       if (basis !== known) changed.abort();
       return LOOK_MS;
     });
     return until.aborted ? undefined : basis;
   };
-  for (let basis = tables.length > 0 ? await otherBasis(undefined, signal) : undefined; basis;) {
-    const [copy, end] = [new Copy(run, hasRow), new AbortController()];
+  for (let basis = await otherBasis(undefined, signal); basis !== undefined;) {
+    const [copy, watch, end] = [new Copy(run, hasRow), new FeedWatch(run), new AbortController()];
     const next: Promise<string | undefined> =
       otherBasis(basis, AbortSignal.any([signal, end.signal])).finally(() => end.abort());
-    await feed(replica, {
+    const watching = repeat(run, end.signal, () => watch.step());
+    await observedFeed(replica, {
       name: home.id.slice(FEEDS.length), spaces, revision: basis, atOnce: SPACES_AT_ONCE,
       leaseMs: database.leaseMs, signal: end.signal, ...(label !== undefined && { label }),
-      onRestore: (names, call) => copy.keepOnly(names, call),
-    }, (change, call) => copy.write(change, call)).finally(() => end.abort());
+      onRestore: async (names, call) => {
+        await watch.beforeRound();
+        await copy.beginRound(watch.round, names, call);
+      },
+    }, (change, call) => watch.around(change.space, () => copy.write(change, call)), watch)
+      .finally(() => {
+        end.abort();
+        return watching;
+      });
     basis = await next;
   }
 }

@@ -3,6 +3,16 @@ import type { AppDefinition, RowOf, TableName } from '../../model/index.js';
 import { isSpaceId, OxbowError } from '../../protocol/index.js';
 import { MUTATION } from './mirrored.js';
 
+/** One step of a chain of foreign keys. The parent need not be mirrored itself. */
+export interface ParentTable {
+  /** The names of the columns that refer to this parent, in the table before it. */
+  readonly foreignKey: string | readonly string[];
+  /** As SQL. */
+  readonly table: string;
+  /** The names of the parent's unique columns to which `foreignKey` refers, in the same order. */
+  readonly key: string | readonly string[];
+}
+
 /** A table that the database owns. */
 export interface ReadTable {
   /** As SQL: `public.products`, or `"Sales"."Price list"`. */
@@ -12,8 +22,16 @@ export interface ReadTable {
    * row's key field. Several columns give one text, such as `[7, "red"]`.
    */
   readonly key: string | readonly string[];
-  /** SQL over the row that gives its space: `'shop/' || shop_id`. Null leaves the row out. */
+  /**
+   * SQL that gives the row's space: `'shop/' || shop_id`. Null leaves the row out. It uses the
+   * columns of the row itself, or those of the last table in `parents`.
+   */
   readonly space: string;
+  /**
+   * A chain of foreign keys, if the row takes its space from another table: first its parent, then
+   * the parent's parent. When a parent moves or is deleted, its descendants follow.
+   */
+  readonly parents?: readonly ParentTable[];
   /** The select list: `name, active as "isSold"`. No other column leaves the database. */
   readonly columns: string;
 }
@@ -69,6 +87,8 @@ export interface InstallOptions {
   readonly read?: Readonly<Record<string, ReadTable | undefined>>;
 }
 
+const PARENTS_MAX = 9;
+
 export const columnsOf = (key: ReadTable['key']): readonly string[] =>
   (typeof key === 'string' ? [key] : key);
 
@@ -92,6 +112,11 @@ export function readTablesOf({ read }: InstallOptions): [string, ReadTable][] {
     must(
       isKey(one?.key) && [one.table, one.space, one.columns].every(isText),
       `\`read.${name}\` needs the texts table, key, space and columns`);
+    const { parents = [] } = one;
+    must(
+      Array.isArray(parents) && parents.length <= PARENTS_MAX && parents.every(isParent),
+      `\`read.${name}.parents\` must be a list of up to ${PARENTS_MAX} entries, each with a table, and as many columns in foreignKey as in key`);
+    must(parents.length === 0 || name.length <= 61, `the name '${name}' is too long for a table with \`parents\``);
     return [name, one];
   });
 }
@@ -109,6 +134,8 @@ export function mustFitApp(options: MirrorOptions, { shapes, definitions }: AppD
       isKey(one?.key) && [one.table, one.spaceColumn].every(isText) && typeof one.row === 'function'
         && columnsOf(one.key).some((column) => column !== one.spaceColumn),
       `\`write.${name}\` needs the texts table, key and spaceColumn, and the function row`);
+    const [first] = write.find(([, other]) => other?.table === one.table) ?? [];
+    must(first === name, `'${first}' and '${name}' are both copied to ${one.table}, where each would delete the rows of the other. Give each a table of its own`);
   }
   for (const [name] of read) {
     must(shapes.get(name)?.writer === MUTATION, `the app has no mirrored table '${name}'. Put it into mirrored({…})`);
@@ -120,6 +147,10 @@ const isText = (text: unknown): boolean => typeof text === 'string' && text !== 
 
 const isKey = (key: unknown): boolean =>
   isText(key) || (Array.isArray(key) && key.length > 0 && key.every(isText));
+
+const isParent = (parent: ParentTable): boolean =>
+  isText(parent?.table) && isKey(parent.key) && isKey(parent.foreignKey)
+  && columnsOf(parent.key).length === columnsOf(parent.foreignKey).length;
 
 export function must(condition: boolean, sentence: string): void {
   if (!condition) throw new OxbowError('bad-mirror', `Cannot start the mirror: ${sentence}.`);

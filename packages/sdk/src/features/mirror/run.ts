@@ -6,6 +6,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { BackendSpace } from '../backend/backend-space.js';
 import { causeOf, rowsOf, type Database } from './database.js';
 import type { MirrorOptions } from './options.js';
+import type { Trouble } from './status.js';
 
 export interface Run {
   readonly app: AppDefinition;
@@ -43,21 +44,28 @@ export const called = <R>(signal: AbortSignal, start: (done: (result: R) => void
     signal.addEventListener('abort', abort);
   });
 
-/** Calls `step` until the signal aborts. It returns the pause until the next call. */
+/**
+ * Calls `step` until the signal aborts. It returns the pause until the next call. Failures are
+ * reported, and stand in the status if the loop has a `trouble`.
+ */
 export async function repeat(
-  { home, options }: Run, signal: AbortSignal, step: () => Promise<number>,
+  { home, options }: Run, signal: AbortSignal, step: () => Promise<number>, trouble?: Trouble,
 ): Promise<void> {
   for (let failures = 0; !signal.aborted;) {
     let pauseMs: number;
     try {
       pauseMs = await step();
+      await trouble?.clear();
       failures = 0;
     } catch (cause) {
       if (signal.aborted) return;
       pauseMs = Math.min(PAUSE_MS.min * 2 ** failures++, 5_000);
-      home.report(cause instanceof OxbowError ? cause : new OxbowError(
+      const error = cause instanceof OxbowError ? cause : new OxbowError(
         'mirror-database-failed',
-        `The mirror '${options.name}' cannot use its database, and tries again: ${causeOf(cause)}.`, { cause }));
+        `The mirror '${options.name}' cannot use its database, and tries again: ${causeOf(cause)}.`, { cause });
+      home.report(error);
+      // The error is reported already, and a database that is away cannot store it.
+      if (trouble !== undefined) await Promise.allSettled([trouble.note(error)]);
     }
     if (pauseMs > 0) await sleep(home.clock, pauseMs, signal);
   }
@@ -91,27 +99,41 @@ export class Pauses {
  * The *basis* of a direction is a hash that changes whenever rows may have changed past the
  * triggers or the feed. It covers the start of PostgreSQL, which follows each physical restore and
  * precedes each failover. It covers the files of the tables and their partitions, which `truncate`
- * and a logical restore replace. And it covers their columns and triggers. No table is locked.
+ * and a logical restore replace. And it covers their columns, the names within the types of these,
+ * and their triggers. No table is locked.
  */
 export async function basisOf(
-  { pool, schema }: Database, direction: 'read' | 'write', tables: readonly string[], more: unknown,
+  database: Database, direction: 'read' | 'write', tables: readonly string[], more: unknown,
 ): Promise<string> {
-  const [found] = await rowsOf<{ basis: string }>(pool, `
+  const { schema } = database;
+  const [found] = await rowsOf<{ basis: string }>(database, `
     with recursive tree (oid) as (
       select to_regclass(name)::oid from unnest($1::text[]) name
       union select inhrelid from pg_inherits join tree on inhparent = tree.oid
+    ), types (oid) as (
+      select (select reltype from pg_class where oid = to_regclass(name)) from unnest($1::text[]) name
+      union select unnest((
+        select array[typelem, typbasetype] || array(select atttypid from pg_attribute where attrelid = typrelid)
+        from pg_type where oid = types.oid)) from types
     )
     select encode(sha256(convert_to(concat_ws(' ', $2::text, requests,
       extract(epoch from pg_postmaster_start_time()),
       (select oid from pg_database where datname = current_database()),
       (select string_agg(concat_ws(' ', relfilenode,
+        array(select (t.oid, t.xmin, (select xmin from pg_proc where oid = tgfoid))::text from pg_trigger t
+          where tgrelid = c.oid and starts_with(tgname, $4) order by t.oid)
+      ), ' ' order by c.oid) from tree join pg_class c using (oid)),
+      (select string_agg(concat(
         array(select (attname, atttypid, atttypmod)::text from pg_attribute
-          where attrelid = c.oid and attnum > 0 order by attnum),
-        array(select (oid, xmin)::text from pg_trigger
-          where tgrelid = c.oid and starts_with(tgname, $4) order by oid)
-      ), ' ' order by c.oid) from tree join pg_class c using (oid))
+          where attrelid = (select typrelid from pg_type where oid = types.oid) and attnum > 0 order by attnum),
+        array(select enumlabel from pg_enum where enumtypid = types.oid order by oid)
+      ), ' ' order by oid) from types)
     ), 'UTF8')), 'hex') as basis
     from ${schema}.state where direction = $3`, [tables, JSON.stringify(more), direction, `${schema} `]);
   if (found === undefined) throw new Error(`${schema}.state is empty. Run the SQL of mirrorSql again`);
   return found.basis;
 }
+
+/** SQL that makes one direction compare both sides, by changing its basis. */
+export const requestSql = ({ schema }: Database, direction: 'read' | 'write'): string =>
+  `update ${schema}.state set requests = requests + 1 where direction = '${direction}'`;

@@ -1,14 +1,16 @@
 /**
- * The tables that the lock's holder reads, and those that it has stopped. The notes of a stopped
- * table are dropped, so that they cannot slow the others. A row in `failure` stands for them, and
- * removing that row requests a comparison.
+ * The tables that the lock's holder reads. Each is in one of three states:
+ *
+ * - It *works*.
+ * - It *waits* while another transaction has locked or just altered it. Its notes stay.
+ * - It is *stopped* by an error. Its notes are dropped, so that they cannot slow the others. A row
+ *   in `failure` stands for them, and removing that row requests a comparison.
  */
 import { invariant, OxbowError } from '../../protocol/index.js';
-import { causeOf, cureOfTable, isAboutRow, isAboutTable, transaction } from './database.js';
-import { hasTrigger } from './install.js';
+import { causeOf, cureOfTable, isAboutRow, isAboutTable, isBlocked } from './database.js';
 import { readTablesOf, type ReadTable } from './options.js';
-import { Pauses, type Run } from './run.js';
-import { Misfit, Source } from './source.js';
+import { Pauses, requestSql, type Run } from './run.js';
+import { Altered, Misfit, Source } from './source.js';
 import { noteFailures, type MirrorFailure } from './status.js';
 
 export class Sources {
@@ -29,7 +31,12 @@ export class Sources {
     return this.#basis !== undefined;
   }
 
-  /** Describes all tables if the basis is new, and otherwise tries the stopped ones again. */
+  get waiting(): string[] {
+    return [...this.tables.keys()]
+      .filter((name) => !this.working.has(name) && !this.stopped.has(name));
+  }
+
+  /** Describes all tables if the basis is new, and otherwise tries those again that do not work. */
   async refresh(basis: string): Promise<void> {
     const { app, database } = this.#run;
     const paused = this.#pauses.names();
@@ -38,42 +45,44 @@ export class Sources {
       const shape = app.shapes.get(name);
       invariant(shape !== undefined, 'the options fit the app');
       await this.guard(name, async () => {
-        const source = await transaction(database, 'snapshot', (db) => Source.describe(db, shape, table));
-        if (!await hasTrigger(database, name, table)) {
-          throw new Misfit('its trigger is missing or disabled, so the SQL of mirrorSql must run again');
-        }
-        this.working.set(name, source);
+        this.working.set(
+          name, await database.transaction('read', (db) => Source.describe(db, database.schema, shape, table)));
         this.stopped.delete(name);
       });
     }
     this.#basis = basis;
-    await database.pool.query(`
+    await database.query(`
       with mended as (
         delete from ${database.schema}.failure
-        where direction = 'read' and space = '' and key = '' and tab <> all ($1) returning 1)
-      update ${database.schema}.state set requests = requests + 1
-      where direction = 'read' and exists (select from mended)`, [[...this.stopped.keys()]]);
+        where direction = 'read' and space = '' and code = 'mirror-table-failed' and tab <> all ($1) returning 1)
+      ${requestSql(database, 'read')} and exists (select from mended)`, [[...this.stopped.keys(), ...this.waiting]]);
   }
 
-  /** Stops the table, and returns undefined, if `use` fails because of it. */
+  /** Returns undefined if `use` fails because of the table, which then waits or is stopped. */
   async guard<R>(name: string, use: () => Promise<R>): Promise<R | undefined> {
     try {
       return await use();
     } catch (cause) {
-      if (!(cause instanceof Misfit || isAboutTable(cause) || isAboutRow(cause))) throw cause;
-      const { database, home } = this.#run;
-      const error = new OxbowError(
-        'mirror-table-failed',
-        `The mirror has stopped '${name}' (${this.tables.get(name)?.table}): ${causeOf(cause)}. ${cureOfTable(cause)}. The table then catches up by itself.`,
-        { cause });
-      const { code, message } = error;
-      const failure = { direction: 'read', table: name, space: '', key: '', code, message } as const;
-      this.working.delete(name);
-      this.stopped.set(name, failure);
-      this.#pauses.add(name);
-      home.report(error);
-      await noteFailures(database.pool, database.schema, [failure]);
+      await this.setAside(name, cause);
       return undefined;
     }
+  }
+
+  /** Lets the table wait, or stops it. Throws `cause` if the table is not to blame. */
+  async setAside(name: string, cause: unknown): Promise<void> {
+    if (cause instanceof Altered || isBlocked(cause)) return void this.working.delete(name);
+    if (!(cause instanceof Misfit || isAboutTable(cause) || isAboutRow(cause))) throw cause;
+    const { database, home } = this.#run;
+    const error = new OxbowError(
+      'mirror-table-failed',
+      `The mirror has stopped '${name}' (${this.tables.get(name)?.table}): ${causeOf(cause)}. ${cureOfTable(cause)}. The table then catches up by itself.`,
+      { cause });
+    const { code, message } = error;
+    const failure = { direction: 'read', table: name, space: '', key: '', code, message } as const;
+    this.working.delete(name);
+    this.stopped.set(name, failure);
+    this.#pauses.add(name);
+    home.report(error);
+    await noteFailures(database, database.schema, [failure]);
   }
 }

@@ -1,5 +1,6 @@
 /** What operators see of a mirror. All of it is in the database, so any process can ask. */
-import { causeOf, isAboutTable, rowsOf, type Pool, type Queries } from './database.js';
+import type { OxbowError } from '../../protocol/index.js';
+import { causeOf, isAboutTable, type Database, type Pool, type Queries } from './database.js';
 import { notInstalled } from './install.js';
 import { schemaOf } from './options.js';
 
@@ -23,6 +24,11 @@ export interface MirrorStatus {
   readonly waitingNotes: number;
   /** The age of the oldest one, from the start of its transaction. 0 if none waits. */
   readonly oldestNoteMs: number;
+  /**
+   * The age of the oldest commit of Oxbow that the database may lack. 0 if none waits. While no
+   * backend works, it is the time since the database was last known to have all commits.
+   */
+  readonly oldestCommitMs: number;
   /** How many rows, spaces and tables cannot be copied now. */
   readonly failed: number;
   /** The oldest 100 of these. */
@@ -33,6 +39,11 @@ export interface MirrorStatus {
   readonly uncomparedSpaces: number;
 }
 
+/** A working backend confirms this often that no commit waits. */
+export const HEARTBEAT_MS = 5_000;
+/** The code of a row in `failure` that is only a reminder (kept-rows.ts). */
+export const UNCHECKED = 'unchecked';
+
 /**
  * Reads the state of the mirror `name` from the database, also while no backend runs. Errors:
  * `mirror-not-installed`, `bad-mirror`, and those of the pool.
@@ -42,22 +53,61 @@ export interface MirrorStatus {
  */
 export async function mirrorStatus(pool: Pick<Pool, 'query'>, name: string): Promise<MirrorStatus> {
   const schema = schemaOf(name);
-  const [found] = await rowsOf<{ status: string }>(pool, `
+  // A serializable read of the notes could make the transactions of the team's writers fail.
+  const results = await pool.query(`
+    set transaction isolation level read committed;
+    with failure as (select * from ${schema}.failure where code <> '${UNCHECKED}')
     select json_build_object(
       'waitingNotes', count(*),
-      'oldestNoteMs', greatest(0, round(extract(epoch from now() - min(at)) * 1000)),
-      'failed', (select count(*) from ${schema}.failure),
+      'oldestNoteMs', ${msSince('min(at)')},
+      'oldestCommitMs', ${msSince(`(select compared from ${schema}.state where direction = 'lag'
+        and (planned is null or planned < now() - ${3 * HEARTBEAT_MS} * interval '1 ms'))`)},
+      'failed', (select count(*) from failure),
       'failures', (select coalesce(json_agg(f), '[]') from (
-        select direction, tab as "table", space, key, code, message from ${schema}.failure
-        order by since, space, tab, key limit 100) f),
+        select case direction when 'read' then 'read' else 'write' end as direction, tab as "table", space,
+          case tab when '' then '' else key end as key, code, message
+        from failure order by since, space, tab, key limit 100) f),
       'comparedAt', (select round(extract(epoch from compared) * 1000) from ${schema}.state
         where direction = 'read'),
       'uncomparedSpaces', (select count(distinct space) from ${schema}.uncompared)
     )::text as status from ${schema}.note`).catch((error: unknown) => {
     throw isAboutTable(error) ? notInstalled(schema, causeOf(error)) : error;
   });
-  // reason: the statement returns one row with these fields.
-  return JSON.parse(found?.status ?? '') as MirrorStatus;
+  // reason: two statements have two results, and the last has one row.
+  const { status } = [results].flat().at(-1)?.rows[0] as { status: string };
+  // reason: the statement builds these fields.
+  return JSON.parse(status) as MirrorStatus;
+}
+
+const msSince = (moment: string): string => `greatest(0, round(extract(epoch from now() - ${moment}) * 1000))`;
+
+/**
+ * The failure of one of the mirror's loops, as a row in `failure`. Such a row has no table, and its
+ * key is the name of the loop, which the status leaves out.
+ */
+export class Trouble {
+  readonly #database: Database;
+  readonly #place: Omit<MirrorFailure, 'code' | 'message'>;
+  /** An earlier process may have left the row. */
+  #mayBeNoted = true;
+
+  constructor(database: Database, direction: MirrorFailure['direction'], loop: string) {
+    this.#database = database;
+    this.#place = { direction, table: '', space: '', key: loop };
+  }
+
+  async note({ code, message }: OxbowError): Promise<void> {
+    this.#mayBeNoted = true;
+    await noteFailures(this.#database, this.#database.schema, [{ ...this.#place, code, message }]);
+  }
+
+  async clear(): Promise<void> {
+    if (!this.#mayBeNoted) return;
+    await this.#database.query(`
+      delete from ${this.#database.schema}.failure where direction = $1 and space = '' and tab = '' and key = $2`,
+    [this.#place.direction, this.#place.key]);
+    this.#mayBeNoted = false;
+  }
 }
 
 export async function noteFailures(

@@ -2,16 +2,20 @@
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Connection } from '../../engine/postgres/sql/connection.js';
 
+const SAMPLE_ROWS = 100_000;
+
 export interface Column {
   readonly name: string;
   /** The name as SQL. */
   readonly sql: string;
   /** The name of the base type, or of the elements' type. */
   readonly type: string;
-  readonly isArray: boolean;
+  /** How many dimensions its values have. 0 means that it is not an array. */
+  readonly dimensions: readonly number[];
   /** The elements of the array have a domain, so the mirror does not convert them. */
   readonly hasDomainElements: boolean;
-  readonly isComposite: boolean;
+  /** It is a composite type, or an extension gives it a form in JSON, as hstore and PostGIS do. */
+  readonly isStructured: boolean;
   readonly isNullable: boolean;
   /** The values of an enum. */
   readonly labels: readonly string[];
@@ -39,11 +43,15 @@ export async function readTable(connection: Connection, name: string): Promise<T
         ) best where attrelid = c.oid and attnum = any (key)),
       'columns', (
         select json_agg(json_build_object(
-          'name', attname, 'sql', quote_ident(attname), 'type', e.typname, 'isArray', t.typcategory = 'A',
-          'hasDomainElements', e.typtype = 'd', 'isComposite', e.typtype = 'c', 'isNullable', not attnotnull,
+          'name', attname, 'sql', quote_ident(attname), 'type', e.typname,
+          'dimensions', array[case when t.typcategory = 'A' then greatest(attndims, t0.typndims, 1) else 0 end],
+          'hasDomainElements', e.typtype = 'd', 'isNullable', not attnotnull,
+          'isStructured', e.typtype = 'c' or exists (
+            select from pg_cast where castsource = e.oid and casttarget = 'json'::regtype and castmethod = 'f'),
           'labels', array(select enumlabel from pg_enum where enumtypid = e.oid order by enumsortorder)
         ) order by attnum)
         from pg_attribute
+        join pg_type t0 on t0.oid = atttypid
         join pg_type t on t.typtype <> 'd' and t.oid = any (array(
           with recursive base (oid) as (
             select atttypid union select typbasetype from pg_type join base using (oid)
@@ -62,4 +70,46 @@ export async function readTable(connection: Connection, name: string): Promise<T
   const table = JSON.parse(found.json) as Omit<Table, 'key'> & { key: string[] | null };
   if (table.key !== null) return { ...table, key: table.key };
   throw new OxbowError('config-invalid', `The table ${table.sql} has no key. Give it a primary key, or a unique index on columns that are not null.`);
+}
+
+/** PostgreSQL does not enforce the declared dimensions of an array, so this looks at some rows. */
+export async function withDimensions(connection: Connection, table: Table): Promise<Table> {
+  const columns: Column[] = [];
+  for (const column of table.columns) {
+    const found = column.dimensions.includes(0) ? [] : await connection.query<{ count: string }>(`
+      select distinct count::text from (
+        select array_ndims(${column.sql}) as count from ${table.sql} limit $1) sample where count is not null`, [SAMPLE_ROWS]);
+    const dimensions = new Set([...column.dimensions, ...found.map(({ count }) => Number(count))]);
+    columns.push({ ...column, dimensions: [...dimensions].sort() });
+  }
+  return { ...table, columns };
+}
+
+export interface ForeignKey {
+  readonly foreignKey: readonly string[];
+  /** The parent with its schema, as SQL. */
+  readonly table: string;
+  readonly key: readonly string[];
+  readonly isNullable: boolean;
+}
+
+/** A partitioned table may declare its foreign keys only on its partitions, so these count, too. */
+export async function readForeignKeys(
+  connection: Connection, table: string,
+): Promise<ForeignKey[]> {
+  const names = (numbers: string, relation: string): string => `array(
+    select attname from unnest(${numbers}) with ordinality as one (number, at)
+    join pg_attribute on attrelid = ${relation} and attnum = number order by at)`;
+  const found = await connection.query<{ json: string }>(`
+    select distinct jsonb_build_object(
+      'foreignKey', ${names('conkey', 'conrelid')}, 'key', ${names('confkey', 'confrelid')},
+      'table', format('%I.%I', nspname, relname),
+      'isNullable', exists (select from pg_attribute where attrelid = conrelid and attnum = any (conkey) and not attnotnull)
+    )::text as json
+    from pg_constraint join pg_class parent on parent.oid = confrelid join pg_namespace n on n.oid = relnamespace
+    where contype = 'f' and conparentid = 0
+      and conrelid = any (array(select relid::oid from pg_partition_tree($1::text::regclass)) || $1::text::regclass::oid)
+    order by 1`, [table]);
+  // reason: the statement builds these objects.
+  return found.map(({ json }) => JSON.parse(json) as ForeignKey);
 }

@@ -3,16 +3,18 @@
  * as `@oxbow/sdk/mirror` converts them (docs/mirror.md, "Values").
  */
 import { mirrorSql, type ReadTable } from '@oxbow/sdk/mirror';
-import { errorMessage, isReserved, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
+import { isReserved, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
 import { Connection } from '../../engine/postgres/sql/connection.js';
 import { readDatabaseUrl } from '../../engine/postgres/sql/url.js';
-import { readTable, type Column, type Table } from './catalog.js';
+import { readTable, withDimensions, type Column, type Table } from './catalog.js';
+import { chainsToSpace, type Chain } from './chains.js';
 
 export interface InitFlags {
   readonly database: string;
   readonly name: string;
   readonly space?: string;
   readonly spaces?: string;
+  readonly through?: string;
   readonly only?: 'tables' | 'options' | 'sql';
 }
 
@@ -20,6 +22,7 @@ const NUMBER = 'z.number()';
 const SCHEMAS: Readonly<Partial<Record<string, string>>> = {
   bool: 'z.boolean()', int2: NUMBER, int4: NUMBER, float4: NUMBER, float8: NUMBER,
   int8: 'z.bigint()', timestamptz: 'z.date()', json: 'z.json()', jsonb: 'z.json()',
+  hstore: 'z.record(z.string(), z.string().nullable())',
 };
 /** `tx` and JavaScript use these names. */
 const TAKEN = ['now', 'user', 'id', 'random', 'in', 'then'];
@@ -32,7 +35,7 @@ export async function initText(names: readonly string[], flags: InitFlags): Prom
     throw new OxbowError('config-invalid', "Give --spaces with the name of one space, or both flags: --space \"'shop/' || shop_id\" --spaces 'shop/*'.");
   }
   const taken = new Set(TAKEN);
-  const tables = (await readTables(flags.database, names, space)).map((table) =>
+  const tables = (await readTables(flags, names, space)).map((table) =>
     definitionOf(table, freeName(table.name.replace(/\W+/g, '_').replace(/^(?=\d)/, '_').slice(0, 50), taken), space));
   const read = Object.fromEntries(tables.map(({ id, options }) => [id, options]));
   const files = {
@@ -49,10 +52,10 @@ export const options = {
   name: ${text(name)},
   spaces: ${text(spaces)},
   read: {
-${tables.map(({ id, options }) => `    ${id}: {
+${tables.map(({ id, options, parents }) => `    ${id}: {
       table: ${text(options.table)},
-      key: ${typeof options.key === 'string' ? text(options.key) : `[${options.key.map(text).join(', ')}]`},
-      space: ${text(space)},
+      key: ${keyText(options.key)},
+${parents}      space: ${text(space)},
       columns: ${text(options.columns)},
     },
 `).join('')}  },
@@ -62,25 +65,41 @@ ${tables.map(({ id, options }) => `    ${id}: {
   return flags.only === undefined ? Object.values(files).join('\n\n') : files[flags.only];
 }
 
-function readTables(url: string, names: readonly string[], space: string): Promise<Table[]> {
-  return Connection.using(readDatabaseUrl(url), async (connection) => {
-    await connection.query('begin read only');
-    const tables = new Map<string, Table>();
+/** `chains` lead to the columns of the space. The first one is proposed. */
+type PlacedTable = Table & { readonly chains: readonly Chain[] };
+
+function readTables(
+  { database, through }: InitFlags, names: readonly string[], space: string,
+): Promise<PlacedTable[]> {
+  return Connection.using(readDatabaseUrl(database), async (connection) => {
+    await connection.query('begin isolation level read committed read only');
+    const preferred: string[] = [];
+    for (const name of through?.split(',') ?? []) preferred.push((await readTable(connection, name)).sql);
+    const tables = new Map<string, PlacedTable>();
     for (const name of names) {
       const table = await readTable(connection, name);
-      tables.set(table.sql, table);
-      await connection.query(`select (${space})::text from ${table.sql} limit $1`, [0]).catch((cause: unknown) => {
-        // The rest of the message has a cure for the server's own tables.
-        const why = /: (.*) \((?:42|22)\w{3}\)\./s.exec(errorMessage(cause))?.[1];
-        if (why === undefined) throw cause;
-        throw new OxbowError('config-invalid', `Cannot read the space of a row of ${table.sql}: ${why}. Correct --space, or grant the role SELECT.`);
-      });
+      const chains = await chainsToSpace(connection, table.sql, space, preferred);
+      tables.set(table.sql, { ...await withDimensions(connection, table), chains });
     }
     return [...tables.values()];
   });
 }
 
-function definitionOf(table: Table, id: string, space: string) {
+/**
+ * The lines of `parents`, with the other chains as a comment, because only the team knows which is
+ * right.
+ */
+function parentsText([chain = [], ...others]: readonly Chain[]): string {
+  if (chain.length === 0) return '';
+  const comments = others.map((other) =>
+    `// Another chain, for --through: ${other.map(({ foreignKey, table }) => `${foreignKey.join(', ')} to ${table}`).join(', then ')}`);
+  const parents = chain.map(({ foreignKey, table, key }) =>
+    `  { foreignKey: ${keyText(foreignKey)}, table: ${text(table)}, key: ${keyText(key)} },`);
+  return [...comments.map((line) => line.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')), 'parents: [', ...parents, '],']
+    .map((line) => `      ${line}\n`).join('');
+}
+
+function definitionOf(table: PlacedTable, id: string, space: string) {
   const names = new Set(table.columns.map(({ name }) => name));
   const [single] = table.key.length === 1 ? table.key : [];
   const fields = table.columns.map((column) =>
@@ -92,7 +111,7 @@ function definitionOf(table: Table, id: string, space: string) {
       [column.field, column.name === single ? keySchemaOf(column) : schemaOf(column)] as const),
   ];
   const options: ReadTable = {
-    table: table.sql, key: single ?? table.key, space,
+    table: table.sql, key: single ?? table.key, space, parents: table.chains[0] ?? [],
     columns: fields.map(({ sql, name, field }) => (field === name ? sql : `${sql} as "${field}"`)).join(', '),
   };
   const definition = `  ${id}: table({
@@ -101,25 +120,32 @@ function definitionOf(table: Table, id: string, space: string) {
 ${schemas.map(([field, schema]) => `      ${/^[A-Za-z_]\w*$/.test(field) ? field : text(field)}: ${schema},\n`).join('')}    }),
   }),
 `;
-  return { id, options, definition };
+  return { id, options, definition, parents: parentsText(table.chains) };
 }
 
 function schemaOf(column: Column): string {
-  const { type, labels, isArray, isNullable } = column;
-  const plain = labels.length > 0 ? `z.enum([${labels.map(text).join(', ')}])` : SCHEMAS[type] ?? 'z.string()';
-  const one = column.isComposite || column.hasDomainElements ? 'z.json()' : plain;
-  return (isArray ? `z.array(${one}.nullable())` : one) + (isNullable ? '.nullable()' : '');
+  const { type, labels, dimensions, isNullable } = column;
+  const plain = labels.length > 0 ? `z.enum([${labels.map(text).join(', ')}])` : SCHEMAS[type];
+  const one = plain ?? (column.isStructured || column.hasDomainElements ? 'z.json()' : 'z.string()');
+  const forms = dimensions.map((count) =>
+    (count === 0 ? one : `${'z.array('.repeat(count)}${one}.nullable()${')'.repeat(count)}`));
+  return (forms.length === 1 ? forms.join() : `z.union([${forms.join(', ')}])`) + (isNullable ? '.nullable()' : '');
 }
 
 /** A key that is no integer is text. */
 const keySchemaOf = (column: Column): string =>
-  (/^int[248]$/.test(column.type) && !column.isArray ? schemaOf(column) : 'z.string()');
+  (/^int[248]$/.test(column.type) && column.dimensions.includes(0) ? schemaOf(column) : 'z.string()');
 
 function freeName(wanted: string, taken: Set<string>): string {
   let name = wanted;
   while (taken.has(name) || isReserved(name)) name += '_';
   taken.add(name);
   return name;
+}
+
+function keyText(key: ReadTable['key']): string {
+  const names = [key].flat().map(text);
+  return names.length === 1 ? names.join() : `[${names.join(', ')}]`;
 }
 
 /** A string of JavaScript, in the quotes that need no escapes. */

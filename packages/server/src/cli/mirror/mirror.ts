@@ -13,6 +13,7 @@ export function mirrorCommand(): Command {
       .option('--name <name>', 'the name of the mirror', 'main')
       .option('--space <sql>', 'SQL that gives the space of a row: `\'shop/\' || shop_id` (default: the one space of --spaces)')
       .option('--spaces <pattern>', 'the spaces of all rows: `shop/*` (default: catalogue)')
+      .option('--through <tables>', 'the parents to prefer if several chains of foreign keys lead to the columns of --space: `inventory,orders`')
       .addOption(new Option('--only <part>', 'prints one of the three files').choices(['tables', 'options', 'sql']))
       .action(async (tables: string[], flags: InitFlags) =>
         say(await (await import('./init.js')).initText(tables, flags))));

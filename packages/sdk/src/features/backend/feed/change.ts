@@ -70,6 +70,17 @@ export function commitsOf(
   })).filter(({ writes }) => writes.length > 0);
 }
 
+/**
+ * The server gives these names to the commits of a rewind, and to the table that marks an import.
+ */
+const [REWIND, IMPORT] = ['.rewind', '.import'];
+
+export const hasRewind = (entries: readonly CommitEntry[]): boolean =>
+  entries.some(({ body }) => body?.name === REWIND);
+
+export const wasImported = ({ pages }: ReceivedBase): boolean =>
+  pages.some(({ table }) => table === IMPORT);
+
 /** `older`: the server has not migrated the rows yet. `newer`: this process is outdated. */
 export function rowsOf(
   app: AppDefinition, { pages }: ReceivedBase,

@@ -13,7 +13,7 @@ import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watc
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
 import { Timers } from '../timers.js';
-import { commitsOf, fedTables, rowsOf, type AnyChange } from './change.js';
+import { commitsOf, fedTables, hasRewind, rowsOf, wasImported, type AnyChange } from './change.js';
 import { Cursors } from './cursors.js';
 import { SpaceReader, type Read, type ReaderHost } from './space-reader.js';
 
@@ -33,10 +33,35 @@ export interface FeedHandlers {
   readonly restore: Call<readonly string[]>;
 }
 
+/** What waits for the handler. */
+export interface Backlog {
+  /** How long the oldest change has waited: 0 if none does, and undefined if that is not known. */
+  readonly ageMs: number | undefined;
+  /** The last error of each space that fails. That of `onRestore` is under the empty name. */
+  readonly errors: ReadonlyMap<string, OxbowError>;
+}
+
+export interface NewRound {
+  readonly history: string;
+  /** True: the feed has followed the same history before this process got the lock. */
+  readonly isFamiliar: boolean;
+}
+
+/** What the mirror needs to know about its feed, beyond the changes. */
+export interface FeedObserver {
+  /** `onRestore` is called next. */
+  beginsRound(round: NewRound): void;
+  /** The next change of this space may come from a rewind, an import or a deletion. */
+  replaced(space: string): void;
+  /** Called once a second. */
+  waits(backlog: Backlog): void;
+}
+
 export interface DeliveryParts {
   readonly space: BackendSpace;
   readonly host: () => ReaderHost & WatchHost;
   readonly handlers: FeedHandlers;
+  readonly observer?: FeedObserver | undefined;
   readonly pattern: string;
   readonly revision?: string | undefined;
   readonly atOnce: number;
@@ -49,6 +74,7 @@ export class Delivery {
   readonly #timers: Timers;
   readonly #tables: string;
   readonly #cursors: Cursors;
+  readonly #formerHistory: string | undefined;
   readonly #watch: HeadWatch;
   readonly #reader: SpaceReader;
   /** Spaces that may be due, the longest waiting first. */
@@ -62,6 +88,9 @@ export class Delivery {
   readonly #spoiled = new Set<SpaceId>();
   /** Failed attempts in a row, by space. Those of `onRestore` are under the empty name. */
   readonly #failures = new Map<string, number>();
+  readonly #errors = new Map<string, OxbowError>();
+  /** Since when each space is due. Undefined: it was due before this process has watched it. */
+  readonly #dueSince = new Map<SpaceId, number | undefined>();
   readonly #calls = new Set<Abort>();
   /** The list of heads may come from a newer token than the one that the reader has shown. */
   #mayReaderLag = false;
@@ -79,6 +108,8 @@ export class Delivery {
     this.#timers = new Timers(space.clock);
     this.#tables = fedTables(host().config.app);
     this.#cursors = new Cursors(space, lease, this.#tables);
+    const { round } = this.#cursors;
+    this.#formerHistory = round?.isBegun === true ? round.history : undefined;
     this.#reader = new SpaceReader(host());
     this.#watch = new HeadWatch({ host, clock: space.clock }, pattern, {
       changed: (changed) => this.#look(changed),
@@ -113,6 +144,31 @@ export class Delivery {
       this.#parts.space.report(serverOutdated());
     }
     this.#toldObstacle = obstacle;
+    for (const space of this.#dueSince.keys()) {
+      if (this.#isDue(space)) continue;
+      this.#dueSince.delete(space);
+      this.#errors.delete(space);
+    }
+    if (!this.#lease.isHeld) return;
+    this.#parts.observer?.waits({ ageMs: this.#ageMs(), errors: this.#errors });
+  }
+
+  #ageMs(): number | undefined {
+    if (!this.#isFollowing) return undefined;
+    const now = this.#parts.space.clock.now();
+    let ageMs = 0;
+    for (const since of this.#dueSince.values()) {
+      if (since === undefined) return undefined;
+      ageMs = Math.max(ageMs, now - since);
+    }
+    return ageMs;
+  }
+
+  /** True while a new commit makes its space due at once. */
+  get #isFollowing(): boolean {
+    const { isListed, obstacle } = this.#watch;
+    return isListed && obstacle === undefined && this.#isRoundPresent
+      && this.#cursors.round?.isBegun === true;
   }
 
   // What is due.
@@ -124,7 +180,11 @@ export class Delivery {
   }
 
   #look(space: SpaceId): void {
-    if (this.#isDue(space)) this.#queue.add(space);
+    if (this.#isDue(space)) {
+      this.#queue.add(space);
+      const since = this.#isFollowing ? this.#parts.space.clock.now() : undefined;
+      if (!this.#dueSince.has(space)) this.#dueSince.set(space, since);
+    }
     this.#turnSoon();
   }
 
@@ -196,11 +256,14 @@ export class Delivery {
       this.#lookAtAll();
     };
     this.#isBeginning = true;
+    const { history } = this.#watch;
+    this.#parts.observer?.beginsRound({ history, isFamiliar: history === this.#formerHistory });
     this.#call('`onRestore`', (done) => this.#parts.handlers.restore(names, this.#lease, done), {
       late: () => void (this.#isRoundSpoiled = true),
       ended: (error) => {
         if (error !== undefined) return this.#retry('', error, goOn);
         this.#failures.delete('');
+        this.#errors.delete('');
         cursors.roundBegun();
         goOn();
       },
@@ -218,7 +281,7 @@ export class Delivery {
   }
 
   #onRead(space: SpaceId, history: string, read: Read): void {
-    const { app } = this.#parts.host().config;
+    const [{ app }, { observer }] = [this.#parts.host().config, this.#parts];
     if (read.kind === 'refused') return this.#onRefused(space, read.code, read.isPassing);
     if (read.kind === 'commits') {
       const [commits, last] = [commitsOf(app, read.entries), read.entries.at(-1)];
@@ -226,6 +289,7 @@ export class Delivery {
       if (last === undefined) return this.#pause(space, undefined);
       if (commits === undefined) return this.#done(space, 0);
       if (commits.length === 0) return this.#done(space, last.csn);
+      if (hasRewind(read.entries)) observer?.replaced(space);
       return this.#deliver(space, { kind: 'commits', space, history, csn: last.csn, commits });
     }
     const [rows, { csn }] = [rowsOf(app, read.base), read.base];
@@ -233,6 +297,9 @@ export class Delivery {
     // In another history, the watch soon begins a new round.
     const isOther = read.base.history !== history || csn === 0;
     if (rows === 'older' || isOther) return this.#pause(space, undefined);
+    const isFirstSight = this.#cursors.of(space) === 0;
+    const isEmpty = read.base.pages.length === 0;
+    if (!isFirstSight || isEmpty || wasImported(read.base)) observer?.replaced(space);
     this.#deliver(space, { kind: 'rows', space, history, csn, rows });
   }
 
@@ -270,6 +337,8 @@ export class Delivery {
   #done(space: SpaceId, csn: number): void {
     this.#cursors.set(space, csn);
     this.#failures.delete(space);
+    this.#errors.delete(space);
+    this.#dueSince.delete(space);
     this.#free(space);
     this.#look(space);
   }
@@ -293,7 +362,9 @@ export class Delivery {
     const failures = this.#failures.get(name) ?? 0;
     this.#failures.set(name, failures + 1);
     this.#timers.after(Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** failures + 1), again);
-    if (error !== undefined) this.#parts.space.report(error);
+    if (error === undefined) return;
+    this.#errors.set(name, error);
+    this.#parts.space.report(error);
   }
 
   /**

@@ -8,7 +8,7 @@ import { untilClosed } from '../backend-space.js';
 import { LEASE_MS, type Lease } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
 import type { FeedChange, FeedRow, FeedWrite } from './change.js';
-import { FEEDS, type Abort, type FeedHandlers } from './delivery.js';
+import { FEEDS, type Abort, type FeedHandlers, type FeedObserver } from './delivery.js';
 import { Feeder } from './feeder.js';
 
 /** What the handler of a feed gets for the app `A`. */
@@ -63,9 +63,17 @@ const USAGE = "feed(replica, { name: 'search', spaces: 'team/*' }, async (change
  *   else await index.apply(change.space, change.commits);
  * });
  */
-export async function feed<A extends AppDefinition>(
+export function feed<A extends AppDefinition>(
   replica: Replica<A>, options: FeedOptions,
   handler: (change: Change<A>, call: FeedCall) => unknown,
+): Promise<void> {
+  return observedFeed(replica, options, handler, undefined);
+}
+
+/** `feed` with an observer, which is not public. */
+export async function observedFeed<A extends AppDefinition>(
+  replica: Replica<A>, options: FeedOptions,
+  handler: (change: Change<A>, call: FeedCall) => unknown, observer: FeedObserver | undefined,
 ): Promise<void> {
   mustBeOptions(options, USAGE);
   mustBeFunction(handler, USAGE);
@@ -90,7 +98,7 @@ export async function feed<A extends AppDefinition>(
     if (signal?.aborted === true) return;
     await untilClosed<A, void>(own, (space, resolve, failed) => {
       const feeder = new Feeder({
-        space, handlers, pattern, atOnce, timeoutMs, leaseMs, label, failed,
+        space, handlers, observer, pattern, atOnce, timeoutMs, leaseMs, label, failed,
         revision: String(revision),
         host: () => page.present,
       });

@@ -5,13 +5,13 @@
  * `*.postgres.test.ts` or `*.postgres.long.test.ts` (scripts/programs.mjs). A test that starts
  * PgBouncer is declared with `test.skipIf(isLeftOut('pgbouncer'))`.
  */
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import pg from 'pg';
 import { freePort } from '../../../../../../test/bench/free-ports.js';
 import type { TestCertificate } from '../../../drivers/testing/test-certificates.js';
-import { PrivateFolder, run, type Daemon } from './private-folder.js';
+import { PrivateFolder, programPath, run, type Daemon } from './private-folder.js';
 
 export interface PostgresOptions {
   /** Entries of postgresql.conf, such as `{ max_connections: 5 }`. */
@@ -22,6 +22,11 @@ export interface PostgresOptions {
   readonly tls?: TestCertificate;
   /** A folder for the data, which is kept. By default the data is temporary. */
   readonly data?: string | undefined;
+  /**
+   * Default: the installed version. A test that asks for 18 needs
+   * `test.skipIf(isLeftOut('postgres-18'))`.
+   */
+  readonly version?: 18 | undefined;
 }
 
 export type SqlRow = Record<string, unknown>;
@@ -56,7 +61,7 @@ export function withPort(url: string, port: number): string {
 export class PostgresServer {
   readonly port: number;
   readonly #options: PostgresOptions;
-  readonly #folder = new PrivateFolder();
+  readonly #folder: PrivateFolder;
   readonly #data: string;
   /** Standbys and poolers, which are closed with this server. */
   readonly #dependents: { close(): Promise<void> }[] = [];
@@ -66,6 +71,9 @@ export class PostgresServer {
   private constructor(port: number, options: PostgresOptions) {
     this.port = port;
     this.#options = options;
+    // The user `nobody` may be unable to follow a link within the clone.
+    const bin = options.version && dirname(realpathSync(programPath(`postgres-${options.version}`)));
+    this.#folder = new PrivateFolder({ bin });
     this.#data = options.data ?? join(this.#folder.path, 'data');
   }
 

@@ -39,9 +39,14 @@ export class PrivateFolder {
   });
   readonly #user: typeof nobody;
   readonly #options;
+  readonly #bin: string | undefined;
 
-  /** `keepsUser`: root runs the programs itself. */
-  constructor({ keepsUser = false } = {}) {
+  /**
+   * `keepsUser`: root runs the programs itself. `bin`: the folder of the programs, if not the usual
+   * one.
+   */
+  constructor({ keepsUser = false, bin }: { keepsUser?: boolean; bin?: string | undefined } = {}) {
+    this.#bin = bin;
     const user = keepsUser ? undefined : nobody;
     this.#user = user;
     // Variables such as PGHOST must not lead the programs to another server.
@@ -68,14 +73,14 @@ export class PrivateFolder {
 
   /** Runs a program to its end, and returns its output. */
   async run(program: string, args: readonly string[]): Promise<string> {
-    return (await run(programPath(program), args, this.#options)).stdout;
+    return (await run(this.#pathOf(program), args, this.#options)).stdout;
   }
 
   /** Starts a server. It gets `lastSignal` when this process ends. */
   start(program: string, args: readonly string[], lastSignal: 'QUIT' | 'TERM' | 'KILL'): Daemon {
     const logFile = join(this.path, `${program}.log`);
     const log = openSync(logFile, 'a');
-    const command = ['-c', RUN_UNTIL_PIPE_ENDS, lastSignal, programPath(program), ...args];
+    const command = ['-c', RUN_UNTIL_PIPE_ENDS, lastSignal, this.#pathOf(program), ...args];
     const child = spawn('sh', command, {
       ...this.#options, detached: true, stdio: ['pipe', log, log],
     });
@@ -90,6 +95,10 @@ export class PrivateFolder {
     this.#remover.stdin.end('\n');
     const [code] = await once(this.#remover, 'exit');
     if (code !== 0) throw new Error(`Cannot remove ${this.path}.`);
+  }
+
+  #pathOf(program: string): string {
+    return this.#bin === undefined ? programPath(program) : join(this.#bin, program);
   }
 }
 

@@ -1,0 +1,157 @@
+/** Turns the writes of a feed's change into the columns of the team's tables. It runs no SQL. */
+import { keyText, type Key } from '../../model/index.js';
+import type { Row } from '../../protocol/index.js';
+import type { AnyWrite } from '../backend/feed/change.js';
+import { causeOf, cureOfTable, isAboutTable } from './database.js';
+import { columnsOf, type WriteTable } from './options.js';
+
+export const REFUSED = 'mirror-row-refused';
+
+/** A row or a deletion. */
+export interface Entry {
+  readonly key: Key;
+  /** The values of the key's columns, without `spaceColumn`. */
+  readonly parts: readonly unknown[];
+  /** Its columns as a JSON object. */
+  readonly json: string;
+}
+
+/** What a change does to one table. */
+export interface Work {
+  readonly name: string;
+  readonly table: WriteTable;
+  readonly space: string;
+  /** True: the space has no other rows than `kept`. */
+  readonly isWhole: boolean;
+  /** The columns that any of the kept rows has. */
+  readonly columns: readonly string[];
+  /** The columns that get bytes, each with the key of such a row. */
+  readonly binary: ReadonlyMap<string, Key>;
+  readonly kept: readonly Entry[];
+  readonly deleted: readonly Entry[];
+}
+
+/**
+ * The database, or the mirror on its behalf, refuses a row. Without a key, the row is not known.
+ */
+export class Refusal extends Error {
+  readonly table: string;
+  readonly key: string;
+
+  constructor(work: Pick<Work, 'name' | 'table' | 'space'>, key: unknown, cause: unknown, cure = cureOf(key, cause)) {
+    const row = key === undefined ? 'rows' : `the row ${JSON.stringify(String(key))}`;
+    super(
+      `Cannot copy ${row} of '${work.name}' in '${work.space}' to ${work.table.table}: ${causeOf(cause)}. ${cure}.`,
+      { cause });
+    this.table = work.name;
+    this.key = key === undefined ? '' : String(key);
+  }
+}
+
+const cureOf = (key: unknown, cause: unknown): string => (isAboutTable(cause) || key === undefined
+  ? cureOfTable(cause) : 'Correct or delete the row on a device, or change the database or `row` so that it fits');
+
+export const keyColumnsOf = ({ key, spaceColumn }: WriteTable): string[] =>
+  columnsOf(key).filter((column) => column !== spaceColumn);
+
+/** Throws a `Refusal`. */
+export function workOf(
+  place: Pick<Work, 'name' | 'table' | 'space' | 'isWhole'>, writes: readonly AnyWrite[],
+): Work {
+  const { name, table, space } = place;
+  // The last write of a key counts.
+  const last = new Map(writes.filter((write) => write.table === name)
+    .map((write) => [keyText(write.key), write]));
+  const [kept, deleted] = [new Array<Entry>(), new Array<Entry>()];
+  const [columns, binary] = [new Set<string>(), new Map<string, Key>()];
+  const [keyColumns, { spaceColumn }] = [keyColumnsOf(table), table];
+  for (const { row, ...write } of last.values()) {
+    // reason: the feed gives the keys and rows of the app's table.
+    const [key, rowOf] = [write.key as Key, table.row as (row: Row) => object];
+    try {
+      const parts = keyColumns.length === 1 ? [key] : arrayIn(key);
+      if (parts?.length !== keyColumns.length) {
+        if (row === null) continue;
+        throw new Error('its key is not a JSON array with a value for each column of `key`');
+      }
+      const keyed = Object.fromEntries(keyColumns.map((column, at) => [column, parts[at]]));
+      const values = Object.entries({ ...(row && rowOf(row)), ...keyed, [spaceColumn]: space })
+        .map(([column, value]) => [column, value ?? null] as const);
+      for (const [column, value] of row === null ? [] : values) {
+        columns.add(column);
+        if ([value].flat(Infinity).some(isBinary)) binary.set(column, key);
+      }
+      const json = JSON.stringify(Object.fromEntries(values), toJson);
+      (row === null ? deleted : kept).push({ key, parts, json });
+    } catch (cause) {
+      throw new Refusal(place, key, cause);
+    }
+  }
+  return { ...place, columns: [...columns], binary, kept, deleted };
+}
+
+function arrayIn(key: Key): readonly unknown[] | undefined {
+  try {
+    const value: unknown = JSON.parse(String(key));
+    return Array.isArray(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isBinary = (value: unknown): value is ArrayBuffer | ArrayBufferView =>
+  value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+
+/** JSON would write null for NaN and an invalid date, `{}` for a `Map`, and an object for bytes. */
+function toJson(this: Record<string, unknown>, field: string, value: unknown): unknown {
+  // `value` is the result of `toJSON`, which a `Buffer` and a `Date` have.
+  const given = this[field];
+  if (isBinary(given)) {
+    const bytes = given instanceof ArrayBuffer
+      ? new Uint8Array(given) : new Uint8Array(given.buffer, given.byteOffset, given.byteLength);
+    return `\\x${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  }
+  if (given instanceof Date && value === null) throw new Error('`row` has returned an invalid date');
+  if (value instanceof Map || value instanceof Set) throw new Error('`row` has returned a Map or a Set');
+  const isBeyondJson = typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value));
+  return isBeyondJson ? String(value) : value;
+}
+
+/** Whether PostgreSQL, which has made `texts` of the entry's key, would give the same key back. */
+export function survives({ parts }: Entry, texts: readonly (string | null)[]): boolean {
+  return parts.every((part, at) => {
+    const text = texts[at] ?? null;
+    if (text === null) return false;
+    if (!(part instanceof Date)) return typeof part !== 'object' && String(part) === text;
+    return Date.parse(/T[\d:.]+$/.test(text) ? `${text}Z` : text) === part.getTime();
+  });
+}
+
+/**
+ * The *spellings* of a key are the keys of Oxbow that give the same columns: 7, 7n and "7", or
+ * `["a",7]`, `["a", 7]` and `["a","7"]`. Each has the name of its form, such as "string,number".
+ */
+export function spellingsOf({ key, parts }: Entry): Map<Key, string> {
+  if (key instanceof Date) return new Map([[key, 'date']]);
+  const variants = parts.map((part) => {
+    const text = String(part);
+    return [text, Number(text), true, false]
+      .filter((value) => String(value) === text && !Number.isNaN(value));
+  });
+  const [only] = variants.length === 1 ? variants : [];
+  if (only !== undefined) {
+    const big = /^(0|-?[1-9]\d*)$/.test(String(key)) ? [BigInt(String(key))] : [];
+    return new Map([...only, ...big].map((value) => [value, typeof value]));
+  }
+  const arrays = variants.reduce<unknown[][]>(
+    (starts, values) => starts.flatMap((start) => values.map((value) => [...start, value])), [[]]);
+  return new Map(arrays.flatMap((values) => [',', ', '].map((comma) => [
+    `[${values.map((value) => JSON.stringify(value)).join(comma)}]`, values.map((value) => typeof value).join(comma),
+  ] as const)));
+}
+
+/** The forms of those keys that have more than one spelling. */
+export const formsOf = (entries: readonly Entry[]): string[] => entries.flatMap((entry) => {
+  const spellings = spellingsOf(entry);
+  return spellings.size > 1 ? spellings.get(entry.key) ?? [] : [];
+});

@@ -1,0 +1,118 @@
+/**
+ * What the mirror learns from watching its feed. It stores the feed's lag and failures for the
+ * status, and requests a comparison when an operator has changed a space past the mirror.
+ */
+import { OxbowError } from '../../protocol/index.js';
+import type { Backlog, FeedObserver, NewRound } from '../backend/feed/delivery.js';
+import { REFUSED } from './changes.js';
+import { entriesOf } from './options.js';
+import { requestSql, type Run } from './run.js';
+import { HEARTBEAT_MS, noteFailures } from './status.js';
+
+/** The key of the feed's rows in `failure`. */
+const FEED = 'feed';
+const STEP_MS = 250;
+
+export class FeedWatch implements FeedObserver {
+  round: NewRound = { history: '', isFamiliar: false };
+  readonly #run: Run;
+  readonly #reads: boolean;
+  readonly #writes: boolean;
+  /** The spaces that may have been replaced. True: a comparison has been requested for it. */
+  readonly #replaced = new Map<string, boolean>();
+  /** Undefined: there is no news, as in a process that stands by. */
+  #backlog: Backlog | undefined;
+  /** An earlier process may have left some. */
+  #mayHaveFailures = true;
+  #storedLag: { readonly ageMs: number | undefined; readonly at: number } | undefined;
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#reads = entriesOf(run.options.read).length > 0;
+    this.#writes = entriesOf(run.options.write).length > 0;
+  }
+
+  beginsRound(round: NewRound): void {
+    this.round = round;
+  }
+
+  replaced(space: string): void {
+    if (this.#reads && !this.#replaced.has(space)) this.#replaced.set(space, false);
+  }
+
+  waits(backlog: Backlog): void {
+    this.#backlog = backlog;
+  }
+
+  /**
+   * A round gives rows instead of the commits that the feed has missed, so it can hide a rewind.
+   */
+  async beforeRound(): Promise<void> {
+    const { database } = this.#run;
+    if (this.#reads) await database.query(`${requestSql(database, 'read')} and compared >= planned`);
+  }
+
+  /**
+   * Writes a change of the space. A refused change comes again and again, so a comparison is
+   * requested only the first time, and once more when it succeeds, for what has happened since.
+   */
+  async around(space: string, write: () => Promise<void>): Promise<void> {
+    const { database } = this.#run;
+    const wasRequested = this.#replaced.get(space);
+    if (wasRequested === false) {
+      await database.query(requestSql(database, 'read'));
+      this.#replaced.set(space, true);
+    }
+    await write();
+    if (wasRequested === true) await database.query(requestSql(database, 'read'));
+    this.#replaced.delete(space);
+  }
+
+  /** Stores the last backlog. Returns the pause until the next step. */
+  async step(): Promise<number> {
+    const backlog = this.#backlog;
+    this.#backlog = undefined;
+    if (backlog === undefined) return STEP_MS;
+    await this.#storeFailures(backlog.errors);
+    await this.#storeLag(backlog.ageMs);
+    return STEP_MS;
+  }
+
+  async #storeFailures(errors: Backlog['errors']): Promise<void> {
+    const { database } = this.#run;
+    // A refused row has a failure of its own, with its key.
+    const failures = [...errors]
+      .filter(([, { cause }]) => !(cause instanceof OxbowError && cause.code === REFUSED))
+      .map(([space, { code, message }]) => ({ direction: 'write' as const, space, table: '', key: FEED, code, message }));
+    if (!this.#mayHaveFailures && failures.length === 0) return;
+    await database.transaction('own', async (db) => {
+      await db.query(`
+        delete from ${database.schema}.failure where direction = 'write' and tab = '' and key = $1 and space <> all ($2)`,
+      [FEED, failures.map(({ space }) => space)]);
+      await noteFailures(db, database.schema, failures);
+    });
+    this.#mayHaveFailures = failures.length > 0;
+  }
+
+  /**
+   * The row `lag` of `state` says in `compared` up to when the database has all commits, and in
+   * `planned` when a backend last saw that none waits. So the lag grows while no backend works.
+   */
+  async #storeLag(ageMs: number | undefined): Promise<void> {
+    const { database, home: { clock } } = this.#run;
+    const stored = this.#storedLag;
+    if (stored !== undefined) {
+      const isFresh = stored.ageMs === ageMs && Math.abs(clock.now() - stored.at) < HEARTBEAT_MS;
+      if (isFresh || !this.#writes) return;
+    }
+    if (!this.#writes) await database.query(`delete from ${database.schema}.state where direction = 'lag'`);
+    else {
+      await database.query(`
+        insert into ${database.schema}.state as stored (direction, planned, compared)
+        values ('lag', case when $1::float8 = 0 then now() end, now() - coalesce($1, 0) * interval '1 ms')
+        on conflict (direction) do update set planned = excluded.planned,
+          compared = case when $1 is null then stored.compared else excluded.compared end`, [ageMs ?? null]);
+    }
+    this.#storedLag = { ageMs, at: clock.now() };
+  }
+}

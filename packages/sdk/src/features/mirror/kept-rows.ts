@@ -1,0 +1,143 @@
+/**
+ * The mirror deletes a row of the team's table only on positive evidence: a commit has deleted it,
+ * or the server that once had it now gives its space without it. That a server does not list a
+ * space proves nothing, and neither do the rows of a restored, an empty or a wrong server.
+ *
+ * So the database remembers the *origin* of its rows. When the origin changes, each space in the
+ * tables is in *doubt* until the server gives it with all the rows that the tables have. Otherwise
+ * the rows are kept and reported, until the operator confirms their deletion. A doubt is a row in
+ * `failure` with the direction `doubt`.
+ */
+import { OxbowError } from '../../protocol/index.js';
+import type { NewRound } from '../backend/feed/delivery.js';
+import { isAboutTable, NO_TIMEOUT, quoted, rowsOf, type Queries } from './database.js';
+import { entriesOf, isInPattern } from './options.js';
+import { requestSql, type Run } from './run.js';
+import { noteFailures, UNCHECKED } from './status.js';
+
+const KEPT = 'mirror-rows-kept';
+/** The operator gives a failure this code to have the rows deleted. */
+export const CONFIRMED = 'confirmed';
+
+const UNKNOWN = 'unknown';
+
+/** A table that is copied to another place than before is a new source of rows, too. */
+export const originOf = ({ app, options }: Run, history: string): string => JSON.stringify([
+  history, app.name,
+  entriesOf(options.write).map(([name, one]) => [name, one.table, one.key, one.spaceColumn]),
+]);
+
+/**
+ * Version 0.4 has stored no origin. If a backend has written to this database, and the feed has
+ * followed this history before, the rows are taken to be from there. Otherwise it is unknown.
+ */
+export async function assumeOrigin(run: Run, { history, isFamiliar }: NewRound): Promise<void> {
+  await run.database.query(`
+    update ${run.database.schema}.state set basis = case when $1 and token > 0 then $2 else $3 end
+    where direction = 'write' and basis is null`, [isFamiliar, originOf(run, history), UNKNOWN]);
+}
+
+/**
+ * Call this when a round begins. It reports the spaces that only the database has, and returns
+ * those whose deletion is confirmed.
+ */
+export async function checkSpaces(
+  run: Run, origin: string, listed: readonly string[],
+): Promise<string[]> {
+  const { database, home } = run;
+  const { schema } = database;
+  const { spaces, isComplete } = await spacesInTables(run);
+  const inOxbow = new Set(listed);
+  const missing = spaces.filter((space) => !inOxbow.has(space));
+  const { confirmed, errors } = await database.transaction('bulk', async (db) => {
+    if (isComplete) await adopt(db, run, origin, { spaces, listed });
+    const found = await rowsOf<{ space: string }>(db, `select space from ${schema}.failure where code = $1`, [CONFIRMED]);
+    const confirmed = new Set(found.map(({ space }) => space));
+    const errors = missing.filter((space) => !confirmed.has(space)).map((space) => [space, rowsKept(
+      schema, space, "the server does not list this space. The backend's token may lack the right to it, or the server may be another one, or restored")] as const);
+    await db.query(`update ${schema}.failure set code = $1 where direction = 'doubt' and code = $2 and space = any ($3)`, [UNCHECKED, KEPT, missing]);
+    await noteFailures(db, schema, errors.map(([space, { code, message }]) =>
+      ({ direction: 'write', space, table: '', key: '', code, message })));
+    return { confirmed, errors };
+  });
+  for (const [, error] of errors.slice(0, 10)) home.report(error);
+  return missing.filter((space) => confirmed.has(space));
+}
+
+/** `isComplete` is false if a table cannot be read. Each space then reports that with its rows. */
+async function spacesInTables(
+  { database, options }: Run,
+): Promise<{ spaces: string[]; isComplete: boolean }> {
+  const spaces = new Set<string>();
+  let isComplete = true;
+  for (const [, { table, spaceColumn }] of entriesOf(options.write)) {
+    try {
+      const found = await database.transaction('read', async (db) => {
+        await db.query(NO_TIMEOUT);
+        return rowsOf<{ space: string }>(db, `
+          select distinct ${quoted(spaceColumn)}::text as space from ${table} where ${quoted(spaceColumn)} is not null`);
+      });
+      for (const { space } of found) if (isInPattern(options.spaces, space)) spaces.add(space);
+    } catch (error) {
+      if (!isAboutTable(error)) throw error;
+      isComplete = false;
+    }
+  }
+  return { spaces: [...spaces], isComplete };
+}
+
+/** Forgets the failures of spaces without rows, and doubts all others if the origin is new. */
+async function adopt(
+  db: Queries, { database }: Run, origin: string,
+  { spaces, listed }: { readonly spaces: readonly string[]; readonly listed: readonly string[] },
+): Promise<void> {
+  const { schema } = database;
+  const [state] = await rowsOf<{ basis: string | null }>(
+    db, `select basis from ${schema}.state where direction = 'write' for update`);
+  await db.query(`
+    delete from ${schema}.failure where direction <> 'read' and space not in (select unnest($1::text[]))
+      and (direction = 'doubt' or code in ($3, $4) or space not in (select unnest($2::text[])))`,
+  [spaces, listed, KEPT, CONFIRMED]);
+  if (state?.basis === origin) return;
+  await db.query(`delete from ${schema}.failure where direction = 'doubt' or code = $1`, [CONFIRMED]);
+  await db.query(`
+    insert into ${schema}.failure (direction, space, tab, key, code, message)
+    select 'doubt', unnest($1::text[]), '', '', $2, ''`, [spaces, UNCHECKED]);
+  await db.query(`update ${schema}.state set basis = $1 where direction = 'write'`, [origin]);
+  // The former server has its cursors still. If it comes back, it must begin a round, too.
+  if (state?.basis !== UNKNOWN) await db.query(requestSql(database, 'write'));
+}
+
+/**
+ * Whether the server's word that a space lacks a row is not enough to delete or replace the row.
+ */
+export async function isInDoubt(
+  db: Queries, schema: string, origin: string, space: string,
+): Promise<boolean> {
+  const found = await rowsOf(db, `
+    select where not exists (select from ${schema}.failure where direction in ('doubt', 'write') and space = $2 and code = $3)
+      and (exists (select from ${schema}.failure where direction = 'doubt' and space = $2)
+        or not exists (select from ${schema}.state where direction = 'write' and basis = $1))`,
+  [origin, space, CONFIRMED]);
+  return found.length > 0;
+}
+
+/**
+ * Notes that these tables keep rows of the space that the server lacks. Returns the error to
+ * report.
+ */
+export async function keepRows(
+  db: Queries, schema: string, space: string, tables: readonly string[],
+): Promise<OxbowError> {
+  const error = rowsKept(
+    schema, space, `the server lacks some of those in ${tables.join(' and ')}, and may never have had them. It may be restored, or another server than before`);
+  await db.query(`
+    insert into ${schema}.failure (direction, space, tab, key, code, message) values ('doubt', $1, '', '', $2, $3)
+    on conflict (direction, space, tab, key) do update set code = $2, message = $3 where failure.code <> $4`,
+  [space, error.code, error.message, CONFIRMED]);
+  return error;
+}
+
+const rowsKept = (schema: string, space: string, why: string): OxbowError => new OxbowError(
+  'mirror-rows-kept',
+  `The database keeps its rows of '${space}', although ${why}. Correct that. Or, to have these rows deleted, run: update ${schema}.failure set code = '${CONFIRMED}' where code = '${KEPT}' and space = '${space.replaceAll("'", "''")}'; update ${schema}.state set requests = requests + 1.`);
