@@ -161,6 +161,25 @@ describe.runIf(chromium !== undefined)('in Chromium with its devtools', () => {
     expect(await tab.evaluate(() => page.reports)).toEqual([]);
   });
 
+  test('Ctrl+Z leaves the paragraphs that another person has written inside the undone passage', async () => {
+    const space = `s${++spaces}`;
+    const [ann, bob] = [await open('ann', 'rich', space), await open('bob', 'rich', space)];
+    const bothShow = async (content: string): Promise<void> => {
+      for (const tab of [ann, bob]) await expect.poll(() => tab.evaluate(() => page.content())).toBe(content);
+    };
+    await ann.keyboard.type('Agenda\nOther business');
+    await bothShow('doc(paragraph("Agenda"), paragraph("Other business"))');
+    await bob.evaluate(() => page.select('Agenda', true));
+    await bob.keyboard.type('\nFirst point\nSecond point');
+    const all = 'doc(paragraph("Agenda"), paragraph("First point"), paragraph("Second point"), paragraph("Other business"))';
+    await bothShow(all);
+    await ann.keyboard.press('ControlOrMeta+z');
+    await bothShow('doc(paragraph, paragraph("First point"), paragraph("Second point"))');
+    await ann.keyboard.press('ControlOrMeta+y');
+    await bothShow(all);
+    for (const tab of [ann, bob]) expect(await tab.evaluate(() => page.reports)).toEqual([]);
+  });
+
   test('keystrokes are saved if their tab is closed at once', async () => {
     const [space, context] = [`s${++spaces}`, await browser.newContext()];
     const tab = await open('ann', 'rich', space, context);

@@ -7,7 +7,7 @@ import { bindTextarea, openText } from '@oxbow/sdk/text';
 import { codeMirrorText } from '@oxbow/sdk/text/codemirror';
 import { proseMirrorText } from '@oxbow/sdk/text/prosemirror';
 import { baseKeymap, toggleMark } from 'prosemirror-commands';
-import { history, undo } from 'prosemirror-history';
+import { history, redo, undo } from 'prosemirror-history';
 import { keymap } from 'prosemirror-keymap';
 import { EditorState, TextSelection } from 'prosemirror-state';
 import { EditorView } from 'prosemirror-view';
@@ -32,7 +32,7 @@ interface Shown {
 }
 
 function rich(): Shown {
-  const keys = keymap({ ...baseKeymap, 'Mod-z': undo, 'Mod-b': toggleMark(schema.mark('strong').type) });
+  const keys = keymap({ ...baseKeymap, 'Mod-z': undo, 'Mod-y': redo, 'Mod-b': toggleMark(schema.mark('strong').type) });
   const plugins = [history({ newGroupDelay: 3_600_000 }), keys, proseMirrorText(text, { files: files(space) })];
   const view = new EditorView(document.body, { state: EditorState.create({ schema, plugins }), attributes: { style: 'white-space:pre-wrap' } });
   view.focus();

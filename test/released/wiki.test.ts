@@ -5,7 +5,13 @@
 // The editors need `globalThis.document`, so this file has a process of its own.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { defineApp, mutation, unchecked } from '@oxbow/sdk';
+import { cleanText, textTable, type TextRow } from '@oxbow/sdk/text';
+import { splitBlock } from 'prosemirror-commands';
+import { TextSelection } from 'prosemirror-state';
+import type { EditorView } from 'prosemirror-view';
 import { describe, expect, test } from 'vitest';
+import { schema } from '../text/schema.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { startNode } from './servers.js';
 import { editRich, rangeOf, shownBy, signIn, synced, today, WIKI_SERVER, type WikiFacts } from './wiki.js';
@@ -79,4 +85,74 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     };
     expect([shownBy(oldPages, released), shownBy(freshPages)]).toEqual([expected, expected]);
   });
+
+  test.each([['that build', true], ['today', false]])('blocks of that build and of today merge if the page of %s syncs first', async (_, isOldFirst) => {
+    const { as, released } = await withServer();
+    const [old, fresh] = [await as('ann', { of: released }), await as('bob')];
+    const [oldPages, freshPages] = [await old.pages(), await fresh.pages()];
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    await editRich(oldPages, ({ state, dispatch }) => dispatch(state.tr.replaceWith(0, state.doc.content.size,
+      ['ONE', 'TWO', 'SIX'].map((words) => schema.node('paragraph', null, schema.text(words))))), released);
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    for (const { replica } of [old, fresh]) replica.goOffline();
+
+    await editRich(oldPages, (view) => {
+      view.dispatch(view.state.tr.insertText('!', rangeOf(view, 'ONE')[1]));
+      view.dispatch(view.state.tr.setBlockType(...rangeOf(view, 'SIX'), schema.node('heading').type));
+    }, released);
+    await editRich(freshPages, (view) => {
+      const [from, to] = rangeOf(view, 'TWO');
+      view.dispatch(view.state.tr.delete(from - 1, to + 1));
+      pressEnter(view, rangeOf(view, 'ONE')[1]);
+      view.dispatch(view.state.tr.insertText('NEW'));
+      pressEnter(view, rangeOf(view, 'SIX')[0]);
+    });
+    const turns = [{ ...old, pages: oldPages }, { ...fresh, pages: freshPages }];
+    for (const { replica, pages } of isOldFirst ? turns : turns.toReversed()) {
+      replica.goOnline();
+      await synced(pages);
+    }
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    // The old page goes on in rows that today's code has written.
+    await editRich(oldPages, (view) => view.dispatch(view.state.tr.insertText('?', rangeOf(view, 'NEW')[1])), released);
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    const docs = [shownBy(oldPages, released), shownBy(freshPages)].map(({ rich }) => schema.nodeFromJSON(rich).toString());
+    expect(docs).toEqual(Array(2).fill('doc(paragraph("ONE!"), paragraph("NEW?"), paragraph, heading("SIX"))'));
+  });
+
+  test('`cleanText` removes a deleted link from the rows that a client of that build has written, and nothing else', async () => {
+    const { as, released } = await withServer();
+    const old = await as('ann', { of: released });
+    const pages = await old.pages();
+    await synced(pages);
+    // Offline, the rows are those that the old code writes.
+    old.replica.goOffline();
+    await editRich(pages, (view) => {
+      view.dispatch(view.state.tr.addMark(...rangeOf(view, 'beans'), schema.mark('link', { href: 'https://example.com/secret' })));
+      view.dispatch(view.state.tr.delete(...rangeOf(view, 'beans')));
+    }, released);
+    const rows = pages.query((tx) => tx.body.all());
+
+    const app = defineApp({
+      name: 'cleaning', version: 1, tables: { body: textTable() },
+      mutations: {
+        load: mutation({ args: unchecked<readonly TextRow[]>(), apply: (tx, all) => all.forEach((row) => tx.body.put(row)) }),
+        clean: mutation({ args: unchecked<string>(), apply: (tx, id) => void expect(cleanText(tx.body, id)).toBe(true) }),
+      },
+    });
+    const replica = await today.openReplica({ app, storage: today.memory() });
+    const space = await replica.open('copy');
+    space.mutate.load(rows);
+    expect(space.mutate.clean('rich').outcome).toEqual({ kind: 'applied' });
+    const cleaned = space.query((tx) => tx.body.all());
+    await replica.close();
+    expect([rows, cleaned].map((all) => JSON.stringify(all).includes('secret'))).toEqual([true, false]);
+    const isDeleted = ({ parts }: TextRow): boolean => parts.every((part) => typeof part === 'number');
+    expect(cleaned).toEqual(rows.map((row) => (isDeleted(row) ? { ...row, marks: undefined } : row)));
+  });
 });
+
+function pressEnter(view: EditorView, at: number): void {
+  view.dispatch(view.state.tr.setSelection(TextSelection.create(view.state.doc, at)));
+  splitBlock(view.state, view.dispatch);
+}

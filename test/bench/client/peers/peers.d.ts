@@ -161,6 +161,10 @@ declare module 'yjs' {
     readonly clientID: number;
     transact(task: () => void): void;
     getMap<T>(name: string): Map<T>;
+    getXmlFragment(name: string): XmlFragment;
+  }
+  export class XmlFragment {
+    readonly length: number;
   }
   export class Map<T> {
     constructor(entries?: Iterable<readonly [string, unknown]>);

@@ -4,9 +4,9 @@
  */
 import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { handOnOpening, mergeAtoms, placeBlock, updateOpeners } from './blocks.js';
+import { dropBlock, place, replaceAtom, reviveBlock } from './blocks.js';
 import { isInsert } from './edit.js';
-import type { Drop, Insert, MarksChange, Operation, Revive } from './edit.js';
+import type { Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
   bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
   ROW_CHARS_MAX, rowOf, rowsBehind, shownIn, sizeOf, withLineFeeds,
@@ -74,15 +74,15 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if (missing !== undefined) return reject('text-missing', { id: missing });
   if (isInsert(op)) return insert(rows, op);
   if ('drop' in op) {
-    drop(rows, op);
-  } else if ('set' in op) {
-    eachRow(rows, op.id, 1, (row) => {
-      const [now] = row.parts;
-      if (typeof now !== 'object') return;
-      const atom = mergeAtoms(op.was ?? now, op.set, now);
-      updateOpeners(rows, row, op);
-      rows.put(rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks));
+    eachRow(rows, op.id, op.drop, (row, from, to) => {
+      if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
+      // A block that another person has deleted as well keeps its remains.
+      if (shownIn(row) === 0 && row.marks === undefined) return;
+      const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
+      rows.put(rowOf(row.id, joined([...before, to - from, ...after]), row.next, row.marks));
     });
+  } else if ('set' in op) {
+    eachRow(rows, op.id, 1, (row) => replaceAtom(rows, row, op));
   } else if ('count' in op) {
     eachRow(rows, op.id, op.count, (row, from, to) => {
       const marks = changed(row.marks, op.marks);
@@ -122,6 +122,9 @@ function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {
     const start = end;
     end += sizeOf(piece);
     eachRow(rows, idAt(bunchOf(id), start), sizeOf(piece), (row, from, to) => {
+      if (isMarker(piece) && row.remains !== undefined && endOf(row) === offsetOf(row.id) + 1) {
+        return reviveBlock(rows, row, piece);
+      }
       // Another person has brought them back already.
       if (partsBetween(row, from, to).every((part) => typeof part !== 'number')) return;
       const [left] = split(rows, row, to);
@@ -133,18 +136,6 @@ function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {
   }
 }
 
-function drop(rows: TextRows, op: Drop): void {
-  const found: [row: TextRow, from: number, to: number][] = [];
-  eachRow(rows, op.id, op.drop, (...part) => found.push(part));
-  // From left to right, so that each marker finds the next one nearby. That may change its row.
-  for (const [first, from, to] of found.reverse()) {
-    const row = op.isWhole ? rows.get(first.id.slice(rows.prefix.length)) ?? first : first;
-    const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
-    rows.put(rowOf(row.id, joined([...before, to - from, ...after]), row.next, row.marks));
-    if (op.isWhole && isMarker(row.parts[0])) handOnOpening(rows, row, row.parts[0]);
-  }
-}
-
 function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const { id, after } = op;
   const [bunch, start] = [bunchOf(id), offsetOf(id)];
@@ -153,12 +144,11 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const isNext = last !== undefined && endOf(last) === start && after === idAt(bunch, start - 1);
   const named = isNext ? last : rowBehind(rows, after);
   if (named === undefined) return reject('text-deleted');
-  const { left, add } = isMarker(op.add) && op.before !== undefined
-    ? placeBlock(rows, named, op.add, op) : { left: named, add: op.add };
+  const { left, add } = place(rows, named, op);
   const marks = isMarker(add) ? undefined : marksBehind(rows, left, op);
 
   // Typing fills up the row on the left, and then begins new ones.
-  const isFilled = isNext && typeof add === 'string' && typeof left.parts[0] !== 'object'
+  const isFilled = isNext && left.id === named.id && typeof add === 'string' && typeof left.parts[0] !== 'object'
     && sameValue(marks, left.marks);
   const [first = '', ...pieces]: Piece[] = typeof add === 'string'
     ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', add];

@@ -8,9 +8,11 @@
  * of a node from the marker that opens it.
  */
 import { sameValue } from '../../../model/index.js';
-import type { Insert, Replace } from './edit.js';
-import { HEAD, isMarker, rowsBehind } from './rows.js';
-import type { Atom, BlockMarker, NodeSpec, TextRow, TextRows } from './rows.js';
+import type { Drop, Insert, Line, Replace } from './edit.js';
+import { HEAD, isMarker, rowOf, rowsBehind, shownIn } from './rows.js';
+import type {
+  Atom, BlockMarker, CharId, NodeSpec, Piece, Remains, TextRow, TextRows,
+} from './rows.js';
 
 /** A marker in its row, and the row before that. */
 interface Found {
@@ -19,18 +21,30 @@ interface Found {
   readonly marker: BlockMarker;
 }
 
-/** Where a new marker goes, and what it is there. */
+/** The row behind which an insert goes, and what it adds there. */
 interface Placed {
   readonly left: TextRow;
-  readonly add: BlockMarker;
+  readonly add: Piece;
+}
+
+/** `start` is the row that ends with `op.after`. */
+export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
+  const { add, before, line, block } = op;
+  if (block !== undefined && shownIn(start) === 0) {
+    reopenBlock(rows, block);
+    return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
+  }
+  if (!isMarker(add)) return { left: markerOf(rows, start, before), add };
+  if (before !== undefined) return placeBlock(rows, start, add, op);
+  return { left: start, add: line === undefined ? add : splitOffLine(rows, add, line) };
 }
 
 /**
  * Finds the place of a block that its author has put between two blocks. It goes behind all that
  * others have added to the nodes which it closes. If it has become the first child of a node, it
- * takes over the opening of that node from the next marker. `start` is the row of `op.after`.
+ * takes over the opening of that node from the next marker.
  */
-export function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
+function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
   const { after, before, shares = 0 } = op;
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
@@ -59,23 +73,124 @@ export function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op:
   return { left: next.left, add: { block, keep } };
 }
 
-/** The block of `gone` was deleted, so the next marker opens its nodes that have more blocks. */
-export function handOnOpening(rows: TextRows, from: TextRow, gone: BlockMarker): void {
-  for (const row of rowsBehind(rows, from)) {
-    const [marker] = row.parts;
-    if (!isMarker(marker)) continue;
-    const shared = Math.min(marker.keep, sharedTypes(gone, marker));
-    if (shared <= gone.keep) return;
-    const block = [...gone.block.slice(0, shared), ...marker.block.slice(shared)];
-    return rows.put({ ...row, parts: [{ block, keep: gone.keep }] });
+/**
+ * Deletes a block whose author has deleted all the words that they saw in it. If others have typed
+ * there, their words keep a block of their own instead of running into the block before.
+ */
+export function dropBlock(rows: TextRows, row: TextRow, gone: BlockMarker, op: Drop): void {
+  const { instead } = op;
+  let next: TextRow | undefined;
+  let hasWords = false;
+  for (const one of rowsBehind(rows, row)) {
+    if (isMarker(one.parts[0])) next = one;
+    hasWords ||= next === undefined && shownIn(one) > 0;
+    if (next !== undefined) break;
   }
+  if (hasWords && instead === undefined) return;
+  const heir = next && handOnOpening(rows, gone, next);
+  const { block, keep } = instead ?? gone;
+  const marker = { block: block.map(({ type }) => ({ type })), keep };
+  const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }) };
+  rows.put({ ...row, parts: [hasWords ? marker : 1], remains });
+}
+
+/** Lets the marker in `row` open those nodes of `gone` that it continues. */
+function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains['heir'] {
+  const [marker] = row.parts;
+  if (!isMarker(marker)) return undefined;
+  const shared = Math.min(marker.keep, sharedTypes(gone, marker));
+  if (shared <= gone.keep) return undefined;
+  const block = [...gone.block.slice(0, shared), ...marker.block.slice(shared)];
+  rows.put({ ...row, parts: [{ block, keep: gone.keep }] });
+  return { id: row.id.slice(rows.prefix.length), keep: shared };
+}
+
+/** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
+export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
+  const { id, keep = 0 } = row.remains?.heir ?? {};
+  const heir = id === undefined ? undefined : rows.get(id);
+  const next = heir?.parts[0];
+  const isHeir = heir !== undefined && isMarker(next) && next.keep < keep
+    && sharedTypes(marker, next) >= keep;
+  if (isHeir) rows.put({ ...heir, parts: [{ ...next, keep }] });
+  const block = isHeir ? [...next.block.slice(0, keep), ...marker.block.slice(keep)] : marker.block;
+  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
+}
+
+/** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
+function reopenBlock(rows: TextRows, id: CharId): void {
+  const row = rows.get(id);
+  if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
+  const { marker, isInPlace } = row.remains;
+  if (isInPlace) reviveBlock(rows, row, marker);
+  else rows.put({ ...row, parts: [marker] });
+}
+
+/**
+ * The row of the marker that now begins the block of the character `first`. For the author that was
+ * `start`, but others may have typed whole lines in front of the character.
+ */
+function markerOf(rows: TextRows, start: TextRow, first: CharId | null | undefined): TextRow {
+  const end = typeof first === 'string' ? rows.last(first) : undefined;
+  let found = start;
+  for (const row of end === undefined ? [] : rowsBehind(rows, start)) {
+    if (row.id === end?.id) return found;
+    if (isMarker(row.parts[0])) found = row;
+  }
+  return start;
+}
+
+/**
+ * The author has typed a line at the start of a block, and ends it with the marker `add`. The old
+ * marker now begins the new line, so what others have done to it moves to `add`, which is returned.
+ */
+function splitOffLine(rows: TextRows, add: BlockMarker, { id, was }: Line): BlockMarker {
+  const row = rows.get(id);
+  const now = row?.parts[0];
+  if (row === undefined || !isMarker(now) || sameValue(now, was)) return add;
+  const [line, rest] = divide(was, now, was, add);
+  if (!sameValue(line, now)) rows.put({ ...row, parts: [line] });
+  return rest;
+}
+
+/** Applies the change of a marker or of an inline node, which is in `row`. */
+export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
+  const [now] = row.parts;
+  if (typeof now !== 'object') return;
+  const { was = now, set } = op;
+  if (op.isRepair && !sameValue(was, now)) return;
+  updateOpeners(rows, row, op);
+  const later = markerOf(rows, row, op.before);
+  const [other] = later.parts;
+  if (later !== row && isMarker(was) && isMarker(set) && isMarker(now) && isMarker(other)) {
+    const [line, rest] = divide(was, set, now, other);
+    rows.put({ ...row, parts: [line] });
+    return rows.put({ ...later, parts: [rest] });
+  }
+  const atom = mergeAtoms(was, set, now);
+  rows.put(rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks));
+}
+
+/**
+ * A block has been split into a new `line` and the `rest`, which has its old words. The change from
+ * `was` to `set` is meant for those words, so the line gets it only in the nodes that both share.
+ */
+function divide(
+  was: BlockMarker, set: BlockMarker, line: BlockMarker, rest: BlockMarker,
+): [line: BlockMarker, rest: BlockMarker] {
+  const isMoved = !haveSameTypes(was.block.slice(0, -1), set.block.slice(0, -1));
+  // Counted from the end, the nodes that only the rest has.
+  const own = isMoved ? -1 : Math.min(rest.keep - was.block.length, -1);
+  const outer = { block: [...set.block.slice(0, own), ...was.block.slice(own)], keep: set.keep };
+  const block = isMoved ? [...was.block.slice(0, -1), ...set.block.slice(-1)] : set.block;
+  return [mergeMarkers(was, outer, line), mergeMarkers(was, { block, keep: was.keep }, rest)];
 }
 
 /**
  * The author has changed attributes of nodes that the marker in `target` opened. If others have put
  * blocks in front of it meanwhile, one of those opens the nodes now, and must get the change.
  */
-export function updateOpeners(rows: TextRows, target: TextRow, { was, set, after }: Replace): void {
+function updateOpeners(rows: TextRows, target: TextRow, { was, set, after }: Replace): void {
   const [now] = target.parts;
   if (!isMarker(was) || !isMarker(set) || !isMarker(now) || now.keep <= was.keep) return;
   const start = typeof after === 'string' ? rows.last(after) : rows.get(HEAD);
@@ -109,8 +224,10 @@ export function mergeAtoms(was: Atom, set: Atom, now: Atom): Atom {
     const { type, attrs } = mergeNodes(was.inline, set.inline, now.inline);
     return { inline: { type, ...(attrs && { attrs }), ...(content !== undefined && { content }) } };
   }
-  if (!isMarker(was) || !isMarker(set) || !isMarker(now)) return set;
+  return isMarker(was) && isMarker(set) && isMarker(now) ? mergeMarkers(was, set, now) : set;
+}
 
+function mergeMarkers(was: BlockMarker, set: BlockMarker, now: BlockMarker): BlockMarker {
   const [base = [], mine = [], theirs = []] =
     [was, set, now].map(({ block }) => block.slice(0, -1));
   const isMovedByMe = !haveSameTypes(base, mine);
@@ -130,21 +247,21 @@ export function mergeAtoms(was: Atom, set: Atom, now: Atom): Atom {
   return old && own && other ? { block: [...ancestors, mergeNodes(old, own, other)], keep } : set;
 }
 
-/** A node with a new type takes no attributes from the other side, because it may not have them. */
+/** If only one side has changed the type, the attributes still merge. Editors skip the odd ones. */
 function mergeNodes(was: NodeSpec, set: NodeSpec, now: NodeSpec): NodeSpec {
-  return set.type === was.type ? withChange(now, was, set) : set;
-}
-
-/** Gives the node those attributes that differ between `was` and `set`, if it has their type. */
-function withChange(node: NodeSpec, was?: NodeSpec, set?: NodeSpec): NodeSpec {
-  if (was?.type !== node.type || set?.type !== node.type) return node;
-  const attrs = Object.keys({ ...node.attrs, ...set.attrs }).flatMap((name) => {
-    const { attrs: from = {} } = sameValue(was.attrs?.[name], set.attrs?.[name]) ? node : set;
+  if (set.type !== was.type && now.type !== was.type && set.type !== now.type) return set;
+  const attrs = Object.keys({ ...now.attrs, ...set.attrs }).flatMap((name) => {
+    const { attrs: from = {} } = sameValue(was.attrs?.[name], set.attrs?.[name]) ? now : set;
     const value = Object.hasOwn(from, name) ? from[name] : undefined;
     return value === undefined ? [] : [[name, value] as const];
   });
-  return { type: node.type, ...(attrs.length > 0 && { attrs: Object.fromEntries(attrs) }) };
+  const { type } = set.type === was.type ? now : set;
+  return { type, ...(attrs.length > 0 && { attrs: Object.fromEntries(attrs) }) };
 }
+
+/** Gives the node those attributes that differ between `was` and `set`, if it has their type. */
+const withChange = (node: NodeSpec, was?: NodeSpec, set?: NodeSpec): NodeSpec =>
+  (was?.type === node.type && set?.type === node.type ? mergeNodes(was, set, node) : node);
 
 /**
  * The index in `other` of the node that `path` has at `depth`, or -1. Paths are matched from the

@@ -5,7 +5,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isRecord } from '../../../protocol/data/any-realm.js';
 import { BUNCH_CHARS_MAX, offsetOf } from './rows.js';
-import type { Atom, Attrs, CharId, Marks, Piece } from './rows.js';
+import type { Atom, Attrs, BlockMarker, CharId, Marks, Piece } from './rows.js';
 
 /** Null removes a mark. */
 export type MarksChange = Readonly<Record<string, Attrs | null>>;
@@ -21,18 +21,33 @@ export interface Insert {
   readonly marks?: MarksChange;
   /** In a rich text: all marks that the author saw on the new characters. */
   readonly wants?: Marks;
-  /** For a marker that splits no block: the marker that followed it, or null at the end. */
+  /**
+   * What the author saw next, at the edge of a block. For a marker that splits no block, that is
+   * the next marker, or null at the end. For words at the start of a block, it is the old start.
+   */
   readonly before?: CharId | null;
+  /** For inline content: the marker of its block. */
+  readonly block?: CharId;
   /** How many ancestors the new block shares with `before`, if that is its later sibling. */
   readonly shares?: number;
+  /** For a marker that ends a line which the author has typed at the start of a block. */
+  readonly line?: Line;
+}
+
+/** The marker of a block, as the author saw it. */
+export interface Line {
+  readonly id: CharId;
+  readonly was: BlockMarker;
 }
 
 /** Deletes `drop` characters of one bunch. */
 export interface Drop {
   readonly id: CharId;
   readonly drop: number;
-  /** The markers among them go with their whole blocks, so no blocks are joined. */
+  /** This is a marker whose block the author has emptied, and does not want to join. */
   readonly isWhole?: true;
+  /** The marker for words of others in that block, if the block itself must not stay. */
+  readonly instead?: BlockMarker;
 }
 
 /** Changes the marks of `count` characters of one bunch. */
@@ -48,8 +63,12 @@ export interface Replace {
   readonly set: Atom;
   /** What the author saw. Only the difference to it is applied. */
   readonly was?: Atom;
+  /** The editor has made this change to fit its schema, so it gives way to those of people. */
+  readonly isRepair?: true;
   /** The character that the author saw before a marker, unless that was the first one. */
   readonly after?: CharId;
+  /** The first character of a marker's block, if it had any. */
+  readonly before?: CharId;
 }
 
 /**
@@ -107,27 +126,36 @@ export const isPiece = (value: unknown, charsMax: number): boolean => (typeof va
 export const isMarksChange = (value: unknown): boolean =>
   isFields(value) && Object.values(value).every((attrs) => attrs === null || isFields(attrs));
 
+const isMarkerValue = (value: unknown): boolean => isAtom(value) && 'block' in Object(value);
+
+/** The optional fields that say what the author saw, with the check of each. */
+const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
+  seen: isCharId,
+  block: isCharId,
+  before: (value) => value === null || isCharId(value),
+  shares: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
+  wants: (value) => isFields(value) && Object.values(value).every(isFields),
+  line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
+  instead: isMarkerValue,
+  was: isAtom,
+};
+
 /** The name of the first wrong field. */
 function mistakeIn(op: unknown): string | undefined {
   if (!isFields(op) || !isCharId(op['id'])) return 'id';
-  const { id, add, after, seen, drop, count, marks, set, revive, was, wants, before, shares } = op;
+  const { id, add, after, drop, count, marks, set, revive } = op;
+  const wrong = Object.entries(CONTEXT)
+    .find(([name, isValid]) => op[name] !== undefined && !isValid(op[name]));
+  if (wrong !== undefined) return wrong[0];
   const room = BUNCH_CHARS_MAX - offsetOf(id);
   if ('revive' in op && !isPiece(revive, room)) return 'revive';
   if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
-  if ('set' in op) {
-    if (was !== undefined && !isAtom(was)) return 'was';
-    if (after !== undefined && !isCharId(after)) return 'after';
-    return isAtom(set) ? undefined : 'set';
-  }
+  if ('set' in op) return !isAtom(set) ? 'set' : after === undefined || isCharId(after) ? undefined : 'after';
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
   if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
   if ('revive' in op) return undefined;
   if (!isPiece(add, room)) return 'add';
-  if (after !== null && !isCharId(after)) return 'after';
-  if (wants !== undefined && !(isFields(wants) && Object.values(wants).every(isFields))) return 'wants';
-  if (before !== undefined && before !== null && !isCharId(before)) return 'before';
-  if (shares !== undefined && !isWhole(shares, 0, BLOCK_DEPTH_MAX)) return 'shares';
-  return seen === undefined || isCharId(seen) ? undefined : 'seen';
+  return after === null || isCharId(after) ? undefined : 'after';
 }
 
 /** The path to the first wrong value. Empty if the value is an edit. */

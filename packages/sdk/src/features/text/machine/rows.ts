@@ -58,12 +58,24 @@ export interface Run {
 /** All that a text shows, as plain data. It can be stored in a row or sent as JSON. */
 export type TextContent = readonly Run[];
 
+/** What is left of a deleted block, in case that words of others still arrive for it. */
+export interface Remains {
+  /** The marker that these words get. It has no attributes. */
+  readonly marker: BlockMarker;
+  /** The marker that has taken over the opening of the block's ancestors, and its `keep` before. */
+  readonly heir?: { readonly id: CharId; readonly keep: number };
+  /** True if `marker` has the place of the deleted block among its ancestors. */
+  readonly isInPlace: boolean;
+}
+
 /** A row of a `textTable`. */
 export interface TextRow {
   readonly id: string;
   readonly parts: readonly Part[];
   readonly next: CharId | null;
   readonly marks?: Marks;
+  /** Only in the row of a marker whose block was deleted. */
+  readonly remains?: Remains;
   /** Only in the head, while `deleteText` has left rows. */
   readonly isDeleted?: true;
   /** Only in the head: the checksum of the initial content, if there was any. */

@@ -11,6 +11,7 @@ import type { InitialText } from './apply.js';
 import { changesBetween, type TextUpdate } from './changes.js';
 import { DeletedChars } from './deleted-chars.js';
 import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
+import type { RowNode } from './row-tree.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
   sizeOf,
@@ -174,22 +175,38 @@ export class TextEditor<R> {
   insertBlock(at: number, marker: BlockMarker, shares: number): void {
     const [next] = this.shown.spans(at, at + 1);
     if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
-    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined);
+    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined, this.#lineUpTo(at, next));
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
     this.#insert(at, marker, undefined, { before: idOf(next), ...(isSibling && { shares: most }) });
   }
 
-  /** `isWhole`: the range has markers, and their blocks go with them. */
-  delete(from: number, to: number, isWhole = false): void {
+  /**
+   * Deletes a range that ends where a block ends, so it joins no blocks. `instead` is the marker
+   * for words that others type in the deleted blocks, if those must not stay even then.
+   */
+  deleteBlocks(from: number, to: number, instead: BlockMarker | undefined): void {
     const spans = this.shown.spans(from, to);
+    this.#drop(spans.filter(({ piece }) => !isMarker(piece)));
+    const markers = spans.filter(({ piece }) => isMarker(piece));
+    this.#deleted.add(markers);
+    for (const span of markers) {
+      this.#run({ id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }) });
+    }
+  }
+
+  delete(from: number, to: number): void {
+    this.#drop(this.shown.spans(from, to));
+  }
+
+  #drop(spans: readonly Span[]): void {
     this.#deleted.add(spans);
     for (const { id, count } of rangesOf(spans)) {
       const last = this.#draft.at(-1)?.at(-1);
-      const op = { id, drop: count, ...(isWhole && { isWhole }) };
+      const op = { id, drop: count };
       // Backspace and Delete extend the range of the keystroke before.
-      const both = last && 'drop' in last && !isWhole && !last.isWhole
+      const both = last && 'drop' in last && !last.isWhole
         && union({ id: last.id, count: last.drop }, { id, count });
       this.#run(op, both ? { id: both.id, drop: both.count } : undefined);
     }
@@ -199,11 +216,12 @@ export class TextEditor<R> {
     for (const range of rangesOf(this.shown.spans(from, to))) this.#run({ ...range, marks });
   }
 
-  replaceAtom(at: number, set: Atom): void {
+  replaceAtom(at: number, set: Atom, isRepair = false): void {
     const [span] = this.shown.spans(at, at + 1);
     if (typeof span?.piece !== 'object') return;
     const [left] = at > 0 && isMarker(set) ? this.shown.spans(at - 1, at) : [];
-    this.#run({ id: idOf(span), set, was: span.piece, ...(left && { after: idOf(left) }) });
+    const place = isMarker(set) && { ...(left && { after: idOf(left) }), ...this.#firstAt(at + 1) };
+    this.#run({ id: idOf(span), set, was: span.piece, ...place, ...(isRepair && { isRepair }) });
   }
 
   /**
@@ -243,7 +261,7 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'line'>,
   ): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
@@ -267,10 +285,38 @@ export class TextEditor<R> {
       && idAt(bunchOf(last.id), offsetOf(last.id) + last.add.length) === id) {
       return this.#run({ id, add, after }, { ...last, add: last.add + add });
     }
+    const block = wants && left && blockOf(left.node);
     this.#run({
       id, add, after, ...(marks && { marks }), ...(wants && { wants }), ...place,
+      ...(wants && isMarker(left?.piece) && this.#firstAt(at)),
+      ...(block && { block: block.id }),
       ...(seen !== null && seen !== after && { seen }),
     });
+  }
+
+  /** Names the character that begins the content of a block, unless that block is empty. */
+  #firstAt(at: number): { readonly before: CharId } | undefined {
+    const [first] = this.shown.spans(at, at + 1);
+    return first === undefined || isMarker(first.piece) ? undefined : { before: idOf(first) };
+  }
+
+  /** Names the marker of the block, if this editor has typed all from there in front of `next`. */
+  #lineUpTo(at: number, next: Span): Pick<Insert, 'line'> {
+    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    for (let node = left?.node; node !== undefined; node = node.previous) {
+      const [was] = node.row.parts;
+      if (isMarker(was)) return { line: { id: node.id, was } };
+      const bunch = bunchOf(node.id);
+      if (node.shown > 0 && (!this.#ends.has(bunch) || bunch === bunchOf(next.node.id))) break;
+    }
+    return {};
+  }
+
+  /** The marker of the block that has the character before the position. */
+  markerBefore(at: number): BlockMarker | undefined {
+    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    const marker = left && blockOf(left.node)?.row.parts[0];
+    return isMarker(marker) ? marker : undefined;
   }
 
   /** Any writer can use any id, including those that this editor would take next. */
@@ -311,6 +357,13 @@ export class TextEditor<R> {
 }
 
 const idOf = ({ node, offset }: Span): CharId => idAt(bunchOf(node.id), offset);
+
+/** The row of the marker that begins the block of this row. */
+function blockOf(start: RowNode): RowNode | undefined {
+  let node: RowNode | undefined = start;
+  while (node !== undefined && !isMarker(node.row.parts[0])) node = node.previous;
+  return node;
+}
 
 interface IdRange {
   readonly id: CharId;

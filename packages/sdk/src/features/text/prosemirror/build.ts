@@ -15,6 +15,8 @@ import { PLACEHOLDER, readable, type Readable } from './read.js';
 
 export interface Built extends Readable {
   readonly content: Fragment;
+  /** Those of `spans` that the content has, with a space for each marker that had no room. */
+  readonly placed: readonly Run[];
 }
 
 /** A node that still takes children. */
@@ -31,10 +33,18 @@ interface Open {
 export function build(given: readonly Run[], parent: Node, index?: number, depth = 0): Built {
   const { spans, isKnown } = readable(given, parent.type.schema);
   const builder = new Builder(parent, index ?? 0);
-  const isComplete = spans.every(({ piece, marks }) => (isMarker(piece)
-    ? builder.begin({ block: piece.block.slice(depth), keep: piece.keep - depth })
-    : builder.add({ piece, marks })));
-  return { content: builder.finish(index === undefined), spans, isKnown: isKnown && isComplete };
+  const placed: Run[] = [];
+  for (const span of spans) {
+    const { piece } = span;
+    const isBegun = isMarker(piece)
+      && builder.begin({ block: piece.block.slice(depth), keep: piece.keep - depth });
+    // If no block fits any more, the words join the one before.
+    const shown = isMarker(piece) && !isBegun ? { piece: ' ' } : span;
+    if (!isBegun && !builder.add(shown)) break;
+    placed.push(shown);
+  }
+  const content = builder.finish(index === undefined);
+  return { content, spans, placed, isKnown: isKnown && placed.length === spans.length };
 }
 
 class Builder {
@@ -59,7 +69,7 @@ class Builder {
     return true;
   }
 
-  /** Begins a block. False if there is room neither for that nor for text. */
+  /** Begins a block. False if there is room neither for that one nor for the default block. */
   begin({ block, keep }: BlockMarker): boolean {
     const schema = this.#schema;
     const most = Math.min(keep, this.#stack.length - 1);
@@ -74,10 +84,8 @@ class Builder {
       depth = this.#stack.length;
     }
     if (isBegun) return true;
-    // The words get the default block. If no block fits any more, they join the one before.
     const isInText = (this.#stack[depth - 1] ?? this.#root).node.inlineContent;
-    return this.#makeRoom(schema.text(' '), isInText ? depth - 1 : depth)
-      || this.add({ piece: ' ', marks: undefined });
+    return this.#makeRoom(schema.text(' '), isInText ? depth - 1 : depth);
   }
 
   finish(isWhole: boolean): Fragment {

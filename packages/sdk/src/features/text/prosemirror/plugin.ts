@@ -11,7 +11,7 @@ import type { Binding, SharedText } from '../shared-text.js';
 import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
-import { spareOthersInUndo } from './undo.js';
+import { misleadsHistory, spareOthersInUndo } from './undo.js';
 import { writeChange, writeRepairs } from './write.js';
 
 export interface RichTextOptions {
@@ -47,6 +47,7 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
       },
     },
     filterTransaction: (tr) => {
+      if (misleadsHistory(tr, shared.made.get(tr.before))) return false;
       spareOthersInUndo(tr);
       return !tr.docChanged || tr.getMeta(key) !== undefined
         || shared.bound?.allowsEdit() !== false;

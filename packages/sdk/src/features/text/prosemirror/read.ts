@@ -81,7 +81,13 @@ class Reader {
     { attrs = {} }: NodeSpec, type: NodeType | MarkType | undefined,
     make: (attrs: NodeSpec['attrs']) => T,
   ): T | undefined {
-    if (!this.#knows(attrs, type)) this.isKnown = false;
+    // If one person has aligned a block while another has changed its type, it may have an
+    // attribute of its former type.
+    const isFormer = (name: string): boolean =>
+      Object.values(this.#schema.nodes).some((other) => this.#knows({ [name]: null }, other));
+    const isKnown = this.#knows(attrs, type)
+      || (type !== undefined && 'isBlock' in type && Object.keys(attrs).every(isFormer));
+    if (!isKnown) this.isKnown = false;
     try {
       return type && make(attrs);
     } catch {

@@ -49,10 +49,10 @@ export function show(text: ShownText, before: Shown, update?: TextUpdate): Showi
 }
 
 function showAll(text: ShownText, before: Shown, update: TextUpdate | undefined): Showing {
-  const { content, spans, isKnown } = build(text.spans(0, text.length), before.doc);
+  const { content, spans, placed, isKnown } = build(text.spans(0, text.length), before.doc);
   const doc = before.doc.copy(content);
   const [stored, all] = [tokensOfSpans(spans), tokensOf(doc)];
-  const isStored = new Set(pairBuilt(stored, all));
+  const isStored = new Set(pairBuilt(tokensOfSpans(placed), all));
   const forced = [...all.keys()].filter((at) => !isStored.has(at));
   const shown = { doc, forced, isExact: areEqual(stored, all), isKnown };
   if (doc.eq(before.doc)) return { shown: { ...shown, doc: before.doc }, step: undefined };

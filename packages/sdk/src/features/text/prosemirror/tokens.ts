@@ -3,7 +3,7 @@
  * inline node is one token. Each innermost block begins with a marker, which lists its ancestors.
  * So Enter inserts one token, "make a heading" changes one, and all characters keep their ids.
  */
-import type { Mark, Node } from 'prosemirror-model';
+import type { Mark, Node, NodeType } from 'prosemirror-model';
 import { sameValue } from '../../../model/index.js';
 import { isMarker, type Marks, type NodeSpec, type Piece, type Run } from '../machine/rows.js';
 
@@ -24,6 +24,10 @@ export interface Place {
 }
 
 export const TOP: Place = { pos: 0, path: [], keep: 0 };
+
+/** Also true for a header. `prosemirror-tables` and Tiptap give these roles. */
+export const isCell = (type: NodeType | undefined): boolean =>
+  /cell$/.test(type?.spec['tableRole'] ?? '');
 
 const isInnermost = (node: Node): boolean => node.inlineContent || node.childCount === 0;
 
@@ -131,39 +135,43 @@ export function eachGap(pairing: Pairing, newLength: number, use: (gap: Gap) => 
 }
 
 /**
- * Lets each marker stay with the first character of its block. After Enter at the start of a task,
- * ProseMirror regards the empty task as the old one, but what others do to the task is meant for
- * the one with the words.
+ * Lets each marker stay with the first remaining character of its block. After Enter at the start
+ * of a task, ProseMirror regards the empty task as the old one, but what others do to the task is
+ * meant for the one with the words.
  */
 export function followContent(
   old: readonly Token[], fresh: readonly Token[], known: Pairing,
 ): Pairing {
   const pairing = [...known];
-  let last = -1;
+  /** For each list: the last marker, unless a paired character has followed it. */
+  let [oldMarker, freshMarker, next] = [-1, -1, 0];
+  /** The old marker that was paired last. */
+  let taken = -1;
   known.forEach((partner, at) => {
-    if (partner < 0) return;
-    const beginsBoth = isMarker(old[at - 1]?.piece) && isMarker(fresh[partner - 1]?.piece);
-    if (beginsBoth && !isMarker(old[at]?.piece)) {
-      if (pairing[last] === partner - 1) pairing[last] = -1;
-      pairing[at - 1] = partner - 1;
+    for (; next <= partner; next++) if (isMarker(fresh[next]?.piece)) freshMarker = next;
+    if (isMarker(old[at]?.piece)) {
+      [oldMarker, taken] = [at, partner < 0 ? taken : at];
+    } else if (partner >= 0) {
+      if (oldMarker >= 0 && freshMarker >= 0) {
+        if (pairing[taken] === freshMarker) pairing[taken] = -1;
+        pairing[oldMarker] = freshMarker;
+      }
+      [oldMarker, freshMarker] = [-1, -1];
     }
-    last = at;
   });
   return pairing;
 }
 
 /**
  * Pairs the tokens of a text with those of the document that was built from it (build.ts), which
- * has additional markers. A marker for which the schema has no room is a space there.
+ * has additional markers.
  */
 export function pairBuilt(stored: readonly Token[], built: readonly Token[]): Pairing {
   const pairing: number[] = [];
   built.forEach((token, at) => {
     const next = stored[pairing.length];
-    const isGiven = next !== undefined && (isMarker(next.piece) || !isMarker(token.piece));
-    if (isGiven) pairing.push(at);
+    if (next !== undefined && isMarker(next.piece) === isMarker(token.piece)) pairing.push(at);
   });
-  while (pairing.length < stored.length) pairing.push(-1);
   return followContent(stored, built, pairing);
 }
 

@@ -13,6 +13,7 @@ import {
   Mapping, ReplaceAroundStep, ReplaceStep, Step, StepMap, StepResult, type Mappable,
 } from 'prosemirror-transform';
 import type { TextRange } from '../machine/changes.js';
+import { isCell } from './tokens.js';
 
 /** Call this before the history sees the transaction. */
 export function spareOthersInUndo({ steps }: Transaction): void {
@@ -23,6 +24,23 @@ export function spareOthersInUndo({ steps }: Transaction): void {
     if (step instanceof ReplaceAroundStep && kind === ReplaceAroundStep) {
       steps[at] = sparingAround(step);
     }
+  });
+}
+
+/**
+ * True if a plugin answers an undo or a redo with a change that moves content, as when it fills up
+ * a table. The history does not map its older steps through such an answer, so they would hit other
+ * words. `last` is the transaction before `tr`, unless the editor shows that one already.
+ */
+export function misleadsHistory(tr: Transaction, last: Transaction | undefined): boolean {
+  const root: Transaction | undefined = last?.getMeta('appendedTransaction') ?? last;
+  if (root?.getMeta('history$') === undefined || tr.getMeta('history$') !== undefined) return false;
+  return tr.mapping.maps.some((map, at) => {
+    let isMoving = false;
+    map.forEach((from, to, start, end) => {
+      isMoving ||= to - from !== end - start && from < (tr.docs[at]?.content.size ?? 0);
+    });
+    return isMoving;
   });
 }
 
@@ -144,7 +162,7 @@ function contentIn(doc: Node, { from, to }: TextRange): ReplaceStep[] {
     parent.forEach((node, offset) => {
       const [begin, end] = [start + offset, start + offset + node.nodeSize];
       if (end <= from || begin >= to) return;
-      const isWhole = from <= begin && end <= to && !/cell/.test(node.type.spec['tableRole'] ?? '');
+      const isWhole = from <= begin && end <= to && !isCell(node.type);
       const step = new ReplaceStep(Math.max(begin, from), Math.min(end, to), Slice.empty);
       if (node.isInline || (isWhole && left > 1 && step.apply(doc).doc !== null)) {
         steps.push(step);

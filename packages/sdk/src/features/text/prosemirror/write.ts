@@ -1,17 +1,17 @@
 /** Writes what the user has changed in a document into the shared text. */
-import type { Node } from 'prosemirror-model';
+import type { Node, Schema } from 'prosemirror-model';
 import type { Mappable } from 'prosemirror-transform';
 import { sameValue } from '../../../model/index.js';
 import { marksChange } from '../machine/apply.js';
 import { mergeAtoms } from '../machine/blocks.js';
-import type { TextChange, TextUpdate } from '../machine/changes.js';
+import type { TextChange, TextRange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
-import { isHighSurrogate, isMarker, plainOf, type Atom } from '../machine/rows.js';
+import { isHighSurrogate, isMarker, plainOf, type Atom, type BlockMarker } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
+import { build } from './build.js';
 import { pairByDiff } from './diff.js';
-import { readable } from './read.js';
 import {
-  areAlike, countBefore, eachGap, followContent, isShownAs, pairBuilt, specOf, tokensOf,
+  areAlike, countBefore, eachGap, followContent, isCell, isShownAs, pairBuilt, specOf, tokensOf,
   tokensOfSpans, TOP,
 } from './tokens.js';
 import type { Pairing, Token } from './tokens.js';
@@ -24,22 +24,23 @@ interface Rewrite {
   readonly old: readonly Token[];
   readonly fresh: readonly Token[];
   readonly pairing: Pairing;
+  readonly schema: Schema;
+  readonly isRepair?: boolean;
 }
 
 /** Stores what the schema has added to the shown document, or changed in it (build.ts). */
 export function writeRepairs(editor: Editor, doc: Node): TextUpdate {
-  const { spans } = readable(editor.shown.spans(0, editor.shown.length), doc.type.schema);
+  const { spans, placed } = build(editor.shown.spans(0, editor.shown.length), doc);
   const [stored, fresh] = [tokensOfSpans(spans), tokensOf(doc)];
-  const pairs = pairBuilt(stored, fresh);
+  const pairs = pairBuilt(tokensOfSpans(placed), fresh);
   // The document lacks only tokens at the end, and those stay in the text.
-  const old = stored.slice(0, pairs.findLastIndex((at) => at >= 0) + 1).map((token, at) => {
+  const old = stored.slice(0, pairs.length).map((token, at) => {
     const shown = fresh[pairs[at] ?? -1];
     const isKept = isShownAs(token, shown) || (!isMarker(token.piece) && !areAlike(token, shown));
     return (isKept && shown) || token;
   });
-  const pairing = pairs.slice(0, old.length)
-    .map((partner, at) => (areAlike(old[at], fresh[partner]) ? partner : -1));
-  return rewrite(editor, { at: 0, old, fresh, pairing });
+  const pairing = pairs.map((partner, at) => (areAlike(old[at], fresh[partner]) ? partner : -1));
+  return rewrite(editor, { at: 0, old, fresh, pairing, schema: doc.type.schema, isRepair: true });
 }
 
 /** The shared text must have one token for each token of `before`. */
@@ -55,11 +56,11 @@ export function writeChange(
   });
   const similar = pairByDiff(old, fresh, pairing);
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar));
-  return rewrite(editor, { at, old, fresh, pairing: paired });
+  return rewrite(editor, { at, old, fresh, pairing: paired, schema: now.type.schema });
 }
 
 /** The tokens of the fewest neighbouring blocks that contain all differences. */
-function changedTokens(before: Node, now: Node): Omit<Rewrite, 'pairing'> {
+function changedTokens(before: Node, now: Node): Pick<Rewrite, 'at' | 'old' | 'fresh'> {
   let [a, b, at, place] = [before, now, 0, TOP];
   for (;;) {
     const shared = Math.min(a.childCount, b.childCount);
@@ -108,7 +109,8 @@ export function pairEnds(old: readonly Token[], fresh: readonly Token[], known: 
  * Goes from left to right, so the text before the present token is final. It writes only the
  * differences between the tokens, which leaves alone what the schema cannot read of the text.
  */
-function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpdate {
+function rewrite(editor: Editor, given: Rewrite): TextUpdate {
+  const { at, old, fresh, pairing, schema, isRepair } = given;
   const changes: TextChange[] = [];
   let format: { readonly from: number; to: number; readonly marks: MarksChange } | undefined;
   const endFormat = (): void => {
@@ -124,13 +126,12 @@ function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpda
     if (from < to || start < end) {
       endFormat();
       const added = fresh.slice(start, end);
-      const isWhole = isMarker(wanted) && old.slice(from, to).some(({ piece }) => isMarker(piece));
-      editor.delete(at + start, at + start + to - from, isWhole);
+      remove(editor, { from: at + start, to: at + start + to - from }, schema);
       insert(editor, at + start, added, isMarker(wanted) ? wanted.keep : 0);
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
     // Also if the other operations have done it already, because a replica of 0.4 needs this one.
-    if (wanted !== undefined && !sameValue(wanted, stored)) editor.replaceAtom(at + end, wanted);
+    if (wanted && !sameValue(wanted, stored)) editor.replaceAtom(at + end, wanted, isRepair);
     else if (wanted !== undefined) ensureAtom(editor, at + end, wanted);
     if (was === undefined || is === undefined) return;
     const marks = was.marks === is.marks ? undefined : marksChange(was.marks, is.marks);
@@ -139,6 +140,23 @@ function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpda
   });
   endFormat();
   return { changes, touched: [{ from: at, to: at + old.length }] };
+}
+
+/**
+ * Words that others type in a deleted block keep that block. A cell must not stay, because it would
+ * shift the columns of its row. Its words become a paragraph behind the block before it.
+ */
+function remove(editor: Editor, { from, to }: TextRange, schema: Schema): void {
+  const next = atomAt(editor, to);
+  if (!isMarker(next) && to < editor.shown.length) return editor.delete(from, to);
+  const cellIn = ({ block }: BlockMarker): number =>
+    block.findLastIndex(({ type }) => isCell(schema.nodes[type]));
+  const markers = editor.shown.spans(from, to).map(({ piece }) => piece).filter(isMarker);
+  const cell = markers.find((marker) => marker.keep <= cellIn(marker));
+  const isCellGone = cell !== undefined && (!isMarker(next) || next.keep <= cellIn(cell));
+  const ancestors = (isCellGone && editor.markerBefore(from)?.block.slice(0, -1)) || [];
+  const block = [...ancestors, ...cell?.block.slice(-1) ?? []].map(({ type }) => ({ type }));
+  editor.deleteBlocks(from, to, isCellGone ? { block, keep: ancestors.length } : undefined);
 }
 
 function atomAt(editor: Editor, at: number): Atom | undefined {

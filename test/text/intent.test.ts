@@ -1,0 +1,39 @@
+/**
+ * Random sessions on a wiki page must end as their authors meant (intent/oracle.ts). For more of
+ * them: `SEED=7 SESSIONS=2000 npx vitest run test/text/intent.test.ts`.
+ */
+// The editors need `globalThis.document`, so this file has a process of its own.
+import { describe, expect, it } from 'vitest';
+import { runs, seeds } from '../chance.js';
+import { play, teamSizeOf, type Played } from './intent/session.js';
+import { oxbowTeam, yjsTeam, type Team } from './intent/teams.js';
+
+async function played(team: Team, seed: number, isReversed: boolean): Promise<Played> {
+  try {
+    return play(team, seed, isReversed);
+  } finally {
+    await team.close();
+  }
+}
+
+/** y-prosemirror sometimes throws when it restores a selection, which is one of its faults here. */
+const inYjs = (seed: number, isReversed: boolean): Promise<Played> =>
+  played(yjsTeam(teamSizeOf(seed), isReversed), seed, isReversed)
+    .catch((error: unknown) => ({ faults: [`crash: ${String(error)}`], story: [] }));
+
+describe('a random session', () => {
+  it.each(seeds(Number(process.env.SESSIONS ?? runs(150))))('ends as its authors meant, in both orders (seed %i)', async (seed) => {
+    for (const isReversed of [false, true]) {
+      const { faults, story } = await played(await oxbowTeam(teamSizeOf(seed)), seed, isReversed);
+      const [other = 'no fault'] = faults.length === 0 ? [] : (await inYjs(seed, isReversed)).faults;
+      expect(faults, [...story, `y-prosemirror: ${other}`].join('\n')).toEqual([]);
+    }
+  });
+
+  it('can also be passed and failed by y-prosemirror, so the oracle neither accepts all nor describes only Oxbow', async () => {
+    const firstFaults: string[] = [];
+    for (let seed = 1; seed <= 20; seed++) firstFaults.push((await inYjs(seed, false)).faults[0] ?? 'none');
+    const kinds = firstFaults.map((fault) => fault.split(':')[0]);
+    expect(kinds).toEqual(expect.arrayContaining(['none', 'words', 'place']));
+  });
+});

@@ -1,0 +1,125 @@
+/**
+ * A random session of two or three people on one page. In each round they work near the same place
+ * without seeing each other, and then sync. A seed gives the same choices with each library.
+ */
+import type { Node } from 'prosemirror-model';
+import { TextSelection } from 'prosemirror-state';
+import type { EditorView } from 'prosemirror-view';
+import { Random } from '../../sim/world/random.js';
+import { ACTIONS } from './actions.js';
+import { faultsOfMerge, type Version } from './oracle.js';
+import type { Team } from './teams.js';
+import { wikiPage } from './wiki-schema.js';
+
+const ROUNDS = 4;
+
+export interface Played {
+  /** Those of the first round that had any. */
+  readonly faults: readonly string[];
+  /** What happened in that round, for whoever must find the cause. */
+  readonly story: readonly string[];
+}
+
+export const teamSizeOf = (seed: number): number => (seed % 4 === 0 ? 3 : 2);
+
+export function play(team: Team, seed: number, isReversed: boolean): Played {
+  const random = new Random(seed);
+  const { views } = team;
+  const order = isReversed ? [...views.keys()].reverse() : [...views.keys()];
+  const docOf = (at: number): Node => views[at]?.state.doc ?? wikiPage(() => '?');
+  /** Who has typed each character, and who has ever deleted it. */
+  const [typists, deleters] = [new Map<string, EditorView | undefined>(), new Map<string, Set<EditorView>>()];
+  const wordOf = (view?: EditorView): string => Array.from({ length: view ? 2 : 3 }, () => {
+    const char = String.fromCharCode(0x4e00 + typists.size);
+    typists.set(char, view);
+    return char;
+  }).join('');
+
+  // In some sessions everybody begins with an empty page.
+  if (random.chance(0.9)) {
+    const { content } = wikiPage(wordOf);
+    views[0]?.dispatch(views[0].state.tr.replaceWith(0, docOf(0).content.size, content).setMeta('addToHistory', false));
+    team.sync(order);
+  }
+  let focus = random.unit();
+  for (let round = 0; round < ROUNDS; round++) {
+    if (random.chance(0.4)) focus = random.unit();
+    const base = docOf(0);
+    const [faults, story]: [string[], string[]] = [[], [`round ${round}: ${JSON.stringify(sketch(base))}`]];
+    const versions = views.map((view, person): Version => {
+      const actions = Array.from({ length: random.int(1, 4) }, () => random.pick(ACTIONS));
+      const steps: Node[] = [];
+      for (const { name, selects = false, commands } of actions) {
+        if (random.chance(0.6)) team.pause(view);
+        select(view, random, focus, selects);
+        const { from, to } = view.state.selection;
+        for (const command of commands(() => wordOf(view), team)) {
+          const before = view.state.doc.textContent;
+          command(view.state, view.dispatch, view);
+          steps.push(view.state.doc);
+          const after = view.state.doc.textContent;
+          for (const char of [...before].filter((one) => !after.includes(one))) {
+            // Redo may delete again what the user had deleted.
+            const isOwn = typists.get(char) === view || (command === team.redo && deleters.get(char)?.has(view) === true);
+            if (!isOwn && [team.undo, team.redo].includes(command)) faults.push(`undo: it has deleted ${char} of another person`);
+            deleters.set(char, new Set(deleters.get(char)).add(view));
+          }
+        }
+        story.push(`${person}: ${name} at ${from}-${to}: ${JSON.stringify(sketch(view.state.doc))}`);
+      }
+      return { doc: view.state.doc, steps, hasRemoved: actions.some(({ removes }) => removes) };
+    });
+    team.sync(order);
+    story.push(`merged: ${JSON.stringify(sketch(docOf(0)))}`);
+    faults.push(...faultsOfMerge(base, versions, docOf(0)), ...faultsOfState(team, docOf(0)));
+    if (faults.length > 0) return { faults, story };
+  }
+  return undoAll(team, order, typists);
+}
+
+/** At the end, the first person takes back everything. The words of the others must remain. */
+function undoAll(team: Team, order: readonly number[], typists: ReadonlyMap<string, unknown>): Played {
+  const [view] = team.views;
+  if (view === undefined) return { faults: [], story: [] };
+  const before = view.state.doc;
+  for (let left = 100; left > 0 && team.undo(view.state, view.dispatch); left--);
+  team.sync(order);
+  const { doc } = view.state;
+  const lost = [...before.textContent].filter((char) => typists.get(char) !== view && !doc.textContent.includes(char));
+  const faults = [...lost.map((char) => `undo: it has deleted ${char} of another person`), ...faultsOfState(team, doc)];
+  return { faults, story: [`before undoing all: ${JSON.stringify(sketch(before))}`, `after: ${JSON.stringify(sketch(doc))}`] };
+}
+
+/** Puts the cursor into a block near `focus`, often at its start or end. */
+function select(view: EditorView, random: Random, focus: number, isRange: boolean): void {
+  const { doc, tr } = view.state;
+  const blocks: { readonly start: number; readonly size: number }[] = [];
+  doc.descendants((node, pos) => void (node.isTextblock && blocks.push({ start: pos + 1, size: node.content.size })));
+  const index = Math.floor(focus * blocks.length) + random.pick([-1, 0, 0, 0, 1]);
+  const { start, size } = blocks[Math.max(0, Math.min(index, blocks.length - 1))] ?? { start: 1, size: 0 };
+  const from = start + Math.round(size * random.pick([0, 1, random.unit()]));
+  const length = random.int(1, 8);
+  const $to = doc.resolve(Math.min(from + (isRange ? length : 0), doc.content.size));
+  view.dispatch(tr.setSelection(TextSelection.between(doc.resolve(from), $to)));
+}
+
+function* faultsOfState({ views, stored }: Team, doc: Node): Generator<string> {
+  doc.check();
+  if (!views.every(({ editable }) => editable)) yield 'state: an editor is read-only';
+  if (!views.every(({ state }) => state.doc.eq(doc))) yield 'state: the editors differ';
+  const { doc: read = doc, rows = [], errors = [] } = stored?.() ?? {};
+  if (!read.eq(doc)) yield `state: the rows have ${JSON.stringify(sketch(read))}`;
+  for (const error of errors) yield `state: ${error instanceof Error ? error.stack : JSON.stringify(error)}`;
+  for (const { parts, marks } of rows) {
+    const text = parts.filter((part) => typeof part === 'string').join('');
+    const isStale = [...text].some((char) => char !== ' ' && !doc.textContent.includes(char)) || (text === '' && marks !== undefined);
+    if (isStale) yield `rows: they keep ${JSON.stringify({ parts, marks })}`;
+  }
+}
+
+/** A short form of a node, with the attributes that are not the default, and with its marks. */
+export function sketch(node: Node): string {
+  if (node.isText) return `${node.text}${node.marks.map(({ type, attrs }) => `~${type.name}${Object.values(attrs).join()}`).join('')}`;
+  const attrs = Object.entries(node.attrs).filter(([name, value]) => value !== node.type.spec.attrs?.[name]?.default);
+  return `${node.type.name.replace('table_', '')}${attrs.map(([, value]) => `:${value}`).join('')}(${node.children.map(sketch).join(' ')})`;
+}
