@@ -154,6 +154,30 @@ describe('a space with many users who wrote once', () => {
     expect([back.fails, totalIn(server)]).toEqual([[], 30]);
   });
 
+  it("tells a client that its own update is committed, if its rows are from another user's bundle", () => {
+    const server = visited();
+    const vector = { [replicaOf('visit-12')]: 1 };
+    expect(listedTo(server.client('visit-12', 'user-12').open('team', { ...headOf(server), vector })))
+      .toContain('visit-12');
+  });
+
+  it('tells a client the same if it brings the update from a file while it is connected', () => {
+    const first = { id: { replica: replicaOf('visit-10'), seq: 1 }, lamport: lamport + 1, rescued: true };
+    const server = visited();
+    const carrier = server.client('carrier', 'user-10').open('team', headOf(server));
+    carrier.bring('team', carrier.update('add', { id: 'c', by: 1 }, first));
+    server.settle();
+    expect([listedTo(carrier), totalIn(server)]).toEqual([['visit-10', ...visits(38)], 30]);
+  });
+
+  it('sends no rows to a client that will get the commit of such an update', () => {
+    const server = visited({ limits: { ...few, keptEntriesMax: 100 } });
+    const vector = { [replicaOf('visit-35')]: 1 };
+    const reader = server.client('reader', 'late').open('team', { ...headOf(server), csn: 20, vector });
+    server.settle();
+    expect([reader.all('transfer'), reader.entries('team').length]).toEqual([[], 10]);
+  });
+
   it('tells a client that an update from a file is committed, although its author is not listed', () => {
     const server = visited();
     const vector = { [replicaOf('visit-35')]: 1 };

@@ -6,7 +6,7 @@
  */
 import { formRowOf, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
-  byReplica, cutPages, isDroppedHistory, isForeign, isOfKey, isSeatOf, profileOf, realHistory,
+  byReplica, cutPages, isDroppedHistory, isForeign, isOfKey, isSeatOf, limits, realHistory,
 } from '@oxbow/sdk/protocol';
 import type {
   BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
@@ -75,8 +75,8 @@ export class SpaceFeed implements Holder {
   readonly #client: FeedClient;
   readonly #addressee: Addressee;
   /**
-   * The replicas of which the client had tentative updates when it last opened the space. With all
-   * rows it must learn which of these are committed, even if the replicas are retired.
+   * The replicas of which the client had tentative updates when it last opened the space, or has
+   * brought some since. With all rows it must learn which of these are committed.
    */
   #held: readonly ReplicaId[] = NONE;
   /** True if the client has an older version, which refuses the commits of unlisted replicas. */
@@ -186,6 +186,7 @@ export class SpaceFeed implements Holder {
         this.#client.awaited.letGo();
         return OK;
       case 'duplicate':
+        if (isCarried && update.rescued === true) this.#noteSettled(replica);
         return OK;
       case 'gap':
         return GAP;
@@ -287,16 +288,19 @@ export class SpaceFeed implements Holder {
   }
 
   /** The replicas whose lines of the ledger the client gets with all rows. Undefined: all. */
-  #replicasFor({ replica, user }: Author, theirHistory: string): readonly ReplicaId[] | undefined {
+  #replicasFor(author: Author, theirHistory: string): readonly ReplicaId[] | undefined {
     // After a restore, the client must check which of its updates are committed, under any id. And
     // in a group without a server it may take over, and must then run no update a second time.
     if (this.#isOfGroup || isForeign(this.#history, realHistory(theirHistory))) return undefined;
+    return [...this.#usualFor(author), ...this.#held];
+  }
+
+  #usualFor({ replica, user }: Author): readonly ReplicaId[] {
     // A client with peers, whose id is made from a key, decides by itself whether the update of
     // another device is new.
     const { writers } = this.#actor;
-    const needsActive = this.#needsActive || isOfKey(profileOf(replica));
-    const others = needsActive ? writers.active() : writers.listedTo(user);
-    return [...others, ...seatsOf(replica), ...this.#held];
+    const needsActive = this.#needsActive || isOfKey(replica);
+    return [...needsActive ? writers.active() : writers.listedTo(user), ...seatsOf(replica)];
   }
 
   receiveCommits(): Reception {
@@ -322,13 +326,29 @@ export class SpaceFeed implements Holder {
       this.#isClientAhead = true;
       return;
     }
-    const { replica: own, user } = this.#client.author();
     const settled = byReplica(vector).flatMap(([replica, seq]) =>
-      (!isSeatOf(own, replica) && seq <= this.#actor.chosenSeq(replica) ? replica : []));
-    if (settled.length === 0 || this.#isOfGroup) return;
-    // The client may have got its rows before it used peers, so only the short list is certain.
-    const listed = new Set(this.#actor.writers.listedTo(user));
-    if (settled.some((replica) => !listed.has(replica))) this.#tellSettled();
+      (seq <= this.#actor.chosenSeq(replica) ? replica : []));
+    if (settled.length > 0 && this.#wouldMiss(settled, csn)) this.#tellSettled();
+  }
+
+  /** The client brings an update from a file, and this replica has brought it before. */
+  #noteSettled(replica: ReplicaId): void {
+    if (this.#held.includes(replica) || this.#held.length >= limits.vectorReplicasMax) return;
+    this.#held = [...this.#held, replica];
+    if (this.#wouldMiss([replica], 0)) this.#tellSettled();
+  }
+
+  /**
+   * True if a client with the commits up to `csn` would never hear that its updates of these
+   * replicas are committed. Its rows may have come with a list that lacked them, also in a bundle.
+   */
+  #wouldMiss(settled: readonly ReplicaId[], csn: number): boolean {
+    const { writers, replicas } = this.#actor;
+    if (this.#isOfGroup || writers.listedTo(null).length > replicas) return false;
+    const coming = csn === 0 ? 'trimmed' : this.#actor.entriesAfter(csn, Infinity);
+    const told = new Set(coming === 'trimmed'
+      ? this.#usualFor(this.#client.author()) : coming.map(({ id }) => id.replica));
+    return settled.some((replica) => !told.has(replica));
   }
 
   /**

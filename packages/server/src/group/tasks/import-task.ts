@@ -5,7 +5,7 @@
  */
 import { FILE_TABLE, FORM_TABLE, formEffect, formIn, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
-import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import { PARTNER_TABLE, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import { isMap } from '../../clients/rights.js';
 import { IMPORT_FORMAT } from '../../log/log-format.js';
 import { wasStopped } from '../../space/app-code.js';
@@ -155,6 +155,8 @@ function itemsOf(order: ImportOrder, actor: SpaceActor, { config: { app }, code 
     const { table, key, row } = item;
     // This server has none of the bytes that these rows speak of.
     if (table === FILE_TABLE && key !== undefined) continue;
+    // An older primary of a group exports these rows, which name commits of its own history.
+    if (table === PARTNER_TABLE && key !== undefined) continue;
     const ran = key === undefined && code.run({ what: 'import', space: actor.space, name: table }, () =>
       effectOfPlain(item, number, app.shapes.get(table), rules));
     if (ran && ran.kind === 'stopped') throw badLine(number, `has a row whose schema ${wasStopped(ran)}`);
