@@ -69,7 +69,8 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'retired-and-forgotten',
     what: 'the server forgets which updates of a replica are settled as soon as many other replicas have written',
-    breaks: 'updates are chosen in sequence',
+    breaks: 'an update is committed once',
+    faults: { burst: 5, programs: { runs: { everyMs: 1_000, activeMax: 1 } } },
     file: `${server}/space/ledger.ts`,
     find: 'if (oldest !== undefined) this.#retire(...oldest);',
     put: `if (oldest !== undefined) {
