@@ -190,6 +190,59 @@ describe.runIf(chromium !== undefined)('in Chromium with its devtools', () => {
     await expect.poll(() => again.evaluate(() => page.content())).toBe('doc(paragraph("last words"))');
   });
 
+  /** Puts HTML with a huge picture on the clipboard, as a mail program does. */
+  async function copyMail(tab: Awaited<ReturnType<typeof open>>, kind: 'png' | 'svg'): Promise<void> {
+    await tab.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    await tab.evaluate(async (isPng) => {
+      const canvas = Object.assign(document.createElement('canvas'), { width: 600, height: 600 });
+      const noise = new ImageData(600, 600);
+      for (let at = 0; at < noise.data.length; at += 60_000) crypto.getRandomValues(noise.data.subarray(at, at + 60_000));
+      canvas.getContext('2d')?.putImageData(noise, 0, 0);
+      const src = isPng ? canvas.toDataURL() : `data:image/svg+xml;base64,${'A'.repeat(1_500_000)}`;
+      const html = new Blob([`<p>like this <img alt="mail" src="${src}"></p><p>but green</p>`], { type: 'text/html' });
+      await navigator.clipboard.write([new ClipboardItem({ 'text/html': html, 'text/plain': new Blob(['like this'], { type: 'text/plain' }) })]);
+    }, kind === 'png');
+  }
+  const showsMail = (tab: Awaited<ReturnType<typeof open>>) =>
+    tab.waitForFunction(() => document.querySelector<HTMLImageElement>('img[alt="mail"]')?.naturalWidth === 600);
+
+  test('a paste that cannot be stored is taken back and reported, and the next keys change the selected words', async () => {
+    const space = `s${++spaces}`;
+    const [ann, bob] = [await open('ann', 'rich', space), await open('bob', 'rich', space)];
+    await ann.keyboard.type('Intro.\nPay 100 euros.');
+    await ann.evaluate(() => page.select('Intro.', true));
+    await copyMail(ann, 'svg');
+    await ann.keyboard.press('Control+V');
+    await expect.poll(() => ann.evaluate(() => page.reports)).toEqual([expect.stringContaining('too large')]);
+    await ann.keyboard.type('!');
+    await ann.evaluate(() => page.select('100'));
+    await ann.keyboard.type('250');
+    for (const tab of [ann, bob]) {
+      await expect.poll(() => tab.evaluate(() => page.content())).toBe('doc(paragraph("Intro.!"), paragraph("Pay 250 euros."))');
+    }
+  });
+
+  test('a picture in pasted HTML becomes a file, which follows when it is cut and pasted into another space', async () => {
+    const [first, second] = [`s${++spaces}`, `s${++spaces}`];
+    const ann = await open('ann', 'rich', first);
+    await copyMail(ann, 'png');
+    await ann.keyboard.press('Control+V');
+    await showsMail(await open('bob', 'rich', first));
+
+    // Cid has never had the bytes, except by looking at the first page.
+    const cid = await open('cid', 'rich', first);
+    await showsMail(cid);
+    for (const keys of ['Control+A', 'Control+X']) await cid.keyboard.press(keys);
+    await expect.poll(() => ann.evaluate(() => page.content())).toBe('doc(paragraph)');
+    await cid.goto(addressOf('cid', 'rich', second));
+    await cid.waitForFunction(() => typeof page === 'object');
+    await cid.keyboard.press('Control+V');
+    const dan = await open('dan', 'rich', second);
+    await showsMail(dan);
+    expect(await dan.evaluate(() => page.content())).toBe('doc(paragraph("like this ", image), paragraph("but green"))');
+    for (const tab of [ann, cid]) expect(await tab.evaluate(() => page.reports)).toEqual([]);
+  });
+
   test('a pasted picture becomes a file, and the other person sees it and the cursor', async () => {
     const space = `s${++spaces}`;
     const [ann, bob] = [await open('ann', 'rich', space), await open('bob', 'rich', space)];

@@ -64,6 +64,22 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     });
   });
 
+  test('a client of that build shows words that today\'s client has deleted and restored, and edits them', async () => {
+    const { as, facts, released } = await withServer();
+    const [oldPages, freshPages] = [await (await as('ann', { of: released })).pages(), await (await as('bob')).pages()];
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    const [old, fresh] = [released.openText(oldPages, 'write', 'rich'), today.openText(freshPages, 'write', 'rich')];
+    const [version, words] = [fresh.content(), old.toString()];
+    for (const [edit, shown] of [[() => fresh.splice(1, fresh.length - 1), '\n'], [() => fresh.restore(version), words]] as const) {
+      edit();
+      fresh.flush();
+      await expect.poll(() => old.toString(), WAIT).toBe(shown);
+    }
+    await editRich(oldPages, (view) => view.dispatch(view.state.tr.insertText('old ', rangeOf(view, 'beans')[0])), released);
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    expect(JSON.stringify(shownBy(freshPages).rich)).toBe(JSON.stringify(facts.onServer.rich).replace('the beans', 'the old beans'));
+  });
+
   test('a client of that build and today\'s client edit one text and one list at the same time', async () => {
     const { as, facts, released } = await withServer();
     const [old, fresh] = [await as('ann', { of: released }), await as('bob')];

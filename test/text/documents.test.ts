@@ -101,9 +101,16 @@ describe('a document without an editor', () => {
     expect(stored(bob).toString()).toBe('doc(heading("The line"), paragraph("A second one, and more"), paragraph("End"))');
   });
 
+  it('gets the blocks that the schema demands', async () => {
+    const item = schema.nodes['list_item']?.create(null, node('code_block', 'x'));
+    const [, bob] = await pair(schema.topNodeType.create(null, schema.nodes['bullet_list']?.create(null, item)));
+    stored(bob).check();
+    expect(stored(bob).textContent).toBe('x');
+  });
+
   it('is refused if it is none, or if its base is from another text', async () => {
     const [ann] = await pair(paragraphs('Fine'));
-    for (const doc of [rich.toJSON() as Node, node('paragraph'), schema.topNodeType.create(), undefined as never]) {
+    for (const doc of [rich.toJSON() as Node, node('paragraph'), undefined as never]) {
       expect(() => setDoc(ann.text, doc)).toThrow(failing('bad-argument'));
     }
     expect(() => setDoc(openText(ann.space, 'write', 'other'), rich, { base: ann.text.content() })).toThrow(failing('bad-argument'));

@@ -3,8 +3,9 @@
  * tables. The editor often does not take over the changes of others, as while its user types.
  */
 import type { ReadTx } from '@oxbow/sdk/model';
-import { textOf, type TextEdit } from '@oxbow/sdk/text';
+import { textOf, type TextContent, type TextEdit } from '@oxbow/sdk/text';
 import type { Watch } from '@oxbow/sdk/watch';
+import { restore } from '../../../packages/sdk/src/features/text/machine/restore.js';
 import { prefixOf } from '../../../packages/sdk/src/features/text/machine/rows.js';
 import { INHERITED, TextEditor } from '../../../packages/sdk/src/features/text/machine/text-editor.js';
 import { ChangedRows } from '../../../packages/sdk/src/features/watch/machine/changed-rows.js';
@@ -36,6 +37,8 @@ export class Typist {
   /** What the user sees. It changes only by keystrokes, and by what the editor is told. */
   #screen: string;
   #cursor = 0;
+  /** An earlier state, which the user restores now and then. */
+  #version: { readonly content: TextContent; readonly screen: string } | undefined;
 
   constructor(client: string, space: Shown, random: Random) {
     this.#client = client;
@@ -66,6 +69,12 @@ export class Typist {
       editor.insert(from, text, INHERITED);
       this.#screen = this.#screen.slice(0, from) + text + this.#screen.slice(at);
       this.#cursor = from + text.length;
+    }
+    if (random.chance(0.1)) {
+      const present = { content: editor.shown.content(), screen: this.#screen };
+      restore(editor, (this.#version ?? present).content);
+      this.#screen = (this.#version ?? present).screen;
+      this.#version = present;
     }
     const edit = editor.write();
     return edit && { name: 'write', args: { ...edit, wish: random.uint32() } };

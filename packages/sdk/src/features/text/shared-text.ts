@@ -110,8 +110,7 @@ export class SharedText {
 
   /** What the text shows, with its blocks and marks, as `contentOf` reads it from rows. */
   content(): TextContent {
-    return this.editor.shown.spans(0, this.length).map(({ node, offset, piece, marks }) =>
-      ({ id: idAt(bunchOf(node.id), offset), piece, ...(marks && { marks }) }));
+    return this.editor.shown.content();
   }
 
   slice(from: number, to: number): string {

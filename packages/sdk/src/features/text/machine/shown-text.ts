@@ -7,7 +7,7 @@ import { sameValue } from '../../../model/index.js';
 import { changesBetween, type TextChange, type TextRange, type TextUpdate } from './changes.js';
 import { RowNode, RowTree } from './row-tree.js';
 import { bunchOf, HEAD, idAt, offsetOf, partsBetween, plainOf, sizeOf } from './rows.js';
-import type { CharId, Marks, Piece, TextRow, TextRows } from './rows.js';
+import type { CharId, Marks, Piece, TextContent, TextRow, TextRows } from './rows.js';
 
 export type RowLookup = (id: CharId) => TextRow | undefined;
 
@@ -112,6 +112,11 @@ export class ShownText implements TextRows {
       }
     }
     return spans;
+  }
+
+  content(): TextContent {
+    return this.spans(0, this.length).map(({ node, offset, piece, marks }) =>
+      ({ id: idAt(bunchOf(node.id), offset), piece, ...(marks && { marks }) }));
   }
 
   slice(from: number, to: number): string {

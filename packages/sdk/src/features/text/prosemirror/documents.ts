@@ -1,7 +1,7 @@
 /** Reads and writes a rich text without an editor. Nothing here needs a DOM. */
 import type { Node, Schema } from 'prosemirror-model';
 import { StepMap } from 'prosemirror-transform';
-import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { OxbowError } from '../../../protocol/index.js';
 import { isContent } from '../machine/restore.js';
 import type { Marks, Piece, TextContent } from '../machine/rows.js';
 import type { SharedText } from '../shared-text.js';
@@ -64,23 +64,17 @@ export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {})
   mustBeDoc(doc, 'setDoc');
   const { base = text.content() } = options;
   const before = docOf(base, doc.type.schema);
-  if (before.eq(doc)) return;
+  // Parsers make documents that break the schema, such as a list item that begins with code.
+  const now = docOf(contentOfDoc(doc), doc.type.schema);
+  if (before.eq(now)) return;
   text.edit(() => text.editor.editVersion(base, (editor) => {
     writeRepairs(editor, before);
-    writeChange(editor, before, doc, new StepMap([0, before.content.size, doc.content.size]));
+    writeChange(editor, before, now, new StepMap([0, before.content.size, now.content.size]));
   }));
 }
 
 function mustBeDoc(doc: Node, call: string): void {
   const { type }: Partial<Node> = Object(doc);
-  try {
-    if (type === undefined || type !== type.schema?.topNodeType) throw new Error('it is no top node');
-    doc.check();
-  } catch (cause) {
-    throw new OxbowError(
-      'bad-argument',
-      `${call} takes a valid document, such as schema.nodeFromJSON(json): ${errorMessage(cause)}.`,
-      { cause },
-    );
-  }
+  if (type !== undefined && type === type.schema?.topNodeType) return;
+  throw new OxbowError('bad-argument', `${call} takes a whole document, such as schema.nodeFromJSON(json).`);
 }

@@ -42,7 +42,7 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
     state: {
       init: () => DecorationSet.empty,
       apply: (tr, cursors) => {
-        if (tr.docChanged && tr.getMeta(key) === undefined) shared.made.set(tr.doc, tr);
+        if (tr.doc !== tr.before && tr.getMeta(key) === undefined) shared.made.set(tr.doc, tr);
         return tr.getMeta(key) ?? cursors.map(tr.mapping, tr.doc);
       },
     },
