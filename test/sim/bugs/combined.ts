@@ -124,6 +124,7 @@ const bugs: readonly CombinedBug[] = [
     what: 'the clock of the guest decides whether an invitation has expired',
     breaks: "the server's clock decides when an invitation ends",
     features: ['workspaces'],
+    faults: { servers: { wallJumpEveryMs: 0 } },
     file: invitations,
     find: 'invitation.endsAt <= serverNow',
     put: 'invitation.endsAt <= tx.now',

@@ -8,7 +8,7 @@ export const ROLES = { admin: 'manage', editor: 'rw', viewer: 'r' } as const;
 export type Role = keyof typeof ROLES;
 
 /** Invitations last so briefly that some of them expire during a run. */
-export const INVITATION_MS = 2_000;
+export const INVITATION_MS = 1_200;
 const DAY_MS = 86_400_000;
 
 export const FOUNDER = 'staff1';

@@ -11,10 +11,6 @@ import { CONTENT_SPACE, FOUNDER, INVITATION_MS, MEMBERS_SPACE, STAFF, type Role 
 const BY_INVITATION = 'a stranger joins a workspace only by a valid invitation, which is then used up';
 const BY_MANAGER = 'only a manager changes the members and invitations of a workspace';
 const SERVER_CLOCK = "the server's clock decides when an invitation ends";
-/** How far the clock of a server may be from the time of its commits. Devices are an hour off. */
-const SERVER_SKEW_MS = 600_000;
-/** The clock of a server may run a little slowly. */
-const DRIFT_MS = 500;
 
 interface Roster {
   readonly roles: ReadonlyMap<string, Role>;
@@ -26,18 +22,15 @@ export class WorkspaceChecks {
   readonly #setting: Setting;
   /** The event of the world in which each commit was chosen. */
   readonly #events = new Map<CommitEntry, number>();
-  /** When each invitation was last committed, in virtual ms. */
-  readonly #createdMs = new Map<string, number>();
-  /** By user and invitation: when the user first tried to accept it. */
-  readonly #triedMs = new Map<string, number>();
+  /** The users and invitations that they have tried to accept, each pair as one text. */
+  readonly #tried = new Set<string>();
 
   constructor(setting: Setting) {
     this.#setting = setting;
   }
 
   tried(user: string, invitation: string): void {
-    const key = `${user} ${invitation}`;
-    if (!this.#triedMs.has(key)) this.#triedMs.set(key, this.#setting.world.now);
+    this.#tried.add(`${user} ${invitation}`);
   }
 
   roleOf(user: string): Role | undefined {
@@ -78,32 +71,27 @@ export class WorkspaceChecks {
       if (author !== FOUNDER || changed.join() !== FOUNDER) fail(BY_INVITATION);
     } else if (!before.roles.has(author)) {
       const [used, ...others] = deleted;
-      const triedMs = this.#triedMs.get(`${author} ${used?.id}`);
+      const hasLink = this.#tried.has(`${author} ${used?.id}`);
       const isOnlyChange = changed.join() === author && others.length + created.length === 0;
-      if (used === undefined || triedMs === undefined || !isOnlyChange || after.roles.get(author) !== used.role) return fail(BY_INVITATION);
-      if (this.#hadEnded(used.id, triedMs)) fail(SERVER_CLOCK);
+      if (used === undefined || !hasLink || !isOnlyChange || after.roles.get(author) !== used.role) return fail(BY_INVITATION);
+      if (this.#hasExactDates && entry.at >= used.endsAt) fail(SERVER_CLOCK);
       this.counts['joined a workspace'] += 1;
     } else {
       if (before.roles.get(author) !== 'admin' || changed.includes(author)) fail(BY_MANAGER);
       if (changed.some((user) => !before.roles.has(user))) fail(BY_INVITATION);
       this.counts['changed in a workspace'] += changed.length;
     }
-    for (const { id, endsAt } of created) {
-      this.#createdMs.set(id, this.#setting.world.now);
-      const isDated = !this.#setting.swarm.servers.hasClocks;
-      if (isDated && Math.abs(endsAt - entry.at) > SERVER_SKEW_MS) fail(SERVER_CLOCK);
-    }
+    if (this.#hasExactDates && created.some(({ endsAt }) => Math.abs(endsAt - entry.at - INVITATION_MS) > 1)) fail(SERVER_CLOCK);
     if (![...after.roles.values()].includes('admin')) fail('a workspace keeps a manager');
     if ([...after.invitations.values()].some(({ by }) => after.roles.get(by ?? '') !== 'admin')) {
       fail('the invitations of a manager end with that role');
     }
   }
 
-  /** Several servers, or a clock that is set, do not tell the age of an invitation. */
-  #hadEnded(invitation: string, atMs: number): boolean {
-    const { count, wallJumpEveryMs } = this.#setting.swarm.servers;
-    const endedMs = (this.#createdMs.get(invitation) ?? Infinity) + INVITATION_MS;
-    return count === 1 && wallJumpEveryMs === 0 && atMs > endedMs + DRIFT_MS;
+  /** True if the date of a commit is what the server's clock said when it ran the update. */
+  get #hasExactDates(): boolean {
+    const { count, wallJumpEveryMs, hasClocks } = this.#setting.swarm.servers;
+    return count === 1 && wallJumpEveryMs === 0 && !hasClocks;
   }
 
   /** A slot does not say in which order the commits of different spaces were made. */

@@ -5,7 +5,7 @@ import { STAFF } from './app.js';
 import { WorkspaceChecks } from './checks.js';
 import { StaffDevice } from './staff-device.js';
 
-const ACT_EVERY_MS = 400;
+const ACT_EVERY_MS = 250;
 const CRASH_EVERY_MS = 8_000;
 const OFFLINE_EVERY_MS = 6_000;
 const RESTED_MS = 120_000;
