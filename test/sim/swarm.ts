@@ -1200,8 +1200,8 @@ export function payloadBytesMaxOf(
   const filesBytes = 1_024 * (uploads?.contents ?? 0);
   // A commit of a lock may write a row for each ticket.
   const ticketsBytes = backends && features ? 12 * 1_024 : 0;
-  // An edit may write a row for each character that it deletes.
-  const textBytes = text ? 16 * 1_024 : 0;
+  // An edit may write a row for each character that it deletes, and a restore may write all rows.
+  const textBytes = text ? 48 * 1_024 : 0;
   return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes + ticketsBytes + textBytes;
 }
 

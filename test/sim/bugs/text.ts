@@ -30,6 +30,14 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
     put: 'return part !== undefined;',
   },
   {
+    name: 'deletion-skips-missing-characters',
+    what: 'a deletion of characters that have not arrived is committed without effect on them',
+    breaks: 'an applied edit names only characters that the text has',
+    file: `${text}/apply.ts`,
+    find: 'if (missing !== undefined) return',
+    put: 'if (missing !== undefined && isInsert(op)) return',
+  },
+  {
     name: 'editor-keeps-refused-words',
     what: 'an editor goes on showing an edit that its replica has rejected',
     breaks: 'an editor shows the text of its replica',
