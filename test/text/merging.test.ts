@@ -112,6 +112,7 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
       'a row stays whole when both add a first column', table(['a']), [behind('a'), run(addColumnBefore)], [behind('a'), run(addColumnBefore)],
       'table(row(cell(paragraph()) cell(paragraph()) cell(paragraph(a))))',
     ],
+    ['a link covers what is typed inside it', p('manal'), [select('manal'), link], [behind('man'), type('u')], 'paragraph(manual~link/x)'],
     ['a link does not cover what is typed behind it', p('manual'), [select('manual'), link], [behind('manual'), type('!')], 'paragraph(manual~link/x !)'],
   ])('%s', async (_name, block, anns, bobs, merged) => {
     const { team, ann, bob, act, expectAll } = await page(block);
@@ -147,6 +148,17 @@ describe('undo', () => {
     act(ann, run(redo));
     team.sync([0, 1]);
     expectAll('paragraph(Agenda) paragraph(First!) paragraph(OthBOBer)');
+  });
+
+  it('leaves an attribute that another person has changed on the same block', async () => {
+    const { team, ann, bob, act, expectAll } = await page(p('plan'));
+    act(ann, behind('plan'), heading);
+    team.sync([0, 1]);
+    act(bob, behind('plan'), set(0, 'align', 'right'));
+    team.sync([1, 0]);
+    act(ann, run(undo));
+    team.sync([0, 1]);
+    expectAll('paragraph:right(plan)');
   });
 
   it('leaves a table in which another person has typed, with all cells of that row', async () => {

@@ -1,11 +1,11 @@
 /** What people do in a wiki page, as commands of the real editor. */
 import { chainCommands, deleteSelection, joinBackward, setBlockType, splitBlock, toggleMark, wrapIn } from 'prosemirror-commands';
-import type { Attrs, NodeType } from 'prosemirror-model';
+import { Fragment, Slice, type Attrs, type Node, type NodeType } from 'prosemirror-model';
 import { liftListItem, sinkListItem, splitListItem, wrapInList } from 'prosemirror-schema-list';
 import { Selection, type Command, type Transaction } from 'prosemirror-state';
 import { addColumnAfter, addColumnBefore, addRowAfter, addRowBefore, deleteColumn, deleteRow, fixTables } from 'prosemirror-tables';
 import type { Team } from './teams.js';
-import { wikiSchema } from './wiki-schema.js';
+import { wikiNode, wikiSchema } from './wiki-schema.js';
 
 export interface Action {
   readonly name: string;
@@ -48,6 +48,10 @@ const deleting = (...names: string[]): Command =>
 const marking = (name: string, attrs: Attrs): Command =>
   doing((tr) => tr.addMark(tr.selection.from, tr.selection.to, wikiSchema.mark(name, attrs)));
 
+/** `open`: how many nodes are cut open at both ends, as in a selection that was copied. */
+const pasting = (open: number, ...nodes: Node[]): Command =>
+  doing((tr) => tr.replaceSelection(new Slice(Fragment.from(nodes), open, open)));
+
 /** After Enter at the start of a block, people go up into the new one. */
 const up: Command = doing((tr) => {
   const above = Selection.findFrom(tr.doc.resolve(tr.selection.$from.before()), -1, true);
@@ -75,6 +79,8 @@ export const ACTIONS: readonly Action[] = [
   { name: 'press Backspace', removes: true, commands: () => [joinBackward] },
   { name: 'delete', selects: true, removes: true, commands: () => [deleteSelection] },
   { name: 'type over', selects: true, removes: true, commands: (word) => [typing(word())] },
+  { name: 'paste paragraphs', selects: true, removes: true, commands: (word) => [pasting(1, wikiNode('paragraph', word()), wikiNode('heading', word()), wikiNode('paragraph', word()))] },
+  { name: 'paste tasks', removes: true, commands: (word) => [pasting(3, wikiNode('tasks', ...[word(), word()].map((one) => wikiNode('task', wikiNode('paragraph', one)))))] },
   { name: 'delete the task', removes: true, commands: () => [deleting('task')] },
   { name: 'delete the block', removes: true, commands: () => [deleting('paragraph', 'heading')] },
   { name: 'make a heading', commands: () => [setBlockType(typeOf('heading'), { level: 2 })] },

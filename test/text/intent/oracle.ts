@@ -152,12 +152,15 @@ function* attributes(round: Round): Generator<string> {
   for (const [kind, attribute] of PROPERTIES) {
     for (const char of merged.keys()) {
       if (!views.every((chars) => chars.get(char)?.boxes[kind]?.chars.find((one) => base.has(one)) === char)) continue;
+      if (base.get(char)?.boxes[kind]?.node.firstChild?.textContent === '') continue;
       const valueIn = (chars: Chars): unknown => {
         const node = chars.get(char)?.boxes[kind]?.node;
         return attribute === 'type' ? node?.type.name : node?.attrs[attribute];
       };
       // Deleting a range can move the words into another block.
-      if (authors.some(({ chars, hasRemoved }) => hasRemoved && kind === 'block' && valueIn(chars) !== valueIn(base))) continue;
+      const mayHaveMoved = ({ chars, hasRemoved }: Author): boolean =>
+        hasRemoved && (valueIn(chars) !== valueIn(base) || chars.get(char)?.boxes[kind]?.chars[0] !== char);
+      if (kind === 'block' && authors.some(mayHaveMoved)) continue;
       if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }

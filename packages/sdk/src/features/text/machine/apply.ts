@@ -6,10 +6,10 @@ import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
 import { dropBlock, place, replaceAtom, reviveBlock } from './blocks.js';
 import { isInsert } from './edit.js';
-import type { Insert, MarksChange, Operation, Revive } from './edit.js';
+import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
   bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
-  ROW_CHARS_MAX, rowOf, rowsBehind, shownIn, sizeOf, withLineFeeds,
+  ROW_CHARS_MAX, rowOf, rowsBehind, rowsUpTo, shownIn, sizeOf, withLineFeeds,
 } from './rows.js';
 import type { Attrs, CharId, Marks, Piece, Run, TextRow, TextRows } from './rows.js';
 
@@ -84,13 +84,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   } else if ('set' in op) {
     eachRow(rows, op.id, 1, (row) => replaceAtom(rows, row, op));
   } else if ('count' in op) {
-    eachRow(rows, op.id, op.count, (row, from, to) => {
-      const marks = changed(row.marks, op.marks);
-      if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
-      const [left] = split(rows, row, to);
-      const [, middle = left] = split(rows, left, from);
-      rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
-    });
+    format(rows, op);
   } else {
     revive(rows, op);
   }
@@ -114,6 +108,27 @@ function missingIn(rows: TextRows, op: Operation): CharId | undefined {
     end = offsetOf(row.id);
   }
   return undefined;
+}
+
+function format(rows: TextRows, op: Format): void {
+  const end = offsetOf(op.id) + op.count;
+  eachRow(rows, op.id, op.count, (row, from, to) => {
+    const marks = changed(row.marks, op.marks);
+    if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
+    const [left] = split(rows, row, to);
+    const [, middle = left] = split(rows, left, from);
+    rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
+
+    // What others have typed inside the range follows its left side, as if it had come later.
+    const next = op.before !== undefined && to < end ? idAt(bunchOf(op.id), to) : op.before;
+    for (const between of rowsUpTo(rows, middle, next) ?? []) {
+      if (isMarker(between.parts[0])) break;
+      const followed = Object.entries(op.marks)
+        .filter(([name]) => sameValue(between.marks?.[name], row.marks?.[name]));
+      const own = changed(between.marks, Object.fromEntries(followed));
+      if (shownIn(between) > 0) rows.put(rowOf(between.id, between.parts, between.next, own));
+    }
+  });
 }
 
 function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {

@@ -9,7 +9,7 @@
  */
 import { sameValue } from '../../../model/index.js';
 import type { Drop, Insert, Line, Replace } from './edit.js';
-import { HEAD, isMarker, rowOf, rowsBehind, shownIn } from './rows.js';
+import { HEAD, isMarker, rowOf, rowsBehind, rowsUpTo, shownIn } from './rows.js';
 import type {
   Atom, BlockMarker, CharId, NodeSpec, Piece, Remains, TextRow, TextRows,
 } from './rows.js';
@@ -130,15 +130,8 @@ function reopenBlock(rows: TextRows, id: CharId): void {
  * The row of the marker that now begins the block of the character `first`. For the author that was
  * `start`, but others may have typed whole lines in front of the character.
  */
-function markerOf(rows: TextRows, start: TextRow, first: CharId | null | undefined): TextRow {
-  const end = typeof first === 'string' ? rows.last(first) : undefined;
-  let found = start;
-  for (const row of end === undefined ? [] : rowsBehind(rows, start)) {
-    if (row.id === end?.id) return found;
-    if (isMarker(row.parts[0])) found = row;
-  }
-  return start;
-}
+const markerOf = (rows: TextRows, start: TextRow, first: CharId | null | undefined): TextRow =>
+  rowsUpTo(rows, start, first)?.findLast(({ parts }) => isMarker(parts[0])) ?? start;
 
 /**
  * The author has typed a line at the start of a block, and ends it with the marker `add`. The old
@@ -190,18 +183,14 @@ function divide(
  * The author has changed attributes of nodes that the marker in `target` opened. If others have put
  * blocks in front of it meanwhile, one of those opens the nodes now, and must get the change.
  */
-function updateOpeners(rows: TextRows, target: TextRow, { was, set, after }: Replace): void {
+function updateOpeners(rows: TextRows, target: TextRow, op: Replace): void {
+  const { id, was, set, after } = op;
   const [now] = target.parts;
   if (!isMarker(was) || !isMarker(set) || !isMarker(now) || now.keep <= was.keep) return;
   const start = typeof after === 'string' ? rows.last(after) : rows.get(HEAD);
-  const between: TextRow[] = [];
-  for (const row of start === undefined ? [] : rowsBehind(rows, start)) {
-    between.unshift(row);
-    if (row.id === target.id) break;
-  }
-  if (between.shift()?.id !== target.id) return;
+  const between = start && rowsUpTo(rows, start, id);
   let shared = Math.min(now.keep, sharedTypes(was, set));
-  for (const row of between) {
+  for (const row of between?.reverse() ?? []) {
     const [marker] = row.parts;
     if (!isMarker(marker)) continue;
     const block = marker.block.map((node, depth) => (was.keep <= depth && depth < shared

@@ -55,6 +55,8 @@ export interface Format {
   readonly id: CharId;
   readonly count: number;
   readonly marks: MarksChange;
+  /** The next character that the author has changed with these, or null if they were the last. */
+  readonly before?: CharId | null;
 }
 
 /** Changes a marker or an inline node, as when a paragraph becomes a heading. */

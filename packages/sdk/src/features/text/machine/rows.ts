@@ -144,6 +144,20 @@ export function* rowsBehind(rows: TextRows, start: TextRow): Generator<TextRow> 
   }
 }
 
+/** The rows between `start` and the row of a later character. Undefined if that is not ahead. */
+export function rowsUpTo(
+  rows: TextRows, start: TextRow, id: CharId | null | undefined,
+): TextRow[] | undefined {
+  const end = typeof id === 'string' ? rows.last(id) : undefined;
+  if (end === undefined || end.id === start.id) return undefined;
+  const between: TextRow[] = [];
+  for (const row of rowsBehind(rows, start)) {
+    if (row.id === end.id) return between;
+    between.push(row);
+  }
+  return undefined;
+}
+
 /** The offset after the row's last character. */
 export function endOf({ id, parts }: TextRow): number {
   let end = offsetOf(id);

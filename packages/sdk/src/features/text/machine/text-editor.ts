@@ -68,6 +68,8 @@ export class TextEditor<R> {
   readonly #deleted = new DeletedChars();
   /** The next offset of each own bunch. */
   readonly #ends = new Map<string, number>();
+  /** For own bunches that were typed at the start of a block: the character that was there. */
+  readonly #oldStarts = new Map<string, CharId>();
   #bunchCount = 0;
   /** Set while the replica has no rows of the text. */
   #unborn: { readonly initial: InitialText | undefined } | undefined;
@@ -213,7 +215,10 @@ export class TextEditor<R> {
   }
 
   format(from: number, to: number, marks: MarksChange): void {
-    for (const range of rangesOf(this.shown.spans(from, to))) this.#run({ ...range, marks });
+    const ranges = rangesOf(this.shown.spans(from, to));
+    ranges.forEach((range, at) => {
+      this.#run({ ...range, marks, before: ranges[at + 1]?.id ?? null });
+    });
   }
 
   replaceAtom(at: number, set: Atom, isRepair = false): void {
@@ -285,10 +290,12 @@ export class TextEditor<R> {
       && idAt(bunchOf(last.id), offsetOf(last.id) + last.add.length) === id) {
       return this.#run({ id, add, after }, { ...last, add: last.add + add });
     }
+    const start = wants && isMarker(left?.piece) ? this.#firstAt(at) : undefined;
+    if (start !== undefined) this.#oldStarts.set(bunch, start.before);
     const block = wants && left && blockOf(left.node);
     this.#run({
       id, add, after, ...(marks && { marks }), ...(wants && { wants }), ...place,
-      ...(wants && isMarker(left?.piece) && this.#firstAt(at)),
+      ...start,
       ...(block && { block: block.id }),
       ...(seen !== null && seen !== after && { seen }),
     });
@@ -300,14 +307,14 @@ export class TextEditor<R> {
     return first === undefined || isMarker(first.piece) ? undefined : { before: idOf(first) };
   }
 
-  /** Names the marker of the block, if this editor has typed all from there in front of `next`. */
+  /** Names the marker of the block, if that began with `next` until this editor typed there. */
   #lineUpTo(at: number, next: Span): Pick<Insert, 'line'> {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    let isTypedInFront = false;
     for (let node = left?.node; node !== undefined; node = node.previous) {
       const [was] = node.row.parts;
-      if (isMarker(was)) return { line: { id: node.id, was } };
-      const bunch = bunchOf(node.id);
-      if (node.shown > 0 && (!this.#ends.has(bunch) || bunch === bunchOf(next.node.id))) break;
+      if (isMarker(was)) return isTypedInFront ? { line: { id: node.id, was } } : {};
+      isTypedInFront ||= this.#oldStarts.get(bunchOf(node.id)) === idOf(next);
     }
     return {};
   }

@@ -7,11 +7,12 @@
  * user's steps are exchanged for ones that do the same, and whose inverses fall into parts when
  * they are mapped over an insertion. Undo and redo thus remain the editor's own commands.
  */
-import { Slice, type Node } from 'prosemirror-model';
+import { Fragment, Slice, type Node } from 'prosemirror-model';
 import type { Transaction } from 'prosemirror-state';
 import {
   Mapping, ReplaceAroundStep, ReplaceStep, Step, StepMap, StepResult, type Mappable,
 } from 'prosemirror-transform';
+import { sameValue } from '../../../model/index.js';
 import type { TextRange } from '../machine/changes.js';
 import { isCell } from './tokens.js';
 
@@ -47,9 +48,12 @@ export function misleadsHistory(tr: Transaction, last: Transaction | undefined):
 const sparing = (step: ReplaceStep): SparingStep =>
   new SparingStep(step.from, step.to, step.slice, isStructure(step));
 
-const sparingAround = (step: ReplaceAroundStep): SparingAroundStep => new SparingAroundStep(
-  step.from, step.to, step.gapFrom, step.gapTo, step.slice, step.insert, isStructure(step),
-);
+function sparingAround(step: ReplaceAroundStep, expected?: Node): SparingAroundStep {
+  const { from, to, gapFrom, gapTo, slice, insert } = step;
+  const own = new SparingAroundStep(from, to, gapFrom, gapTo, slice, insert, isStructure(step));
+  own.expected = expected;
+  return own;
+}
 
 /** Such a step fails rather than delete content. The field is not in ProseMirror's types. */
 const isStructure = (step: Step): boolean => Object(step).structure === true;
@@ -76,10 +80,27 @@ class SparingStep extends ReplaceStep {
   }
 }
 
-/** Pasting blocks into a paragraph can be such a step, whose gap is the rest of the paragraph. */
+/** Wraps or unwraps blocks, changes the markup of a node, or pastes blocks into a paragraph. */
 class SparingAroundStep extends ReplaceAroundStep {
+  /** For the inverse of a change of markup: the node as the user's step has left it. */
+  expected: Node | undefined;
+
+  /** Leaves the attributes that others have changed since the user's step. */
+  override apply(doc: Node): StepResult {
+    const { expected, from, to, gapFrom, gapTo } = this;
+    const [now, target] = [expected && doc.nodeAt(from), this.slice.content.firstChild];
+    if (!expected || !now || !target || now.sameMarkup(expected)) return super.apply(doc);
+    const changed = Object.entries(now.attrs)
+      .filter(([name, value]) => !sameValue(value, expected.attrs[name]));
+    const attrs = { ...target.attrs, ...Object.fromEntries(changed) };
+    const slice = new Slice(Fragment.from(target.type.create(attrs, null, target.marks)), 0, 0);
+    return new ReplaceAroundStep(from, to, gapFrom, gapTo, slice, 1, true).apply(doc);
+  }
+
   override invert(doc: Node): ReplaceAroundStep {
-    return sparingAround(super.invert(doc));
+    const isMarkup = this.gapFrom === this.from + 1 && this.gapTo === this.to - 1
+      && this.insert === 1 && this.slice.size === 2 && this.slice.openStart === 0;
+    return sparingAround(super.invert(doc), isMarkup ? this.slice.content.child(0) : undefined);
   }
 
   override map(mapping: Mappable): ReplaceAroundStep | null {
@@ -88,7 +109,7 @@ class SparingAroundStep extends ReplaceAroundStep {
     const own = [{ from: this.from, to: this.gapFrom }, { from: this.gapTo, to: this.to }]
       .flatMap((range) => remainsOf(range, mapping));
     const deleted = mapped.to - mapped.from - (mapped.gapTo - mapped.gapFrom);
-    if (isStructure(this) || deleted <= sizeOf(own)) return sparingAround(mapped);
+    if (isStructure(this) || deleted <= sizeOf(own)) return sparingAround(mapped, this.expected);
     const parts = new PartsStep((doc) => own.flatMap((range) => contentIn(doc, range)));
     // reason: as in `SparingStep`.
     return parts as Step as ReplaceAroundStep;
