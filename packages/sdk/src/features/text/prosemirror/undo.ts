@@ -75,8 +75,9 @@ class SparingStep extends ReplaceStep {
     const own = remainsOf(this, mapping);
     const isAlone = sizeOf(own) === around.to - around.from;
     if (isAlone) return sparing(mapped);
+    const parts = new PartsStep((doc) => partsOf(doc, mapped, own, around), [this.slice.size]);
     // reason: the history takes any step, and only the types of the subclass ask for this kind.
-    return new PartsStep((doc) => partsOf(doc, mapped, own, around)) as Step as ReplaceStep;
+    return parts as Step as ReplaceStep;
   }
 }
 
@@ -110,7 +111,8 @@ class SparingAroundStep extends ReplaceAroundStep {
       .flatMap((range) => remainsOf(range, mapping));
     const deleted = mapped.to - mapped.from - (mapped.gapTo - mapped.gapFrom);
     if (isStructure(this) || deleted <= sizeOf(own)) return sparingAround(mapped, this.expected);
-    const parts = new PartsStep((doc) => own.flatMap((range) => contentIn(doc, range)));
+    const sizes = [this.insert, this.slice.size - this.insert];
+    const parts = new PartsStep((doc) => own.flatMap((range) => contentIn(doc, range)), sizes);
     // reason: as in `SparingStep`.
     return parts as Step as ReplaceAroundStep;
   }
@@ -127,7 +129,7 @@ function remainsOf({ from, to }: TextRange, mapping: Mappable): TextRange[] {
   for (let old = from; old < to; old++) {
     const { pos, deleted } = mapping.mapResult(old, 1);
     const last = ranges.at(-1);
-    if (deleted || pos < (last?.to ?? 0)) continue;
+    if (deleted || pos < (last?.to ?? 0) || mapping.map(old + 1, -1) !== pos + 1) continue;
     if (last?.to === pos) last.to++;
     else ranges.push({ from: pos, to: pos + 1 });
   }
@@ -197,6 +199,23 @@ function contentIn(doc: Node, { from, to }: TextRange): ReplaceStep[] {
   return steps;
 }
 
+/**
+ * The history assumes that an undo puts back what the step had deleted, and asks the map where each
+ * position of that content is now. If it is not back, the usual answer would point at other words.
+ */
+class LossyMap extends StepMap {
+  readonly #start: number;
+
+  constructor(ranges: readonly number[]) {
+    super(ranges);
+    this.#start = ranges[0] ?? 0;
+  }
+
+  recover(): number {
+    return this.#start;
+  }
+}
+
 type Plan = readonly Step[] | ((doc: Node) => readonly Step[]);
 
 /**
@@ -205,12 +224,15 @@ type Plan = readonly Step[] | ((doc: Node) => readonly Step[]);
  */
 class PartsStep extends Step {
   readonly #plan: Plan;
+  /** How much the undone step has deleted in each of its ranges. */
+  readonly #sizes: readonly number[];
   /** The parts that were applied, and the document that each has changed. */
   #done: { readonly part: ReplaceStep; readonly doc: Node }[] = [];
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, sizes: readonly number[]) {
     super();
     this.#plan = plan;
+    this.#sizes = sizes;
   }
 
   apply(before: Node): StepResult {
@@ -228,7 +250,10 @@ class PartsStep extends Step {
 
   override getMap(): StepMap {
     const parts = this.#done.map(({ part }) => part);
-    return new StepMap(parts.flatMap(({ from, to, slice }) => [from, to - from, slice.size]));
+    const ranges = parts.flatMap(({ from, to, slice }) => [from, to - from, slice.size]);
+    const isRestored = this.#sizes
+      .every((size, at) => size === 0 || parts[at]?.slice.size === size);
+    return isRestored ? new StepMap(ranges) : new LossyMap(ranges);
   }
 
   invert(): Step {
@@ -238,13 +263,13 @@ class PartsStep extends Step {
       shift += slice.size - (to - from);
       return inverse;
     });
-    return new PartsStep(inverses);
+    return new PartsStep(inverses, inverses.map(({ slice }) => slice.size));
   }
 
   map(mapping: Mappable): Step | null {
     // The history maps only inverses, whose parts are fixed.
     if (typeof this.#plan === 'function') return null;
-    return new PartsStep(this.#plan.flatMap((part) => part.map(mapping) ?? []));
+    return new PartsStep(this.#plan.flatMap((part) => part.map(mapping) ?? []), this.#sizes);
   }
 
   toJSON(): unknown {
