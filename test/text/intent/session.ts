@@ -4,6 +4,7 @@
  */
 import type { Node } from 'prosemirror-model';
 import { TextSelection } from 'prosemirror-state';
+import { cellAround } from 'prosemirror-tables';
 import type { EditorView } from 'prosemirror-view';
 import { Random } from '../../sim/world/random.js';
 import { ACTIONS } from './actions.js';
@@ -100,7 +101,10 @@ function select(view: EditorView, random: Random, focus: number, isRange: boolea
   const from = start + Math.round(size * random.pick([0, 1, random.unit()]));
   const length = random.int(1, 8);
   const $to = doc.resolve(Math.min(from + (isRange ? length : 0), doc.content.size));
-  view.dispatch(tr.setSelection(TextSelection.between(doc.resolve(from), $to)));
+  const range = TextSelection.between(doc.resolve(from), $to);
+  // Dragging out of a cell or into one selects whole cells, which the commands for tables cover.
+  const isAcrossCells = cellAround(range.$from)?.pos !== cellAround(range.$to)?.pos;
+  view.dispatch(tr.setSelection(isAcrossCells ? TextSelection.create(doc, from, start + size) : range));
 }
 
 function* faultsOfState({ views, stored }: Team, doc: Node): Generator<string> {

@@ -29,14 +29,14 @@ interface Placed {
 
 /** `start` is the row that ends with `op.after`. */
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
-  const { add, before, line, block } = op;
+  const { add, after, before, line, block } = op;
   if (block !== undefined && shownIn(start) === 0) {
     reopenBlock(rows, block);
     return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
   }
   if (!isMarker(add)) return { left: markerOf(rows, start, before), add };
   if (before !== undefined) return placeBlock(rows, start, add, op);
-  return { left: start, add: line === undefined ? add : splitOffLine(rows, add, line) };
+  return { left: start, add: line === undefined ? add : splitOffLine(rows, add, line, after) };
 }
 
 /**
@@ -137,12 +137,16 @@ const markerOf = (rows: TextRows, start: TextRow, first: CharId | null | undefin
  * The author has typed a line at the start of a block, and ends it with the marker `add`. The old
  * marker now begins the new line, so what others have done to it moves to `add`, which is returned.
  */
-function splitOffLine(rows: TextRows, add: BlockMarker, { id, was }: Line): BlockMarker {
-  const row = rows.get(id);
+function splitOffLine(
+  rows: TextRows, add: BlockMarker, line: Line, after: CharId | null,
+): BlockMarker {
+  const { id, was } = line;
+  const named = rows.get(id);
+  const row = named && markerOf(rows, named, after);
   const now = row?.parts[0];
   if (row === undefined || !isMarker(now) || sameValue(now, was)) return add;
-  const [line, rest] = divide(was, now, was, add);
-  if (!sameValue(line, now)) rows.put({ ...row, parts: [line] });
+  const [first, rest] = divide(was, now, was, add);
+  if (!sameValue(first, now)) rows.put({ ...row, parts: [first] });
   return rest;
 }
 
