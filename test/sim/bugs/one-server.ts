@@ -371,9 +371,9 @@ const bugs: readonly ListedBug[] = [
     what: 'a replica that gets all rows goes on showing an update from a bundle that was committed under a new id',
     breaks: 'everything settles once the faults are over',
     faults: {
-      restore: undefined, app: {}, keptEntries: 4, turmoilMs: 5_000, mutateEveryMs: 200, burst: 1, titleChars: 0,
+      restore: undefined, app: {}, keptEntries: 4, turmoilMs: 1_500, mutateEveryMs: 500, burst: 8, titleChars: 0,
       programs: {
-        isCopied: true, powerLoss: 0, offlineEveryMs: 700, files: { everyMs: 100, bundles: 1, people: 3 },
+        isCopied: true, powerLoss: 0, offlineEveryMs: 700, files: { everyMs: 40, bundles: 1, people: 3 },
         runs: { everyMs: 0, activeMax: 1_000 },
         store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
       },
