@@ -1085,8 +1085,8 @@ function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app
   // Each program may send every update of a file again. So many programs use files more rarely.
   const files = count <= 5 ? drawn : { ...drawn, everyMs: drawn.everyMs * count };
   // Programs that run only once are new replicas each time, so the server soon names only some
-  // replicas to its clients. A client then cannot tell whether the server has the updates that it
-  // read from another replica's file, and may wait for ever. So do not combine the two.
+  // replicas to its clients. A client that reads another replica's bundle then learns only at its
+  // next connection that these updates are committed, and the checks do not wait for that.
   const mayRun = !isCopied && !isGroup && files.everyMs === 0;
   return {
     count, isCopied, files,

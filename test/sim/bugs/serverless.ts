@@ -46,7 +46,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'deputy-without-ledger',
     what: 'a deputy takes over the rows, but not the ledger',
-    breaks: 'an update is committed once',
+    breaks: 'a new history knows which updates it has',
     faults: { serverless: TAKE_OVERS },
     file: `${group}/take-over.ts`,
     find: 'rows, ledger, entries };',
@@ -76,7 +76,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'deputy-with-a-short-ledger',
     what: 'a primary tells its members only about the replicas that wrote last',
-    breaks: 'an update is committed once',
+    breaks: 'a new history knows which updates it has',
     faults: { serverless: TAKE_OVERS, keptEntries: 4, programs: { runs: { everyMs: 0, activeMax: 1 } } },
     file: 'packages/server/src/group/space-feed.ts',
     find: 'if (this.#isOfGroup || isForeign(this.#history, realHistory(theirHistory))) return undefined;',

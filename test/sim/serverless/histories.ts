@@ -3,7 +3,7 @@
  * that the deputy has, and the former primary may go on with its own. So the histories form a tree,
  * and each has a `Truth` for each space. The other checks see the one that the group ends with.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
 import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
 import {
@@ -54,6 +54,7 @@ export class Histories {
       const data = stored(space);
       const from = data === undefined ? empty : this.#sourceOf(space, data, primary);
       const truth = from.restoredTo(data?.head.csn ?? 0, history);
+      mustKnowAll(truth, data, `${primary}, ${space}`);
       truth.woke();
       return [space, truth];
     }));
@@ -167,6 +168,14 @@ export class Histories {
       for (const [space, { entries }] of truths) checkNoDoubleBooking(rowsAfter(entries), `${space} in ${history}`);
     }
   }
+}
+
+/** A primary would run an update again that its ledger lacks, or its author would repeat it. */
+function mustKnowAll({ entries }: Truth, data: StoredSpace | undefined, where: string): void {
+  const seqs = new Map(data?.ledger.map(({ replica, seq }) => [replica, seq]));
+  const missed = entries.find(({ id }) => id.seq > (seqs.get(id.replica) ?? 0));
+  if (missed === undefined) return;
+  throw new Violation('a new history knows which updates it has', `${where}: ${updateKey(missed.id)} is not in the ledger`);
 }
 
 /** A commit that adds a device must use an invitation that no earlier commit has used. */
