@@ -39,6 +39,20 @@ describe('a leader about which clients complain', () => {
     expect(handOvers({ complains: always, hears: (second) => second <= 20 })).toEqual([35]);
   });
 
+  it('does not count the time of its own long turns', () => {
+    const leader = new Complaints();
+    const handsOverAt = (now: number): boolean => {
+      let hasHandedOver = false;
+      leader.reported(B, 0, now);
+      leader.tick(now, () => (hasHandedOver = true));
+      return hasHandedOver;
+    };
+    leader.leaderChanged(0);
+    handsOverAt(1_000);
+    leader.stalled(14_000, 15_000);
+    expect([15_000, 28_000, 29_000].map(handsOverAt)).toEqual([false, false, true]);
+  });
+
   it('hands over only after complaints have come for 5 s', () => {
     expect(handOvers({ complains: (second) => second >= 30 })).toEqual([35]);
     expect(handOvers({ complains: (second) => second >= 30 && second < 35 })).toEqual([]);

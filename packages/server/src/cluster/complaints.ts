@@ -15,6 +15,7 @@ import type { MemberId } from '../paxos/data/ballot.js';
 const COMPLAINING_MS = 5_000;
 /** Even an idle client sends a ping within this time. */
 const UNHEARD_MS = protocolLimits.pingIntervalMs + 5_000;
+const LONG_TURN_MS = 1_000;
 const HAND_OVER_PAUSE_MS = 60_000;
 /** A client that still looks for the leader complains again within this time. */
 const VALID_MS = protocolLimits.reconnectMsMax + protocolLimits.connectTimeoutMs;
@@ -68,6 +69,11 @@ export class Complaints {
 
   clientHeard(now: number): void {
     this.#clientHeardMs = now;
+  }
+
+  /** The leader was in a long turn. Clients complain about that, too, but it passes. */
+  stalled(ms: number, now: number): void {
+    if (ms >= LONG_TURN_MS) this.#clientHeardMs = Math.min(now, this.#clientHeardMs + ms);
   }
 
   /** A follower has reported its `ageMs`. It repeats this a few times a second. */

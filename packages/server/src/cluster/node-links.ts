@@ -27,6 +27,11 @@ export interface NodeLinkEvents {
   /** A frame has arrived. The receiver may keep `bytes`. */
   frame(name: string, channel: NodeChannel, bytes: Uint8Array): void;
   cut(name: string, channel: NodeChannel): void;
+  /**
+   * A pulse has arrived: the node is silent because it is in a long turn, and will go on. Pulses
+   * come about ten times a second, and end if the node hangs.
+   */
+  busy?(name: string): void;
 }
 
 /** The state of one link, for operators. */

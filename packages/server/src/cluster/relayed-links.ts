@@ -84,6 +84,7 @@ export class RelayedLinks implements NodeLinks {
           if (circuit.via === name && circuit.channel === channel) this.#end(circuit);
         }
       },
+      busy: (name) => this.#events?.busy?.(name),
       frame: (name, channel, bytes) => {
         if (isRelayFrame(bytes)) return this.#onRelayFrame(name, channel, bytes);
         if (channel === 'control' && !this.#relays.has(name)) this.#noteAnnouncement(name, bytes);

@@ -28,7 +28,7 @@ import type { Borrowed, Call, Ran } from '../transactions/surroundings.js';
 import { Transactions } from '../transactions/transactions.js';
 import { Unsettled } from '../transactions/unsettled.js';
 import type { Barriers } from './reads/barriers.js';
-import type { GroupContext } from './parts/config.js';
+import { uptimeMs, type GroupContext } from './parts/config.js';
 import type { FenceOutputs } from './parts/outputs.js';
 import type { NewLoan, Pipeline } from './spaces/pipeline.js';
 import type { SpaceDirectory } from './spaces/space-directory.js';
@@ -320,11 +320,12 @@ export class GroupTransactions {
   #try(
     home: SpaceId, update: Update, author: Author, elsewhere: Elsewhere,
   ): Ran | 'opening' | undefined {
-    const { node: { turn }, spaces, add } = this.#parts;
+    const { node: { turn, config }, spaces, add } = this.#parts;
     const actor = spaces.actor(home);
     if (actor === undefined) return undefined;
     // The space is about to move to another group, which gets the update after that.
     if (!this.#hasSpace(home)) return 'opening';
+    const fromMs = uptimeMs(config);
     const trial = actor.try(update, author, turn.now, {
       rejection: elsewhere.rejection,
       rowsOf: (space) => (this.#hasSpace(space) ? undefined : elsewhere.rowsOf(space)),
@@ -335,7 +336,7 @@ export class GroupTransactions {
       return 'opening';
     }
     return {
-      ...trial,
+      ...trial, tookMs: uptimeMs(config) - fromMs,
       commit: (word, borrowed) => {
         const loans = borrowed.map((one) => loanOf(one, word.timestamp));
         add(actor, trial.commit(word.parts, word.timestamp), { word, loans }, author);

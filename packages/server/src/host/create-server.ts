@@ -40,6 +40,7 @@ import { PreparedPostgres } from '../engine/postgres/operating/open.js';
 import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
+import type { AsApp } from '../space/app-code.js';
 import type { NodeDamage } from '../group/parts/damage-list.js';
 import { openPort, urlOf, type ClientRoutes } from './client-port.js';
 import { FileAdmin } from './file-admin.js';
@@ -178,6 +179,7 @@ export class NodeServer implements OxbowServer {
   #openNode: (() => Promise<Node>) | undefined;
   #node: Node | undefined;
   #prepared: PreparedEngine | undefined;
+  #asApp: AsApp | undefined;
   #files: OpenFiles | undefined;
   readonly #fileAdmin: FileAdmin;
   #newStarts = 0;
@@ -403,7 +405,8 @@ export class NodeServer implements OxbowServer {
     const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
     const keep = this.#keep;
-    const asApp = await openAppGuard({ data, name: `${app.name} ${prepared.node}` }, logger);
+    const place = { data, name: `${app.name} ${prepared.node}`, closing: this.#abort.signal };
+    const asApp = this.#asApp ??= await openAppGuard(place, logger);
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });

@@ -14,6 +14,8 @@ export interface MemberPortEvents {
    * keep the bytes.
    */
   frame(from: MemberId, bytes: Uint8Array): void;
+  /** See `PaxosMember.busy`. */
+  busy(member: MemberId): void;
 }
 
 export interface MemberPort {

@@ -365,6 +365,9 @@ export class PaxosLog implements CommitLog {
     this.#parts.members?.start({
       linked: (member, isUp) => this.#memberLinked(member, isUp),
       frame: (from, bytes) => this.#memberFrame(from, bytes),
+      busy: (from) => {
+        if (!this.#isResting) this.#input((member, now) => member.busy(from, now));
+      },
     });
     this.#tick();
   }

@@ -219,6 +219,13 @@ export class GroupMember implements PaxosMember {
     else if (role.leader === undefined && isUp) this.#patience.hope();
   }
 
+  busy(member: MemberId, now: number): void {
+    if (!this.#begin(now)) return;
+    const role = this.#role;
+    if (role.kind === 'leading') role.leadership.busy(member);
+    else if (role.kind === 'following' && role.leader === member) this.#patience.excuse(now);
+  }
+
   slept(): void {
     if (this.#role.kind === 'leading') this.#role.leadership.slept();
   }

@@ -63,6 +63,12 @@ export interface PaxosMember {
   /** Call this when the connection to a member was opened or closed. */
   linked(member: MemberId, isUp: boolean, now: number): void;
   /**
+   * Call this when a member has shown that it is alive, although it cannot send messages now. Its
+   * silence so far is then no reason for an election. This only makes members wait longer, so a
+   * wrong call costs time and nothing else.
+   */
+  busy(member: MemberId, now: number): void;
+  /**
    * Proposes a command. The member later reports `chosen` with this tag, or a change of the leader.
    * Errors: `not-leader`, `log-full`, `payload-too-large`.
    */

@@ -103,13 +103,15 @@ export class Home {
   }
 
   /** Runs the mutation. If it has read everything that it needs, the other groups can vote. */
-  #run(work: Work, now: number): void {
+  #run(work: Work, beganMs: number): void {
     const ran = callOf(work).run((space) => rowsOf(work, space), work.rejection);
     if (ran === undefined) return this.#end(work);
     if (ran === 'opening') {
       work.stage = { kind: 'waiting', here: [] };
       return;
     }
+    // Otherwise a slow mutation would use up the time in which the other groups must answer.
+    const now = beganMs + (ran.tookMs ?? 0);
     if (isMissing(work)) {
       return this.#guessForms(work) ? this.#run(work, now) : this.#read(work, now);
     }

@@ -89,6 +89,8 @@ export interface Ran {
   /** The spaces of other groups. */
   readonly elsewhere: ReadonlyMap<SpaceId, Part>;
   readonly visitTo?: (space: SpaceId) => Visit;
+  /** How long the mutation has run. Default: no time. */
+  readonly tookMs?: number;
   /**
    * Commits the result in the spaces of this group. These commits and `word` must be in the same
    * entry of the log, and so must the borrowed spaces.

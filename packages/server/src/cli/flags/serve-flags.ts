@@ -91,6 +91,10 @@ const PRODUCTION = {
     takes: '<MB>', help: 'the same in megabytes',
     limit: ['userCharsPerHourMax', megabytes],
   },
+  appCodeMs: {
+    takes: '<ms>', help: 'processor time after which the app\'s code is stopped (default: 700)',
+    limit: ['appCodeMs', count],
+  },
   history: {
     takes: '<time>', help: 'how long the past of all rows can be read, such as 30d, or off (default: off; with --engine, as before)',
     limit: ['historyMs', durationOrOff],

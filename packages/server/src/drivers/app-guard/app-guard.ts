@@ -18,12 +18,16 @@ const REFUSED_MS = 3_600_000;
 const UNWATCHED = "The app's code is stopped by timers, but nothing watches its memory.";
 const UNNOTED = "If the app's code ends the process, the next one will not know which update it was. " +
   'Give the server a folder for temporary files that it can write (TMPDIR).';
+const SLOW = "The app's code has kept this server from answering anybody for this long. If `processorMs` is much " +
+  'lower than `ms`, the code has blocked, or the server has too small a share of the processor.';
 
 export interface GuardPlace {
   /** Undefined: the node has no folder of its own. */
   readonly data: string | undefined;
   /** Tells apart the servers of one machine, and stays the same after a restart. */
   readonly name: string;
+  /** Aborted when the server closes. */
+  readonly closing?: AbortSignal;
 }
 
 export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<AsApp> {
@@ -43,13 +47,24 @@ export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<A
     file = fileOf(place);
     refused = readCalls(file);
   });
-  return (call, limitMs, run) => {
-    const atMs = refused.size === 0 ? undefined : refused.get(JSON.stringify(textOf(call)));
-    if (atMs !== undefined && isRecent(atMs)) return { kind: 'stopped', why: 'ended' };
+  const unwatch = watchdog.watchTurns((slow) => {
+    if (slow.file === file) logger.log('warn', 'app-code-slow', { ...slow.fields, message: SLOW });
+  });
+  if (place.closing?.aborted === true) unwatch();
+  else place.closing?.addEventListener('abort', unwatch);
+
+  const watched: AsApp = (call, limitMs, run) => {
     const ran = asApp(() => watchdog.run(file, call, limitMs, run));
     // The process has survived this call.
     if (ran.isNoted === true && file !== '') tried(() => writeCalls(file, refused));
     return ran;
+  };
+  return (call, limitMs, run) => {
+    const atMs = refused.size === 0 ? undefined : refused.get(JSON.stringify(textOf(call)));
+    if (atMs !== undefined && isRecent(atMs)) return { kind: 'stopped', why: 'ended' };
+    const ran = watched(call, limitMs, run);
+    // Memory is measured for the whole process, so another thread may have taken it.
+    return ran.kind === 'stopped' && ran.why === 'memory' ? watched(call, limitMs, run) : ran;
   };
 }
 

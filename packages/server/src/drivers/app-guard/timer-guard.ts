@@ -14,17 +14,18 @@ const USED_SHARE = 0.8;
 export interface Marks {
   begin(): void;
   end(): void;
+  /** The processor time of this thread so far. */
+  usedMs(): number;
 }
 
 /** Errors: those of `run`. */
 export function withTimer<T>(limitMs: number, run: () => T, marks: Marks): Ran<T> {
   // The timeout counts wall time. If other programs had the processor, the code gets another run.
   for (let timeout = limitMs; ; timeout *= 2) {
-    const before = process.cpuUsage();
+    const beforeMs = marks.usedMs();
     const ran = attempt(timeout, run, marks);
     if (ran.kind === 'done') return ran;
-    const { user, system } = process.cpuUsage(before);
-    if ((user + system) / 1_000 >= limitMs * USED_SHARE || timeout >= limitMs * 64) return ran;
+    if (marks.usedMs() - beforeMs >= limitMs * USED_SHARE || timeout >= limitMs * 64) return ran;
   }
 }
 

@@ -1,11 +1,12 @@
 /** The watchdog uses a signal of its process, so each test has a process of its own. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import WebSocket from 'ws';
 import { isAtLength } from '../../../../../test/chance.js';
 
 const scratch = join(import.meta.dirname, '../../../../../.tmp');
@@ -14,7 +15,7 @@ beforeAll(async () => {
   mkdirSync(scratch, { recursive: true });
   folder = mkdtempSync(join(scratch, 'watchdog-'));
   await build({
-    stdin: { contents: "export * from './app-guard.ts'; export * from './watchdog.ts';", resolveDir: import.meta.dirname },
+    stdin: { contents: "export * from './app-guard.ts'; export * from './watchdog.ts'; export * from '../process/pulse-channel.ts';", resolveDir: import.meta.dirname },
     outfile: join(folder, 'guard.mjs'), bundle: true, platform: 'node', format: 'esm',
   });
 });
@@ -22,9 +23,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-'))) {
   const child = spawn(process.execPath, ['--input-type=module', '-e', `
-    import { openAppGuard, watchdog } from ${JSON.stringify(join(folder, 'guard.mjs'))};
+    import { openAppGuard, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'guard.mjs'))};
+    let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
     ${before}
-    const asApp = await openAppGuard({ data: ${JSON.stringify(data)}, name: 'a' }, console);
+    const asApp = await openAppGuard({ data: ${JSON.stringify(data)}, name: 'a' }, logger);
     const run = (code, limitMs = 100) => {
       const ran = asApp({ what: 'mutation', space: 'home', user: 'a\\nb' }, limitMs, code);
       console.log(ran.why ?? ran.result);
@@ -32,8 +34,10 @@ function start(before: string, after: string, data = mkdtempSync(join(folder, 'd
     const interrupt = () => process.kill(process.pid, 'SIGINT');
     const work = (ms) => { for (const from = process.cpuUsage(); process.cpuUsage(from).user < ms * 1000;); };
     ${after}`]);
-  const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')])
-    .then(([out, err, [code, signal]]) => ({ lines: out.trim().split('\n'), err, end: (signal ?? code) as unknown }));
+  let out = '';
+  child.stdout.on('data', (chunk: Buffer) => { out += chunk.toString(); });
+  const ended = Promise.all([text(child.stderr), once(child, 'close')])
+    .then(([err, [code, signal]]) => ({ lines: out.trim().split('\n'), err, end: (signal ?? code) as unknown }));
   return { child, ended, data };
 }
 
@@ -61,6 +65,43 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
     expect(await ended.finally(() => clearInterval(waking))).toMatchObject({ lines: ['done'], end: 0 });
   });
 
+  test('code that stands at a breakpoint is not stopped, whatever the developer runs there', async () => {
+    const { child, ended } = start(`${before} const inspector = await import('node:inspector'); inspector.open(0, '127.0.0.1');`, `
+      console.log(inspector.url());
+      await new Promise((go) => process.stdin.once('data', go));
+      globalThis.work = work;
+      run(() => { debugger; return 'done'; }, 300);
+      inspector.close();
+      process.exit();`);
+    const url = await new Promise<string>((found) => child.stdout.once('data', (line) => found(String(line).trim())));
+    const tools = new WebSocket(url);
+    const ask = (method: string, params = {}): void => tools.send(JSON.stringify({ id: 1, method, params }));
+    await once(tools, 'open');
+    ask('Debugger.enable');
+    await once(tools, 'message');
+    tools.on('message', (text: Buffer) => {
+      if (!text.includes('"Debugger.paused"')) return;
+      setTimeout(() => {
+        ask('Runtime.evaluate', { expression: 'work(500)' });
+        ask('Debugger.resume');
+      }, 1_500);
+    });
+    child.stdin.write('go');
+    const { lines, end } = await ended;
+    expect([lines.at(-1), end]).toEqual(['done', 0]);
+  });
+
+  test.runIf(process.platform === 'linux')('code is not stopped for the processor time of other threads', async () => {
+    // The main thread waits for most of the time, as it does if it shares a core with the others.
+    const { ended } = start(`${before} const { Worker } = await import('node:worker_threads');`, `
+      const other = new Worker('for (;;);', { eval: true, execArgv: [] });
+      await new Promise((online) => other.once('online', online));
+      const nap = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+      run(() => { for (let naps = 0; naps < 50; naps++) nap(); return 'done'; }, 600);
+      process.exit();`);
+    expect(await ended).toMatchObject({ lines: ['done'], end: 0 });
+  });
+
   // It burns seconds.
   if (before !== '' && !isAtLength) return;
 
@@ -82,6 +123,76 @@ test.runIf(process.platform === 'linux')('code that sleeps is stopped, although 
 test('code that only takes memory is stopped long before its time is over', async () => {
   const { ended } = start('', 'run(() => { for (const kept = []; ;) kept.push(Buffer.alloc(1e6, 1)); }, 60_000);');
   expect(await ended).toMatchObject({ lines: ['memory'], end: 0 });
+});
+
+test('code is not rejected for memory that the process takes only once', async () => {
+  const { ended, data } = start('', `
+    let taken;
+    run(() => { if (taken === undefined) for (taken = []; ;) taken.push(Buffer.alloc(1e6, 1)); return 'done'; }, 60_000);`);
+  expect(await ended).toMatchObject({ lines: ['done'], end: 0 });
+  expect(readdirSync(data)).toEqual([]);
+});
+
+test('endless code is still stopped while a debugger could attach', async () => {
+  const { ended } = start("(await import('node:inspector')).open(0, '127.0.0.1');", 'run(() => { for (;;); });');
+  expect(await ended).toMatchObject({ lines: ['time'], end: 0 });
+});
+
+describe('a call that has ended the process', () => {
+  const HOUR_MS = 3_600_000;
+  function noted(agoMs: number): string {
+    const data = mkdtempSync(join(folder, 'data-'));
+    writeFileSync(join(data, 'stopped-calls.txt'), `${Date.now() - agoMs} ${JSON.stringify('mutation\nhome\n\n\na\nb')}\n`);
+    return data;
+  }
+
+  test('is refused for an hour, and then runs again in the same process', async () => {
+    const { ended } = start('', `
+      run(() => 'done');
+      const later = Date.now() + ${HOUR_MS};
+      Date.now = () => later;
+      run(() => 'done');`, noted(60_000));
+    expect(await ended).toMatchObject({ lines: ['ended', 'done'], end: 0 });
+  });
+
+  test('runs again in a process that starts more than an hour later', async () => {
+    expect(await start('', "run(() => 'done');", noted(HOUR_MS + 60_000)).ended).toMatchObject({ lines: ['done'], end: 0 });
+  });
+});
+
+describe('a long turn', () => {
+  /** Pulses wait in the channel until the turn is over. */
+  const COUNT_PULSES = `
+    const channel = new BroadcastChannel(PULSE_CHANNEL);
+    const { receiveMessageOnPort } = await import('node:worker_threads');
+    const pulses = () => { let count = 0; while (receiveMessageOnPort(channel)) count++; return count; };
+    const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);`;
+
+  test('in a call has pulses, and is logged with the call', async () => {
+    const { ended } = start(`${COUNT_PULSES} logger = { log: (level, event, { space }) => (console.log(event, space), process.exit()) };`, `
+      run(() => { block(1_500); return pulses() > 0; }, 5_000);`);
+    expect(await ended).toMatchObject({ lines: ['true', 'app-code-slow home'], end: 0 });
+  });
+
+  test('has no more pulses once the server itself is blocked, as by a broken disk', async () => {
+    const { ended } = start(COUNT_PULSES, 'block(1_500); pulses(); block(500); console.log(pulses()); process.exit();');
+    expect(await ended).toMatchObject({ lines: ['0'], end: 0 });
+  });
+
+  // It burns seconds.
+  if (!isAtLength) return;
+
+  test('that does not end loses its pulses, and is logged with the last call', async () => {
+    const { ended } = start(COUNT_PULSES, `
+      run(() => 'done');
+      work(6_000);
+      console.log(pulses() > 0);
+      work(500);
+      console.log(pulses());
+      process.exit();`);
+    const { lines, err } = await ended;
+    expect([lines, JSON.parse(err)]).toMatchObject([['done', 'true', '0'], { event: 'event-loop-stalled', space: 'home', user: 'a\nb' }]);
+  });
 });
 
 test('a call that ends just as it is stopped leaves no signal behind', async () => {

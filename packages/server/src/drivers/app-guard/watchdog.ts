@@ -6,12 +6,17 @@
  * It needs the signal for itself. So on Windows, and in a program that listens for SIGINT, each
  * call gets a timer instead (docs/internals/app-code.md).
  */
+import { clearInterval, setInterval } from 'node:timers';
 import { runInThisContext, Script } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
 import type { AppCall, Ran, Stopped } from '../../space/app-code.js';
 import { processBytes } from '../process/process-memory.js';
+import { PULSE_CHANNEL } from '../process/pulse-channel.js';
+import { ThreadTime } from './thread-time.js';
 import { withTimer } from './timer-guard.js';
-import { CELL, WATCHDOG_THREAD, type ThreadData } from './watchdog-thread.js';
+import {
+  CELL, TURN_MS, WATCHDOG_THREAD, type SlowCall, type ThreadData,
+} from './watchdog-thread.js';
 
 const TEXT_CHARS = 8 * 1024;
 const NEWLINE = 10;
@@ -29,6 +34,10 @@ class Watchdog {
   readonly #text = new Uint16Array(new SharedArrayBuffer(2 * TEXT_CHARS));
   readonly #seq = new Float64Array(new SharedArrayBuffer(8));
   readonly #listeners: (() => void)[] = [];
+  /** The open servers. Each is told of slow calls. */
+  readonly #servers = new Set<(slow: SlowCall) => void>();
+  #turnTimer: NodeJS.Timeout | undefined;
+  #time: ThreadTime | undefined;
   #started: Promise<void> | undefined;
   #hasSignal = false;
   #count = 0;
@@ -56,6 +65,7 @@ class Watchdog {
       const workerData: ThreadData = {
         cells: this.#cells, text: this.#text, seq: this.#seq, takesSignal,
         growthBytesMax: Math.min(GROWTH_BYTES_MAX, processBytes() / 4),
+        statFile: this.#threadTime.statFile, pulseChannel: PULSE_CHANNEL,
       };
       this.#hasSignal = takesSignal;
       process.on('newListener', (event) => {
@@ -75,12 +85,36 @@ class Watchdog {
         this.#listen();
         reject(error);
       });
-      worker.on('message', (message: 'ready' | 'signal') => {
+      worker.on('message', (message: 'ready' | 'signal' | SlowCall) => {
         worker.unref();
         if (message === 'ready') resolve();
-        else this.#passOn();
+        else if (message === 'signal') this.#passOn();
+        else this.#servers.forEach((tell) => tell(message));
       });
     });
+  }
+
+  get #threadTime(): ThreadTime {
+    return this.#time ??= new ThreadTime();
+  }
+
+  /** Watches the event loop for a server, until the returned function is called. */
+  watchTurns(onSlow: (slow: SlowCall) => void): () => void {
+    this.#servers.add(onSlow);
+    this.#turnTimer ??= setInterval(() => this.#turned(), TURN_MS).unref();
+    this.#turned();
+    return () => {
+      if (!this.#servers.delete(onSlow) || this.#servers.size > 0) return;
+      clearInterval(this.#turnTimer);
+      this.#turnTimer = undefined;
+      Atomics.store(this.#cells, CELL.turn, 0);
+    };
+  }
+
+  #turned(): void {
+    const cells = this.#cells;
+    Atomics.store(cells, CELL.turn, Atomics.load(cells, CELL.turn) % 2 ** 30 + 1);
+    Atomics.store(cells, CELL.isDebugged, isInspectorOpen() ? 1 : 0);
   }
 
   #listen(): void {
@@ -112,12 +146,15 @@ class Watchdog {
     const bySignal = this.#hasSignal ? this.#bySignal(limitMs, run) : undefined;
     if (bySignal !== undefined) return bySignal;
     cells[CELL.isBySignal] = 0;
+    // A timer cannot tell a breakpoint from an endless loop.
+    if (cells[CELL.isDebugged] === 1) return { kind: 'done', result: run() };
     // The timer comes first, unless it cannot stop the code.
     cells[CELL.limitMs] = 2 * limitMs;
     let isNoted = false;
     const ran = withTimer(limitMs, run, {
       begin: () => this.#begin(),
       end: () => void (isNoted = this.#end() !== undefined || isNoted),
+      usedMs: () => this.#threadTime.usedMs(),
     });
     return { ...ran, isNoted };
   }
@@ -180,6 +217,10 @@ class Watchdog {
     return Atomics.exchange(cells, CELL.why, 0) === 2 ? 'memory' : 'time';
   }
 }
+
+/** Node can be built without the inspector, and then cannot load its module. */
+const isInspectorOpen = (): boolean =>
+  process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;
 
 const canSignal = (): boolean => isMainThread && process.platform !== 'win32';
 

@@ -8,7 +8,10 @@
  *
  * Both nodes send pings, and a connection without any answer is cut. A computer that lost its power
  * does not say so, and TCP would wait for a quarter of an hour.
+ *
+ * A connection may also carry only the pulses of a node that is in a long turn (pulses.ts).
  */
+import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { OxbowError } from '@oxbow/sdk/protocol';
@@ -16,6 +19,7 @@ import { afterTurnEnd } from '../process/turn-end.js';
 import { frameHeader, frameKind, FrameReader } from './frame.js';
 import { Greeting, type Dial, type Greeter, type Problem, type Proven } from './greeting.js';
 import type { NodeLinkLimits } from './limits.js';
+import { pulses } from './pulses.js';
 
 export interface ConnectionEvents {
   /** Called when both nodes have proven who they are. */
@@ -26,6 +30,10 @@ export interface ConnectionEvents {
    */
   open(connection: NodeConnection, count: number): void;
   frame(connection: NodeConnection, bytes: Uint8Array): void;
+  /** The other node has sent the ticket with which this one can send pulses to it. */
+  ticket(connection: NodeConnection, ticket: Buffer): void;
+  /** A pulse has arrived. Returns false if no open link has this ticket. */
+  pulse(ticket: Buffer): boolean;
   /** Called once when the connection has ended by itself. Not called after `end`. */
   ended(connection: NodeConnection, problem: Problem): void;
 }
@@ -42,13 +50,18 @@ export interface ConnectionOptions {
  * Up to this size, it is cheaper to copy all frames into one buffer than to write them separately.
  */
 const COPIED_BYTES_MAX = 64 * 1024;
+/** A ping has the time when it was sent, and then the ticket. Older nodes ignore the ticket. */
+const TIME_BYTES = 8;
+const TICKET_BYTES = 16;
 
 export class NodeConnection {
   readonly dial: Dial | undefined;
   readonly #options: ConnectionOptions;
   readonly #reader: FrameReader;
   readonly #greeting: Greeting;
+  readonly #ticket = randomBytes(TICKET_BYTES);
   #peer: Proven | undefined;
+  #hasPulses = false;
   #isOver = false;
   #provenAt = 0;
   /** Frames that leave at the end of this turn of the event loop: header, parts, header, … */
@@ -112,6 +125,22 @@ export class NodeConnection {
    */
   markOpen(): void {
     clearTimeout(this.#greetingTimer);
+    // The other node may need the ticket before the first period is over.
+    if (this.#peer?.channel === 'control') this.#sendPing();
+  }
+
+  /** True if a connection has carried pulses instead of a greeting. */
+  get hasPulses(): boolean {
+    return this.#hasPulses;
+  }
+
+  hasTicket(ticket: Buffer): boolean {
+    return ticket.length === TICKET_BYTES && timingSafeEqual(ticket, this.#ticket);
+  }
+
+  /** Call this when the other node has shown in another way that it is alive. */
+  excuseSilence(): void {
+    this.#isQuiet = false;
   }
 
   sendOpen(count: number): void {
@@ -146,6 +175,7 @@ export class NodeConnection {
     this.#isOver = true;
     clearTimeout(this.#greetingTimer);
     clearInterval(this.#pingTimer);
+    pulses.drop(this);
     const { socket } = this.#options;
     if (socket.connecting) {
       socket.destroy();
@@ -172,12 +202,13 @@ export class NodeConnection {
     // The same chunk may contain frames after the one that ended the link.
     if (this.#isOver) return;
     if (this.#peer === undefined) {
-      this.#greeting.frame(kind, payload);
+      if (kind === frameKind.pulse && this.dial === undefined) this.#onPulse(payload);
+      else this.#greeting.frame(kind, payload);
       return;
     }
     switch (kind) {
       case frameKind.data: return this.#options.events.frame(this, payload);
-      case frameKind.ping: return this.#push(frameKind.pong, payload.subarray(0, 8));
+      case frameKind.ping: return this.#onPing(payload);
       case frameKind.pong: return this.#onPong(payload);
       case frameKind.open: return this.#onOpen(payload);
       // The other node may refuse us after the greeting, too. `Greeting` reads that message.
@@ -186,8 +217,21 @@ export class NodeConnection {
     }
   }
 
+  #onPulse(ticket: Buffer): void {
+    this.#hasPulses = true;
+    if (this.#options.events.pulse(ticket)) this.#greetingTimer.refresh();
+    else this.#fail({ code: 'link-closed', message: 'The link for these pulses has ended.' });
+  }
+
+  #onPing(payload: Buffer): void {
+    this.#push(frameKind.pong, payload.subarray(0, TIME_BYTES));
+    const ticket = payload.subarray(TIME_BYTES, TIME_BYTES + TICKET_BYTES);
+    if (ticket.length === TICKET_BYTES) this.#options.events.ticket(this, ticket);
+  }
+
   #onPong(payload: Buffer): void {
-    if (payload.length === 8) this.#roundTripMs = performance.now() - payload.readDoubleBE(0);
+    if (payload.length !== TIME_BYTES) return;
+    this.#roundTripMs = performance.now() - payload.readDoubleBE(0);
   }
 
   #onOpen(payload: Buffer): void {
@@ -216,9 +260,14 @@ export class NodeConnection {
       this.#fail({ code: 'link-silent', message: 'The other side was silent for too long.' });
       return;
     }
-    const payload = Buffer.allocUnsafe(8);
-    payload.writeDoubleBE(performance.now(), 0);
-    this.#push(frameKind.ping, payload);
+    this.#sendPing();
+  }
+
+  #sendPing(): void {
+    const time = Buffer.allocUnsafe(TIME_BYTES);
+    time.writeDoubleBE(performance.now(), 0);
+    if (this.#peer?.channel === 'control') this.#push(frameKind.ping, time, this.#ticket);
+    else this.#push(frameKind.ping, time);
   }
 
   #push(kind: number, ...parts: readonly Uint8Array[]): void {

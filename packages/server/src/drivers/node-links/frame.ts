@@ -10,7 +10,7 @@ export const FRAME_HEADER_BYTES = 5;
 
 /** Only frames of the kind `data` are passed on. The connection itself uses all other kinds. */
 export const frameKind = {
-  data: 0, ping: 1, pong: 2, hello: 3, challenge: 4, proof: 5, verdict: 6, open: 7,
+  data: 0, ping: 1, pong: 2, hello: 3, challenge: 4, proof: 5, verdict: 6, open: 7, pulse: 8,
 } as const;
 
 export type TakeFrame = (kind: number, payload: Buffer) => void;

@@ -1,15 +1,17 @@
 import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { bytesFrom, randomFor } from '../../../../../test/chance.js';
 import type { Random } from '../../../../../test/sim/world/random.js';
 import { nodeChannels } from '../../cluster/node-links.js';
 import { bufferedBytes, listen, nodeLinksLaws, stopped, type LinksBench, type LinksEnd } from '../../cluster/testing/node-links-laws.js';
 import type { Logger } from '../process/log.js';
 import { silentLogger } from '../process/log.js';
+import { PULSE_CHANNEL } from '../process/pulse-channel.js';
 import { failAccept } from '../testing/accept-failure.js';
 import { TestAuthority } from '../testing/test-certificates.js';
 import { frameHeader, frameKind } from './frame.js';
@@ -92,6 +94,49 @@ test('a connection that cannot be accepted is logged, and the next one is linked
   expect(told.filter((event) => event === 'peer-accept-failed')).toHaveLength(2);
   want(b, 'a', a.address);
   await expect.poll(() => b.links.states().some(({ isUp }) => isUp), WAIT).toBe(true);
+});
+
+describe.each(['a secret', 'mTLS'])('with %s, a pulse of the watchdog', (kind) => {
+  test('reaches the linked node with the name of its sender, and leaves nothing in the log', async () => {
+    const authority = new TestAuthority();
+    const [busy, logged]: [string[], string[]] = [[], []];
+    const open = async (name: string) => {
+      const links = await listenNodeLinks({
+        node: name, host: LOOPBACK, port: 0, limits,
+        trust: kind === 'mTLS' ? tlsTrust(authority, name) : secretTrust,
+        logger: { log: (_level, event) => logged.push(event) },
+      });
+      const ignore = (): void => undefined;
+      links.start({ linked: ignore, frame: ignore, cut: ignore, busy: (from) => busy.push(`${name} hears ${from}`) });
+      onTestFinished(() => stopped(links));
+      return links;
+    };
+    const [a, b] = [await open('a'), await open('b')];
+    // Only the node that knows the other's address can send pulses.
+    a.want(new Map([['b', `${LOOPBACK}:${b.address.port}`]]));
+    const watchdog = new BroadcastChannel(PULSE_CHANNEL);
+    onTestFinished(() => watchdog.close());
+    await expect.poll(() => (watchdog.postMessage(null), busy.length), WAIT).toBeGreaterThan(3);
+    expect(new Set(busy)).toEqual(new Set(['b hears a']));
+    expect(new Set(logged)).toEqual(new Set(['peer-linked']));
+  });
+});
+
+test('a pulse with a ticket that no link has given ends its connection, and excuses nobody', async () => {
+  const busy: string[] = [];
+  const a = await listenNodeLinks({ node: 'a', host: LOOPBACK, port: 0, trust: secretTrust, logger: silentLogger, limits });
+  onTestFinished(() => stopped(a));
+  let isLinked = false;
+  const ignore = (): void => undefined;
+  a.start({ linked: (_, channel) => (isLinked ||= channel === 'control'), frame: ignore, cut: ignore, busy: (from) => busy.push(from) });
+  want(await node('b'), 'a', `${LOOPBACK}:${a.address.port}`);
+  await expect.poll(() => isLinked, WAIT).toBe(true);
+  for (const bytes of [0, 16, 17]) {
+    const socket = createConnection(a.address.port, LOOPBACK).resume();
+    socket.write(Buffer.concat([frameHeader(frameKind.pulse, bytes), Buffer.alloc(bytes)]));
+    await once(socket, 'close');
+  }
+  expect(busy).toEqual([]);
 });
 
 describe('with public keys in the addresses', () => {

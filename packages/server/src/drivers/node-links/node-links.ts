@@ -19,9 +19,11 @@ import { splitAddress } from '../../cluster/node-list.js';
 import type { Logger } from '../process/log.js';
 import { describe, NodeConnection } from './connection.js';
 import { Dialer } from './dialer.js';
+import { frameHeader, frameKind } from './frame.js';
 import { nameTaken, type Dial, type Greeter, type NodeProof, type Problem, type Proven } from './greeting.js';
 import { nodeLinkLimits, type NodeLinkLimits } from './limits.js';
 import { withoutKey, type NodeKeys } from './node-keys.js';
+import { pulses } from './pulses.js';
 import { RefusalLog } from './refusal-log.js';
 import { certifies, NodeCertificates, type NodeTls } from './tls.js';
 
@@ -314,6 +316,8 @@ class TcpNodeLinks implements ListeningNodeLinks {
         },
         open: (from, count) => this.#opened(from, count),
         frame: (from, bytes) => this.#frame(from, bytes),
+        ticket: (from, ticket) => this.#aimPulses(from, ticket),
+        pulse: (ticket) => this.#pulse(ticket),
         ended: (from, problem) => this.#ended(from, problem),
       },
     });
@@ -421,8 +425,26 @@ class TcpNodeLinks implements ListeningNodeLinks {
     if (pair?.open === connection) this.#events?.frame(peer.name, peer.channel, bytes);
   }
 
+  #aimPulses(connection: NodeConnection, ticket: Buffer): void {
+    const pair = connection.peer && this.#pairs.get(keyOf(connection.peer.name, 'control'));
+    if (pair?.open !== connection || pair.address === undefined) return;
+    const tls = this.#certificates?.clientOptions;
+    const route = { ...splitAddress(withoutKey(pair.address)), tls };
+    const frame = Uint8Array.from([...frameHeader(frameKind.pulse, ticket.length), ...ticket]);
+    pulses.aim(connection, route, frame, this.#options.logger);
+  }
+
+  #pulse(ticket: Buffer): boolean {
+    const name = [...this.#pairs.values()].find(({ open }) => open?.hasTicket(ticket))?.name;
+    if (name === undefined) return false;
+    for (const channel of allChannels) this.#pairs.get(keyOf(name, channel))?.open?.excuseSilence();
+    this.#events?.busy?.(name);
+    return true;
+  }
+
   #ended(connection: NodeConnection, problem: Problem): void {
     this.#connections.delete(connection);
+    if (connection.hasPulses) return;
     const { dial, peer } = connection;
     const known = peer ?? dial;
     const pair = known && this.#pairs.get(keyOf(known.name, known.channel));

@@ -7,7 +7,7 @@
  * Open connections keep their old ones.
  */
 import { X509Certificate } from 'node:crypto';
-import { connect as tlsConnect, createServer, createSecureContext, type PeerCertificate, type SecureContextOptions, type TLSSocket } from 'node:tls';
+import { connect as tlsConnect, createServer, createSecureContext, type ConnectionOptions, type PeerCertificate, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import type { Server, Socket } from 'node:net';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Logger } from '../process/log.js';
@@ -80,9 +80,13 @@ export class NodeCertificates {
     return server;
   }
 
+  get clientOptions(): ConnectionOptions {
+    return { ...this.#context, minVersion: 'TLSv1.3', rejectUnauthorized: true };
+  }
+
   connect(host: string, port: number): TLSSocket {
     return tlsConnect({
-      ...this.#context, host, port, minVersion: 'TLSv1.3', rejectUnauthorized: true,
+      ...this.clientOptions, host, port,
       // The greeting checks the node's name. The name of the host does not matter.
       checkServerIdentity: () => undefined,
     });

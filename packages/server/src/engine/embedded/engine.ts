@@ -189,6 +189,10 @@ export class EmbeddedEngine implements Engine {
           if (channel === 'passed') this.map?.ready.delete(node);
           else system.cut(node, channel);
         },
+        busy: (node) => {
+          if (hasPartitions) this.groups.busy(node);
+          system.busy?.(node);
+        },
         frame: (node, channel, bytes) => {
           if (channel === 'files') return this.#host.replicator?.()?.frame(node, bytes);
           if (channel === 'control' && bytes[0] === TOLD_FRAME) {

@@ -101,6 +101,7 @@ export class PostgresEngine implements ServingEngine {
     this.#links.start({
       linked: (node, channel) => this.#linked(node, channel),
       cut: (node, channel) => this.#cut(node, channel),
+      busy: (node) => this.#term?.owners.busy(node),
       frame: (node, channel, bytes) => {
         const isForHost = channel === 'control' && bytes[0] === TOLD_FRAME;
         if (isForHost) this.#host.told(node, bytes.subarray(1));

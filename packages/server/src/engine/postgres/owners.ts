@@ -90,6 +90,12 @@ export class Owners {
     this.#cancelPause?.();
   }
 
+  /** Call this when a node has written nothing because it is in a long turn. */
+  busy(node: string): void {
+    this.#members = this.#members.map((member) =>
+      (member.node === node ? { ...member, silentMs: 0 } : member));
+  }
+
   lookSoon(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;

@@ -11,6 +11,8 @@ const BURST_MS = 40;
 const ACTIVE_MS = 10_000;
 /** The rest after code of the app had to be stopped, even if nobody else is at work. */
 const REST_AFTER_STOP_MS = 2_000;
+/** Longer work earns no longer rest, because it has probably stood at a breakpoint. */
+const REST_MS_MAX = 3_000;
 
 export class UserTime {
   /** For each user who is ahead, when the others will have had as much time. */
@@ -27,7 +29,7 @@ export class UserTime {
     this.#lastUser = user;
     this.#lastMs = toMs;
     if (toMs > fromMs && fromMs - this.#otherMs < ACTIVE_MS) {
-      this.#add(user, fromMs, 2 * (toMs - fromMs));
+      this.#add(user, fromMs, toMs - fromMs + Math.min(toMs - fromMs, REST_MS_MAX));
     }
   }
 

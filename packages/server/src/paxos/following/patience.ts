@@ -54,6 +54,15 @@ export class Patience {
     this.#leaseUntil = now + this.#limits.leaseMs;
   }
 
+  /**
+   * Call this when the leader is busy. The lease goes on, too, so that this follower does not vote
+   * for another one that has missed the news.
+   */
+  excuse(now: number): void {
+    this.#silence.heard(now);
+    this.#leaseUntil = Math.max(this.#leaseUntil, now + this.#limits.leaseMs);
+  }
+
   /** Call this when the connection to the leader was opened or closed. */
   linked(isUp: boolean): void {
     const { electionMs, electionCutMs } = this.#limits;

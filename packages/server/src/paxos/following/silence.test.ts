@@ -42,6 +42,49 @@ it('a follower whose own process was paused for long does not think that its lea
   expect(bench.said('pre-prepare')).toEqual([]);
 });
 
+it('a follower waits for a busy leader, votes for nobody else meanwhile, and acts when the pulses end', () => {
+  const bench = new Bench('b', ['a', 'b', 'c']);
+  const [leader, rival] = [ballot(1, 'a'), ballot(2, 'c')];
+  bench.heartbeat(leader);
+  for (let ms = 0; ms < 10 * electionMs; ms += 100) {
+    bench.pass(100);
+    bench.member.busy(leader.member, bench.now);
+  }
+  bench.member.receive(rival.member, { kind: 'pre-prepare', ballot: rival, fromSlot: 1 }, bench.now);
+  expect(bench.said('pre-promise')).toMatchObject([{ isGranted: false }]);
+  expect(bench.said('pre-prepare')).toEqual([]);
+  const hasAsked = (): boolean => {
+    // Only the pulses of the leader count.
+    bench.member.busy(rival.member, bench.now);
+    return bench.said('pre-prepare').length > 0;
+  };
+  expect(waited(bench, 10, hasAsked)).toBeLessThanOrEqual(2 * electionMs + 10);
+});
+
+it('a leader whose follower is busy stays, but has no lease from it', () => {
+  const bench = new Bench('a', ['a', 'b', 'c']);
+  bench.lead('b');
+  for (let ms = 0; ms < 10 * quorumLostMs; ms += 100) {
+    bench.pass(100);
+    bench.member.busy(ballot(1, 'b').member, bench.now);
+  }
+  bench.member.read(1, bench.now);
+  expect([bench.isLeading, bench.seen.filter(({ kind }) => kind === 'readable')]).toEqual([true, []]);
+  expect(waited(bench, 10, () => !bench.isLeading)).toBeLessThanOrEqual(quorumLostMs + 10);
+});
+
+it('a leader stays through long turns that follow each other, unless nobody answers it', () => {
+  const bench = new Bench('a', ['a', 'b', 'c']);
+  const by = bench.lead('b');
+  for (let turns = 0; turns < 10; turns++) {
+    bench.sleep(3_000);
+    bench.sleep(3_000);
+    bench.beHeard('b', by);
+  }
+  expect(bench.isLeading).toBe(true);
+  expect(waited(bench, 3_000, () => !bench.isLeading)).toBeLessThanOrEqual(5 * 3_000);
+});
+
 it('a leader whose machine has slept asks the other members before it answers a read', () => {
   const bench = new Bench('a', ['a', 'b', 'c']);
   const by = bench.lead('b');

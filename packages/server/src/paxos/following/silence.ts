@@ -3,16 +3,24 @@
  * not hear them, so the longest pause since the last message is subtracted. Shorter pauses are not
  * subtracted. Otherwise a slow process, which is paused a little all the time, would never notice
  * that the others are gone.
+ *
+ * Long pauses are the exception. Between two slow updates a leader runs only for a moment, which is
+ * too short for a heartbeat and its answer. So a few long pauses in a row are all subtracted.
  */
+const LONG_MS = 500;
+const LONG_PAUSES_MAX = 4;
+
 export class Silence {
   #since: number;
   #excusedMs = 0;
+  #longPauses = 0;
 
   constructor(now: number) {
     this.#since = now;
   }
 
   heard(at: number): void {
+    this.#longPauses = 0;
     if (at < this.#since) return;
     this.#since = at;
     this.#excusedMs = 0;
@@ -20,9 +28,12 @@ export class Silence {
 
   /** Call this when this process did not run for `ms` milliseconds, until `now`. */
   stalled(ms: number, now: number): void {
-    if (ms <= this.#excusedMs) return;
-    this.#since = Math.min(now, this.#since + ms - this.#excusedMs);
-    this.#excusedMs = ms;
+    const isAnotherLong = ms >= LONG_MS && this.#excusedMs >= LONG_MS &&
+      ++this.#longPauses < LONG_PAUSES_MAX;
+    const excusedMs = isAnotherLong ? ms : ms - this.#excusedMs;
+    if (excusedMs <= 0) return;
+    this.#since = Math.min(now, this.#since + excusedMs);
+    this.#excusedMs = Math.max(ms, this.#excusedMs);
   }
 
   lasted(now: number): number {

@@ -144,6 +144,14 @@ export class Leadership {
     this.#heldBytes += bytes;
   }
 
+  /** A busy member gives no lease and confirms no read, but the majority is not lost for it. */
+  busy(member: MemberId): void {
+    const progress = this.#proposer.member(member);
+    if (progress === undefined) return;
+    progress.busyRound = this.#rounds.newest;
+    this.#rounds.excuse(this.#proposer.reached('aliveRound'));
+  }
+
   slept(): void {
     this.#rounds.slept();
   }

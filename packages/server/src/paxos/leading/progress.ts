@@ -23,6 +23,8 @@ export class Progress {
   next: number | undefined;
   /** The number of the newest heartbeat that the member has answered. */
   round = 0;
+  /** The number of the newest heartbeat when the member was last known to be busy. */
+  busyRound = 0;
   /**
    * When the member last answered. If all its messages were answered, when the next one was sent.
    */
@@ -39,6 +41,11 @@ export class Progress {
 
   constructor(id: MemberId) {
     this.id = id;
+  }
+
+  /** The member was alive after this heartbeat had been sent. */
+  get aliveRound(): number {
+    return Math.max(this.round, this.busyRound);
   }
 
   get isWaiting(): boolean {

@@ -175,7 +175,7 @@ export class Proposer {
    * Returns the highest number that a majority of the voters has reached: the slot on disk
    * (`match`), or the answered heartbeat (`round`).
    */
-  reached(what: 'match' | 'round'): number {
+  reached(what: 'match' | 'round' | 'aliveRound'): number {
     const scratch = this.#scratch;
     scratch.length = 0;
     for (const voter of this.#voters) {

@@ -71,6 +71,12 @@ export class Rounds {
     this.#silence.heard(sentAt);
   }
 
+  /** Call this when a majority has answered `round`, or was too busy for that. */
+  excuse(round: number): void {
+    if (round <= this.#answered || this.#round - round >= REMEMBERED) return;
+    this.#silence.heard(this.#sentAt[round % REMEMBERED] ?? -Infinity);
+  }
+
   slept(): void {
     this.#sleptRound = this.#round;
     this.#answeredAt = -Infinity;

@@ -233,6 +233,14 @@ export class GroupPorts {
     }
   }
 
+  /** See `NodeLinkEvents.busy`. */
+  busy(node: string): void {
+    for (const [group, { events }] of this.#ports) {
+      const id = this.#heard.get(group)?.get(node);
+      if (id !== undefined) events.busy(id);
+    }
+  }
+
   /** Takes a frame that begins with `controlFrame.group`. Returns false if it cannot be read. */
   frame(node: string, frame: Uint8Array): boolean {
     const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);

@@ -668,6 +668,10 @@ export class Groups {
     this.#ports.cut(node);
   }
 
+  busy(node: string): void {
+    this.#ports.busy(node);
+  }
+
   /** Returns false if the frame is for the system group, or cannot be read. */
   frame(node: string, channel: NodeChannel, bytes: Uint8Array): boolean {
     if (channel === 'passed') return this.#parts.host.forwarded(node, bytes);

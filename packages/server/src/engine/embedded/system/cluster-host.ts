@@ -330,6 +330,10 @@ export class ClusterHost {
       linked: (name, channel) => this.#linked(name, channel, true),
       cut: (name, channel) => this.#linked(name, channel, false),
       frame: (name, channel, bytes) => this.#frame(name, channel, bytes),
+      busy: (name) => {
+        const member = this.#memberByName.get(name);
+        if (member !== undefined) this.#portEvents?.busy(member);
+      },
     });
     this.#machine.start();
     this.#tickSoon();
@@ -522,7 +526,9 @@ export class ClusterHost {
   #tick(): void {
     if (this.#isOver) return;
     const { clock, monotonicMs } = this.#parts;
-    this.#lags.push(Math.max(0, monotonicMs() - this.#tickDueMs));
+    const lagMs = Math.max(0, monotonicMs() - this.#tickDueMs);
+    this.#complaints.stalled(lagMs, monotonicMs());
+    this.#lags.push(lagMs);
     if (this.#lags.length > LAG_TICKS) this.#lags.shift();
     this.#ticks += 1;
     this.#govern();
