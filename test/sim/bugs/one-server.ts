@@ -227,8 +227,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a new leader migrates rows again that were migrated before',
     breaks: 'a row is migrated once',
     file: `${server}/space/lift.ts`,
-    find: '.filter(([key]) => formAt(form, name, key) !== to)',
-    put: '',
+    find: "until: [lastTable, lastKey] = ['', undefined] } = form;",
+    put: "} = form, lastTable = '', lastKey = undefined;",
   },
   {
     name: 'lifted-rows-kept',

@@ -2,7 +2,7 @@
  * The parts of the model that a server needs for updates and reports over several spaces. They are
  * not exported from the main entry of the model, so that pages load them only when they use them.
  */
-export { inPresentForm } from './define/past-form.js';
+export { inPresentForm, withoutDroppedSteps } from './define/past-form.js';
 export { reportOf } from './define/report.js';
 export { PARTNER_TABLE, partnerEffect } from './rows/partner-row.js';
 export { mapSpace } from './run/map-reduce.js';

@@ -160,9 +160,11 @@ export interface NodeLimits {
   /**
    * How much processor time the app's code may take for one update, right or row. Then it is
    * stopped, and an update is rejected with `limit-exceeded`. The server does nothing else
-   * meanwhile, and after a second of silence a cluster elects another leader.
+   * meanwhile.
    */
   readonly appCodeMs: number;
+  /** How long one turn migrates rows. It migrates at least one. */
+  readonly migrationMsPerTurn: number;
   /** The same for the `map` of a report in one space, which fails with `report-too-slow`. */
   readonly reportMapMs: number;
   /**
@@ -248,6 +250,7 @@ export const nodeLimits: NodeLimits = {
   stepsPerTurnMax: 500_000,
   indexUnitsPerTurn: INDEX_UNITS,
   appCodeMs: 700,
+  migrationMsPerTurn: 50,
   reportMapMs: 500,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,

@@ -24,7 +24,7 @@
  */
 import { Guard } from '@oxbow/sdk/guard';
 import { isLinkUrl } from '@oxbow/sdk/protocol';
-import type { OxbowError, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
 import { PARTS_FORMAT } from '../log/log-format.js';
@@ -49,6 +49,7 @@ import {
 } from './group-transactions.js';
 import { HeadChanges } from './reads/head-changes.js';
 import { MapWriter, type MapChange } from './spaces/map-writer.js';
+import { Migrations } from './spaces/migrations.js';
 import { PastReads, type PastReadsParts } from './reads/past-reads.js';
 import { Pipeline } from './spaces/pipeline.js';
 import { Predecessors } from './predecessors.js';
@@ -56,7 +57,7 @@ import { ReportTasks } from './tasks/report-tasks.js';
 import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './rights/right-watches.js';
-import { SpaceDirectory, type Unserved } from './spaces/space-directory.js';
+import { SpaceDirectory } from './spaces/space-directory.js';
 
 /** What a part of a group may take part in. */
 export interface GroupPart {
@@ -166,8 +167,6 @@ export class Group {
   readonly #toTell = new Set<SpaceId>();
   /** Such spaces that are free now. That may happen after the `tell` of a turn. */
   readonly #freed: SpaceId[] = [];
-  /** The spaces whose migration had to be stopped. It is not run again while they are in memory. */
-  readonly #unliftable = new WeakSet<SpaceActor>();
   #leaderships = 0;
   /** When updates that wait for the time look again. */
   #askTimeAtMs = 0;
@@ -211,6 +210,7 @@ export class Group {
       log: ({ space, reason }) => outputs.log('error', 'access-failed', { space, reason }),
     });
     this.accessRule = rule;
+    const migrations = new Migrations(node, this);
     this.spaces = new SpaceDirectory(node, {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
       app, limits, guard, code, notesPartners: config.certifier?.isOfGroup,
@@ -222,7 +222,7 @@ export class Group {
         },
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
-    }, { isHeld: (space) => this.isHeld(space), prepare: (actor) => this.#lift(actor) });
+    }, { isHeld: (space) => this.isHeld(space), prepare: (actor) => migrations.prepare(actor) });
     this.watches = rule && new RightWatches({
       rule, spaces: this.spaces, barriers: this.barriers,
       isHeld: (space) => this.isHeld(space),
@@ -249,7 +249,7 @@ export class Group {
     this.#parts = [
       this.files, this.barriers, this.watches, this.#predecessors, this.past,
       this.presence, this.reports, this.heads, this.#pipeline, this.spaces, this.#mapWriter,
-      this.#transactions,
+      this.#transactions, migrations,
     ].filter((part) => part !== undefined);
   }
 
@@ -727,29 +727,6 @@ export class Group {
     this.spaces.open(actor);
   }
 
-  /**
-   * Converts rows that were written by an older version of the app. Returns why that is impossible
-   * now: nobody may use the space then.
-   */
-  #lift(actor: SpaceActor): Unserved | undefined {
-    const { space } = actor;
-    if (!actor.mustLift || this.isHeld(space)) return undefined;
-    const { outputs, turn, config: { app: { version }, olderApps } } = this.#node;
-    if (this.#unliftable.has(actor)) return migrationStopped(space);
-    const older = olderApps?.() ?? [];
-    if (older.length > 0) return migrationWaits(space, older);
-    const failed = ({ code, message }: OxbowError): void =>
-      outputs.log('error', 'row-not-migrated', { space, code, reason: message });
-    const commits = actor.lift(turn.now, failed);
-    this.add(actor, commits);
-    if (actor.mustLift) {
-      this.#unliftable.add(actor);
-      return migrationStopped(space);
-    }
-    outputs.log('info', 'space-migrated', { space, version, commits: commits.length });
-    return undefined;
-  }
-
   /** Deletes a space or its history. The answer is `GroupOutputs.erased`. */
   erase(space: SpaceId, what: Erased, tag: number): void {
     const at = Math.max(0, Math.trunc(this.#node.config.date?.() ?? this.#node.turn.now));
@@ -799,16 +776,6 @@ export class Group {
 }
 
 const NO_PARTS: NonNullable<Executed['parts']> = [];
-
-const migrationWaits = (space: SpaceId, nodes: readonly string[]): Unserved => ({
-  code: 'migration-waits',
-  message: `'${space}' is migrated to the new version of the app when all servers have it. Still to be updated: ${nodes.join(', ')}.`,
-});
-
-const migrationStopped = (space: SpaceId): Unserved => ({
-  code: 'migration-stopped',
-  message: `The server had to stop a migration of '${space}' that does not end. Its log names the table. Deploy a corrected app.`,
-});
 
 const lacksTime = ({ name }: Update, retryMs: number): Taken => ({
   kind: 'refused', code: 'clock-unbound', retryMs,

@@ -235,6 +235,8 @@ export class SpaceFeed implements Holder {
   entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
     if (this.#client.isInDoubt()) return NONE;
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
+    // Unlike with `givesRowsFirst`, the client waits if the last rows are not chosen yet.
+    if (csn === 0 && this.#client.takesRowsFirst && this.#actor.isCostlyToReplay) return 'trimmed';
     const entries = this.#actor.entriesAfter(csn, maxEntries);
     if (entries === 'trimmed') return entries;
     const unreadable = entries.findLast(hasUnreadableRows);

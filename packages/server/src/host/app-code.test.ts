@@ -4,15 +4,23 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { createServer } from './create-server.js';
 
+const ADMIN_TOKEN = 'a-token-for-the-operators-of-this-test';
+
 interface Note { readonly id: string; readonly text: string }
 /** Devices run the same functions in this process, and must not hang. */
 let isEndless = false;
 const spin = (): void => { while (isEndless); };
+
+function usedMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+}
 
 const appOf = (version: number, more: object = {}) => defineApp({
   name: 'notes', version,
@@ -37,16 +45,16 @@ function site() {
     isEndless = false;
     rmSync(data, { recursive: true });
   });
-  const serve = async (app: AppDefinition, dev = false) => {
+  const serve = async (app: AppDefinition, dev = false, deviceApp = appOf(app.version)) => {
     const node = createServer({
-      app, data, dev, port: 0, limits: { appCodeMs: 200 },
+      app, data, dev, port: 0, limits: { appCodeMs: 200, historyMs: 3_600_000 }, adminToken: ADMIN_TOKEN,
       auth: { authorize: (user = '') => ({ user, spaces: { 'asked/*': 'ask', 'open/*': 'rw' } }) },
       logger: { log: (_level, event, fields) => void logged.push({ event, ...fields }) },
     });
     onTestFinished(() => node.close());
     const { url } = await node.listen();
     const replica = await openReplica({
-      app: appOf(app.version), dev: false, storage: memory(), sync: [server(url, { token: 'ann' })], onReport: () => undefined,
+      app: deviceApp, dev: false, storage: memory(), sync: [server(url, { token: 'ann' })], onReport: () => undefined,
     });
     onTestFinished(() => replica.close());
     return { node, replica };
@@ -87,6 +95,63 @@ test('an endless migration closes its space and converts no row wrongly, until t
 
   isEndless = false;
   expect(await textsIn(await serve(appOf(2)), 'open/bad')).toEqual(['a!', 'bad!']);
+});
+
+test('a slow migration takes many turns, in which another space commits, and its own clients wait', async () => {
+  const { serve, events } = site();
+  const ids = Array.from({ length: 300 }, (_, id) => `n${id}`);
+  const first = await serve(appOf(1));
+  const { mutate } = await first.replica.open('open/large');
+  await Promise.all(ids.map((id) => mutate.put({ id, text: '' }).until('committed')));
+  await Promise.all([first.replica.close(), first.node.close()]);
+
+  // Rows are slow until the other space has its commit. In one turn, all of them would be.
+  let [migrated, migratedAtCommit] = [0, Infinity];
+  const slowly = (row: Note): Note => {
+    migrated += 1;
+    if (migratedAtCommit === Infinity) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    return { ...row, text: `${row.text}!` };
+  };
+  const app = appOf(2, { tables: { note: table<Note>()({ key: 'id', migrate: { 2: slowly } }) } });
+  const { replica } = await serve(app, false, app);
+  const large = await replica.open('open/large');
+  const written = large.mutate.put({ id: 'z', text: '!' }).until('committed');
+  await expect.poll(() => migrated).toBeGreaterThan(0);
+  await (await replica.open('open/small')).mutate.put({ id: 'a', text: '' }).until('committed');
+  migratedAtCommit = migrated;
+  expect(migratedAtCommit).toBeLessThan(ids.length);
+  expect(await written).toEqual({ kind: 'applied' });
+  expect(await large.read((tx) => tx.note.all().map(({ text }) => text))).toEqual([...ids, 'z'].map(() => '!'));
+  // The new device has got the migrated rows, and has not migrated the old ones itself.
+  expect(migrated).toBe(ids.length);
+  expect([events('space-migrated').length, events('app-code-stopped')]).toEqual([1, []]);
+});
+
+test('a rewind migrates the rows of the past, although all of them together exceed the limit of a call', async () => {
+  const { serve, events } = site();
+  const ids = Array.from({ length: 40 }, (_, id) => `n${id}`);
+  const first = await serve(appOf(1));
+  const { mutate } = await first.replica.open('open/a');
+  await Promise.all(ids.map((id) => mutate.put({ id, text: 'then' }).until('committed')));
+  await sleep(5);
+  const atUs = Date.now() * 1_000;
+  await Promise.all([first.replica.close(), first.node.close()]);
+
+  let isSlow = false;
+  const slowly = (row: Note): Note => {
+    for (const fromMs = usedMs(); isSlow && usedMs() - fromMs < 20;);
+    return { ...row, text: `${row.text}!` };
+  };
+  const { node, replica } = await serve(appOf(2, { tables: { note: table<Note>()({ key: 'id', migrate: { 2: slowly } }) } }));
+  const space = await replica.open('open/a');
+  await space.mutate.put({ id: 'n0', text: 'now' }).until('committed');
+  isSlow = true;
+  const answer = await fetch(`http://127.0.0.1:${node.address?.port}/cluster/space/rewind?name=open/a&at=${atUs}`, {
+    method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
+  });
+  expect(await answer.json()).toEqual({ written: 1, deleted: 0 });
+  expect(await space.read((tx) => tx.note.all().map(({ text }) => text))).toEqual(ids.map(() => 'then!'));
+  expect(events('app-code-stopped')).toEqual([]);
 });
 
 test('in development, a stopped mutation leaves the global functions as they were', async () => {

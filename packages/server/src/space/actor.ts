@@ -32,7 +32,7 @@ import { IMPORT, importMarkOf } from './import-mark.js';
 import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';
 import { RecentLog, type RecentLogBounds } from './recent-log.js';
 import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger.js';
-import { birthEffects, isAhead, isBehind, LIFT, LIFTER, pieces } from './lift.js';
+import { birthEffects, hasManyMigrated, isAhead, isBehind, LIFT, LIFTER, migrate } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
@@ -147,6 +147,7 @@ export class SpaceActor {
   readonly #inFlight: CommitEntry[] = [];
   #isImporting: boolean;
   #isBehind: boolean;
+  #isUnliftable = false;
 
   constructor(space: SpaceId, config: ActorConfig, stored: StoredSpace | undefined) {
     this.space = space;
@@ -423,22 +424,36 @@ export class SpaceActor {
 
   /**
    * Converts rows that an older version of the app has written, before anything else is executed
-   * (lift.ts). `failed` is called for each row that cannot be converted. If a migration had to be
-   * stopped, `mustLift` stays true.
+   * (lift.ts). `failed` is called for each row that cannot be converted. `mustLift` stays true if
+   * the time was up before the last row, or if a migration had to be stopped.
    */
-  lift(now: number, failed: (error: OxbowError) => void): readonly Executed[] {
+  lift(
+    now: number, failed: (error: OxbowError) => void, isTimeUp = (): boolean => false,
+  ): readonly Executed[] {
     const { app, code, limits: { liftCharsMax: charsMax } } = this.#config;
     const done: Executed[] = [];
     if (!this.mustLift) return done;
     const { space } = this;
-    for (const effects of pieces({ app, code, space, tables: this.#tables, charsMax, failed })) {
+    const end = migrate({
+      app, code, space, tables: this.#tables, charsMax, failed, isTimeUp,
       // Only the newest commits are kept in memory, and they contain the results of their updates.
       // Each new commit may push an old one out. So first store the results that clients may not
       // know yet.
-      done.push(...this.keepOutcomes(now), this.#commitOwn(LIFT, effects, now));
-    }
+      write: (effects) => done.push(...this.keepOutcomes(now), this.#commitOwn(LIFT, effects, now)),
+    });
+    this.#isUnliftable = end === 'stopped';
     this.#isBehind = isBehind(app, this.#tables);
     return done;
+  }
+
+  /** True if a migration had to be stopped. The other rows wait for a corrected app. */
+  get isUnliftable(): boolean {
+    return this.#isUnliftable;
+  }
+
+  /** True if a client that got all commits would have to migrate many rows once more. */
+  get isCostlyToReplay(): boolean {
+    return hasManyMigrated(this.#config.app, this.#tables);
   }
 
   /** An empty space needs nothing: its first commit will record the version of its rows. */

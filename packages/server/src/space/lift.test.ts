@@ -169,6 +169,18 @@ describe('a space whose rows were written by an older version of the app', () =>
     }
   });
 
+  it.each([2, 3])('is converted row by row if the time is always up, and version %i completes that', (next) => {
+    const store = notes();
+    const actor = wake(store, 2);
+    const slice = (by: SpaceActor): void => store.lay(by.lift(20, never, () => true).map(({ entry }) => entry));
+    slice(actor);
+    slice(actor);
+    expect([actor.mustLift, actor.isUnliftable]).toEqual([true, false]);
+    expect(store.texts()).toEqual(['n1 first+2', 'n2 first+2', ...all('first').slice(2)]);
+    for (const heir = wake(store, next); heir.mustLift;) slice(heir);
+    expect(store.texts()).toEqual(all(next === 2 ? 'first+2' : 'first+2+3'));
+  });
+
   it('cannot be served by a server with the older version once the conversion has begun', () => {
     const store = notes();
     store.lay(lift(wake(store, 2)).slice(0, 1));

@@ -4,10 +4,11 @@
  * every server and every client gets the same rows, whatever version of the app it runs itself.
  *
  * Each commit also records which rows are converted. So no row is converted twice, and if the
- * server fails, the next one can continue.
+ * server fails, the next one can continue. In the same way, a later turn continues a migration for
+ * which one turn had no time.
  */
 import {
-  formAt, formEffect, formOf, formRowOf, hasSteps, liftRow, modelLimits, stepsRunAfter,
+  formEffect, formOf, formRowOf, hasSteps, liftRow, modelLimits, PRIMARY, stepsRunAfter,
 } from '@oxbow/sdk/model';
 import type { AppDefinition, Form, Tables, TableShape } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
@@ -39,6 +40,13 @@ export function isBehind(app: AppDefinition, tables: Tables): boolean {
   return hasSteps(app, Math.min(version, from));
 }
 
+const MANY_ROWS = 256;
+
+/** True if the space has many rows, and the server has migrated it at some time. */
+export const hasManyMigrated = (app: AppDefinition, tables: Tables): boolean =>
+  formRowOf(tables)?.['ran'] !== undefined &&
+  [...app.shapes.keys()].reduce((sum, table) => sum + tables.size(table), 0) > MANY_ROWS;
+
 /**
  * Returns what the first commit of a new space must write besides its own rows: the version of the
  * app. It writes nothing if the app never had a migration.
@@ -55,72 +63,91 @@ export interface LiftParts {
   readonly charsMax: number;
   /** Called for each row that could not be converted. The row stays as it was. */
   readonly failed: (error: OxbowError) => void;
+  /** Asked after each row. */
+  readonly isTimeUp: () => boolean;
+  /** Must apply the effects to `tables`. Each call is one commit. */
+  readonly write: (effects: readonly Effect[]) => void;
 }
 
-/**
- * Returns the converted rows in several parts, one for each commit. The caller must write each part
- * before it asks for the next one. The last part records that all rows are converted. It is
- * missing if a migration had to be stopped: the other rows then wait for a corrected app.
- */
-export function* pieces(parts: LiftParts): Generator<readonly Effect[], void, undefined> {
+/** `paused`: the time was up. `stopped`: the guard had to stop a migration. */
+export type LiftEnd = 'done' | 'paused' | 'stopped';
+
+/** Converts rows, beginning after those that are converted already. */
+export function migrate(parts: LiftParts): LiftEnd {
   const { app, tables } = parts;
   let form = formOf(tables);
   // If a server with another version of the app has converted only some of the rows, first complete
   // that. Otherwise there could be rows of three versions.
   if (form.until !== undefined) {
-    if (!(yield* lifted(parts, form, form.version))) return;
+    const end = migrateTo(parts, form, form.version);
+    if (end !== 'done') return end;
     form = { version: form.version };
   }
-  if (hasSteps(app, form.version)) yield* lifted(parts, form, app.version);
+  return hasSteps(app, form.version) ? migrateTo(parts, form, app.version) : 'done';
 }
 
-/** Returns false if a migration was stopped. */
-function* lifted(
-  parts: LiftParts, form: Form, to: number,
-): Generator<readonly Effect[], boolean, undefined> {
-  const { app, tables, charsMax, failed } = parts;
-  const { version, from = version } = form;
+function migrateTo(parts: LiftParts, form: Form, to: number): LiftEnd {
+  const { app, tables, charsMax, failed, isTimeUp, write } = parts;
+  const { version, from = version, until: [lastTable, lastKey] = ['', undefined] } = form;
   const ran = stepsRunAfter(formRowOf(tables), app, from, to);
   let effects: Effect[] = [];
   let chars = 0;
-  // Read from a copy of the tables, because the caller changes them between the parts.
-  const standing = tables.clone();
+  const writeUntil = (table: string, key: KeyText): void => {
+    write([...effects, formEffect({ version: to, from, until: [table, key], ran })]);
+    effects = [];
+    chars = 0;
+  };
   for (const [name, shape] of [...app.shapes].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const rows = [...standing.rows(name)].filter(([key]) => formAt(form, name, key) !== to);
-    for (let at = 0; at < rows.length;) {
-      const batch = liftBatch(parts, shape, rows.slice(at, at + BATCH_ROWS), [from, to]);
-      if (batch.length === 0) return false;
-      at += batch.length;
+    if (name < lastTable) continue;
+    let rows = rowsAfter(tables, name, name === lastTable ? lastKey : undefined);
+    while (rows.length > 0) {
+      const batch = liftBatch(parts, shape, rows, [from, to]);
+      const [reached] = batch.at(-1) ?? [];
+      if (reached === undefined) return 'stopped';
       for (const [key, fresh] of batch) {
         if (fresh instanceof OxbowError) failed(fresh);
         if (fresh === undefined || fresh instanceof OxbowError) continue;
         effects.push({ table: name, key, row: fresh });
         chars += encodeRow([key, fresh]).length;
-        if (chars < charsMax && effects.length < modelLimits.writesMax - 1) continue;
-        yield [...effects, formEffect({ version: to, from, until: [name, key], ran })];
-        effects = [];
-        chars = 0;
+        if (chars >= charsMax || effects.length >= modelLimits.writesMax - 1) writeUntil(name, key);
       }
+      if (isTimeUp()) {
+        writeUntil(name, reached);
+        return 'paused';
+      }
+      rows = rowsAfter(tables, name, reached);
     }
   }
-  yield [...effects, formEffect({ version: to, ran })];
-  return true;
+  write([...effects, formEffect({ version: to, ran })]);
+  return 'done';
 }
 
 /** Guarding each row on its own would cost more than most migrations. */
 const BATCH_ROWS = 64;
 
+type KeyedRow = readonly [key: KeyText, row: Row];
+
+/** The rows of the next batch. Undefined: it is the first one of the table. */
+function rowsAfter(tables: Tables, table: string, after: KeyText | undefined): readonly KeyedRow[] {
+  const rows: KeyedRow[] = [];
+  for (const { key, row } of tables.scan(table, PRIMARY, { from: after ?? '', to: undefined }, false)) {
+    if (key !== after && rows.push([key, row]) === BATCH_ROWS) break;
+  }
+  return rows;
+}
+
 /** Undefined: the row stays as it is. */
 type Lifted = readonly [key: KeyText, fresh: Row | OxbowError | undefined];
 
-/** If the migration is stopped, this returns the rows that it had done. */
+/** If the time is up or the migration is stopped, this returns the rows that it had done. */
 function liftBatch(
-  { code, space }: LiftParts, shape: TableShape, rows: readonly (readonly [KeyText, Row])[],
+  { code, space, isTimeUp }: LiftParts, shape: TableShape, rows: readonly KeyedRow[],
   [from, to]: readonly [number, number],
 ): readonly Lifted[] {
   const done: Lifted[] = [];
   code.run({ what: 'migration', space, name: shape.name }, () => {
     for (const [key, row] of rows.slice(done.length)) {
+      if (done.length > 0 && isTimeUp()) return;
       try {
         const fresh = liftRow(shape, row, from, to);
         done.push([key, fresh === row ? undefined : fresh]);

@@ -25,6 +25,14 @@ export function inPresentForm(
 ): Reader {
   const { version, from = version } = formOf(rows);
   const shown = hasSteps(app, Math.min(version, from)) ? lifted(app, rows, failed) : rows;
+  return withoutDroppedSteps(app, { rows, form }, shown);
+}
+
+/** The second half of `inPresentForm`, for a caller that has made `shown` itself. */
+export function withoutDroppedSteps(
+  app: AppDefinition, { rows, form }: PastRows, shown: Reader,
+): Reader {
+  const { version, from = version } = formOf(rows);
   const dropped = new Map(rows.names().filter((table) => app.shapes.has(table))
     .map((table) => [table, droppedStep(form, app, table, from)]));
   const readerOf = (table: string): Reader => {

@@ -65,6 +65,8 @@ interface OpenSpace {
    * Undefined if no client has the space open.
    */
   countsFor: Guest | undefined;
+  /** True while the space is being migrated. None of its guests has got it yet. */
+  isPreparing: boolean;
 }
 
 /** Why an open space is not served now. Its clients try again. */
@@ -73,15 +75,22 @@ export interface Unserved {
   readonly message: string;
 }
 
+export const UNDER_WAY = 'under-way';
+/** Undefined: the space is ready. `UNDER_WAY`: its guests wait until the owner calls `admit`. */
+export type Prepared = Unserved | typeof UNDER_WAY | undefined;
+
 /** What the directory asks its group. */
 export interface DirectoryOwner {
   /** True while a transaction over several groups holds the space. */
   isHeld(space: SpaceId): boolean;
   /** Called before a guest gets the space. */
-  prepare(actor: SpaceActor): Unserved | undefined;
+  prepare(actor: SpaceActor): Prepared;
 }
 
 const MOVED = 'Another group has this space.';
+const MIGRATING: Unserved = {
+  code: 'migration-waits', message: 'The space is being migrated to the new version of the app.',
+};
 const NOBODY: ReadonlySet<Guest> = new Set();
 const FULL = 'The server holds as many spaces as it can. Try again later.';
 /**
@@ -194,25 +203,41 @@ export class SpaceDirectory {
     this.#maybeEndImport(space, held);
   }
 
-  /** Prepares an open space for its guests. If that fails, sends them away and returns false. */
-  admit(space: SpaceId): boolean {
-    const actor = this.actor(space);
-    const unserved = actor && this.#owner.prepare(actor);
-    if (unserved === undefined) return true;
-    for (const guest of [...this.guests(space)]) {
-      this.leave(space, guest);
-      guest.spaceRefused(space, unserved.code, unserved.message, true);
+  /**
+   * Prepares an open space, and gives it to the guests that wait for it. If that fails, sends all
+   * guests away. `newcomers` have not got the space yet.
+   */
+  admit(space: SpaceId, newcomers: readonly Guest[] = []): void {
+    const held = this.#spaces.get(space);
+    if (held?.kind !== 'open') return;
+    const { actor, guests, isPreparing: wasPreparing } = held;
+    const prepared = this.#owner.prepare(actor);
+    held.isPreparing = prepared === UNDER_WAY;
+    if (prepared === undefined) {
+      // A guest may let another one in, which `want` then tells.
+      for (const guest of wasPreparing ? [...guests] : newcomers) {
+        if (guests.has(guest)) guest.spaceReady(actor);
+      }
+    } else if (prepared !== UNDER_WAY) {
+      this.#sendAway(space, [...guests], prepared);
+    } else if (!wasPreparing) {
+      // These got the space while a transaction held it. They must not write between two slices.
+      const waiting = new Set(newcomers);
+      this.#sendAway(space, [...guests].filter((guest) => !waiting.has(guest)), MIGRATING);
     }
-    return false;
+  }
+
+  #sendAway(space: SpaceId, guests: readonly Guest[], { code, message }: Unserved): void {
+    for (const guest of guests) {
+      this.leave(space, guest);
+      guest.spaceRefused(space, code, message, true);
+    }
   }
 
   /** Call this when an import has begun. Sends all others away, and they try again. */
   closeToOthers(space: SpaceId): void {
-    for (const guest of [...this.guests(space)]) {
-      if (guest.isImporter === true) continue;
-      this.leave(space, guest);
-      guest.spaceRefused(space, SPACE_IMPORTING.code, SPACE_IMPORTING.message, true);
-    }
+    const others = [...this.guests(space)].filter(({ isImporter }) => isImporter !== true);
+    this.#sendAway(space, others, SPACE_IMPORTING);
   }
 
   /** The next guest reads the space from disk, without the commits of the import. */
@@ -290,16 +315,14 @@ export class SpaceDirectory {
     const { guests } = loading;
     this.#memory.set(space, actor.bytes);
     if (!this.#makeRoom()) return this.#refuse(space, 'server-busy', FULL);
-    const held: OpenSpace = { kind: 'open', guests, actor, countsFor: undefined };
+    const held: OpenSpace = { kind: 'open', guests, actor, countsFor: undefined, isPreparing: false };
     this.#spaces.set(space, held);
     this.#changed.add(space);
     this.#countForFirst(space, held);
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
     if (actor.isImporting) this.closeToOthers(space);
-    this.admit(space);
-    // A guest may let another one in, which `want` then tells.
-    for (const guest of [...guests]) if (guests.has(guest)) guest.spaceReady(actor);
+    this.admit(space, [...guests]);
   }
 
   /** Call this if the space was not read completely, because its rows take `bytes` of memory. */
@@ -446,7 +469,7 @@ export class SpaceDirectory {
     this.#idle.delete(space);
     if (held.countsFor === undefined) this.#countFor(guest, space, held);
     if (held.actor.isImporting && guest.isImporter !== true) this.closeToOthers(space);
-    else if (this.admit(space)) guest.spaceReady(held.actor);
+    else if (!held.isPreparing) this.admit(space, [guest]);
   }
 
   #load(space: SpaceId, guests: Set<Guest>, bytesMax = this.#smallBytes): void {

@@ -7,11 +7,12 @@ import {
   ALL, FORM_TABLE, formRowOf, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
 } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
-import { inPresentForm } from '@oxbow/sdk/several-spaces';
+import { withoutDroppedSteps } from '@oxbow/sdk/several-spaces';
 import { isMap } from '../../clients/rights.js';
 import type { SpaceActor } from '../../space/actor.js';
-import { wasStopped } from '../../space/app-code.js';
 import { tablesWithoutIndexes } from '../../space/indexed-rows.js';
+import { isBehind, migrate } from '../../space/lift.js';
+import { uptimeMs } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
 export interface RewindOrder {
@@ -36,7 +37,7 @@ export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAns
     try {
       if (isMap(actor.space, tools.config)) throw new OxbowError('bad-space', `The cluster keeps its own data in '${actor.space}'.`);
       if (actor.isImporting) throw new OxbowError('space-importing', `'${actor.space}' is being imported.`);
-      const past = migrated(yield* pastRows(actor, atUs, tools), actor, tools);
+      const past = yield* migrated(yield* pastRows(actor, atUs, tools), actor, tools);
       yield* tools.untilWritable(actor);
       // No update comes between these commits, because they are made in one turn.
       const tables = [...tools.config.app.shapes.keys()].filter((name) => !COORDINATION.test(name));
@@ -79,14 +80,28 @@ function* pastRows(
   return tables;
 }
 
-/** Errors: `bad-migration`. */
-function migrated(rows: Tables, actor: SpaceActor, { config: { app }, code }: TaskTools): Reader {
-  const ran = code.run({ what: 'migration', space: actor.space }, () =>
-    inPresentForm(app, { rows, form: formRowOf(actor.rows) }, (error) => {
-      throw new OxbowError(error.code, 'A row of that moment cannot be migrated to this version of the app. Nothing was changed.');
-    }));
-  if (ran.kind === 'done') return ran.result;
-  throw new OxbowError('bad-migration', `Migrating the rows of that moment ${wasStopped(ran)}`);
+/** Migrates a copy of the rows, in as many turns as that takes. Errors: `bad-migration`. */
+function* migrated(
+  rows: Tables, { space, rows: present }: SpaceActor, { config, code }: TaskTools,
+): Generator<() => boolean, Reader, undefined> {
+  const { app, limits: { liftCharsMax: charsMax, migrationMsPerTurn } } = config;
+  const tables = rows.clone();
+  while (isBehind(app, tables)) {
+    const untilMs = uptimeMs(config) + migrationMsPerTurn;
+    const end = migrate({
+      app, code, space, tables, charsMax,
+      isTimeUp: () => uptimeMs(config) >= untilMs,
+      write: (effects) => tables.apply(effects),
+      failed: (error) => {
+        throw new OxbowError(error.code, 'A row of that moment cannot be migrated to this version of the app. Nothing was changed.');
+      },
+    });
+    if (end === 'stopped') {
+      throw new OxbowError('bad-migration', "Migrating the rows of that moment had to be stopped. The server's log names the table.");
+    }
+    if (end === 'paused') yield () => true;
+  }
+  return withoutDroppedSteps(app, { rows, form: formRowOf(present) }, tables);
 }
 
 /** The deletions come first, so that the space never has more rows than it had at some time. */

@@ -1,0 +1,110 @@
+/**
+ * Decides when the open spaces of a group are migrated to a new version of the app (space/lift.ts).
+ * A small space is done in the turn that opens it. Migrating a large one in a single turn would
+ * stall all other customers, so it goes on in slices, and its clients wait until the last one.
+ */
+import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { Executed, SpaceActor } from '../../space/actor.js';
+import { uptimeMs, type GroupContext } from '../parts/config.js';
+import { UNDER_WAY, type Prepared, type SpaceDirectory, type Unserved } from './space-directory.js';
+
+/** See `Group`. */
+export interface MigratingGroup {
+  readonly spaces: SpaceDirectory;
+  readonly isFull: boolean;
+  isHeld(space: SpaceId): boolean;
+  add(actor: SpaceActor, commits: readonly Executed[]): void;
+}
+
+/** An update needs several turns. So after each slice, turns have no slice for this part of one. */
+const PAUSE_SHARE = 0.2;
+
+export class Migrations {
+  readonly #node: GroupContext;
+  readonly #group: MigratingGroup;
+  /** The spaces that need more slices, in the order of their turns, with their commits so far. */
+  readonly #underWay = new Map<SpaceActor, number>();
+  /** When the present slice ends, by `uptimeMs`. All spaces share it. */
+  #sliceEndMs: number | undefined;
+  #pauseEndMs = 0;
+
+  constructor(node: GroupContext, group: MigratingGroup) {
+    this.#node = node;
+    this.#group = group;
+  }
+
+  /** Migrates as much of the space as this turn has time for. */
+  prepare(actor: SpaceActor): Prepared {
+    const { space } = actor;
+    if (!actor.mustLift || this.#group.isHeld(space)) return undefined;
+    if (actor.isUnliftable) return migrationStopped(space);
+    const { outputs, turn, config } = this.#node;
+    let commits = this.#underWay.get(actor) ?? 0;
+    this.#underWay.delete(actor);
+    const older = commits === 0 ? config.olderApps?.() ?? [] : [];
+    if (older.length > 0) return migrationWaits(space, older);
+
+    if (!this.#isSliceOver()) {
+      this.#sliceEndMs ??= uptimeMs(config) + config.limits.migrationMsPerTurn;
+      const failed = ({ code, message }: OxbowError): void =>
+        outputs.log('error', 'row-not-migrated', { space, code, reason: message });
+      const made = actor.lift(turn.now, failed, () => this.#isSliceOver());
+      this.#group.add(actor, made);
+      commits += made.length;
+    }
+    if (actor.isUnliftable) return migrationStopped(space);
+    if (actor.mustLift) {
+      this.#underWay.set(actor, commits);
+      return UNDER_WAY;
+    }
+    outputs.log('info', 'space-migrated', { space, version: config.app.version, commits });
+    return undefined;
+  }
+
+  #isSliceOver(): boolean {
+    return this.#sliceEndMs !== undefined && uptimeMs(this.#node.config) >= this.#sliceEndMs;
+  }
+
+  step(): void {
+    if (this.#underWay.size === 0 || this.#group.isFull) return;
+    if (uptimeMs(this.#node.config) < this.#pauseEndMs) return;
+    // Spaces that were opened in this turn must not take all the time of those that wait.
+    this.#sliceEndMs = undefined;
+    for (const actor of [...this.#underWay.keys()]) {
+      if (this.#isSliceOver()) return;
+      if (this.#group.spaces.actor(actor.space) === actor) this.#group.spaces.admit(actor.space);
+      else this.#underWay.delete(actor);
+    }
+  }
+
+  told(): void {
+    if (this.#sliceEndMs === undefined) return;
+    const { config } = this.#node;
+    this.#sliceEndMs = undefined;
+    // A pause that is under way is not made longer, or newly opened spaces could prevent all steps.
+    if (uptimeMs(config) < this.#pauseEndMs) return;
+    const pauseMs = Math.max(1, config.limits.migrationMsPerTurn * PAUSE_SHARE);
+    this.#pauseEndMs = uptimeMs(config) + pauseMs;
+  }
+
+  forget(): void {
+    this.#underWay.clear();
+  }
+
+  /** If the log is full, the turn in which it gets room comes by itself. */
+  get dueMs(): number {
+    if (this.#underWay.size === 0 || this.#group.isFull) return Infinity;
+    const { turn, config } = this.#node;
+    return turn.now + Math.max(1, Math.ceil(this.#pauseEndMs - uptimeMs(config)));
+  }
+}
+
+const migrationWaits = (space: SpaceId, nodes: readonly string[]): Unserved => ({
+  code: 'migration-waits',
+  message: `'${space}' is migrated to the new version of the app when all servers have it. Still to be updated: ${nodes.join(', ')}.`,
+});
+
+const migrationStopped = (space: SpaceId): Unserved => ({
+  code: 'migration-stopped',
+  message: `The server had to stop a migration of '${space}' that does not end. Its log names the table. Deploy a corrected app.`,
+});
