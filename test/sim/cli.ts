@@ -20,6 +20,8 @@
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
+ * --world long-turns: some updates take longer than an election timeout, and migrations need many
+ * turns. --world long-turns-postgres: the same on a database.
  * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
  * a database in which other programs lock rows and fill the disk.
  * --combined 1: the seed draws which features are on together (combined.ts).

@@ -111,6 +111,10 @@ type SceneFaults =
 export interface Swarm {
   /** Probability that a server stops the code of a mutation, before or after it has run. */
   readonly stopsCode?: number;
+  /** Probability that the code of an update takes longer than an election timeout. */
+  readonly slowCode?: number;
+  /** See `NodeLimits.migrationMsPerTurn`. With 0, each turn migrates one row. */
+  readonly migrationMs?: number;
   /** See `NodeLimits.indexUnitsPerTurn`. */
   readonly indexUnits?: number;
   /** See `NodeLimits.firstLoadCommitCharsMax`. */

@@ -4,6 +4,8 @@ import type { Scene } from './swarm.js';
 
 /** Servers stop mutations, build each index row by row, and give each first load the rows. */
 const APP_CODE = { stopsCode: 0.03, indexUnits: 1, firstLoadChars: 1 };
+/** Some updates outlast an election timeout, some are stopped, and a turn migrates one row. */
+export const LONG_TURNS = { slowCode: 0.05, stopsCode: 0.03, migrationMs: 0 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
@@ -18,6 +20,8 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
   postgres: { postgres: 1 },
   'app-code': { faults: APP_CODE },
+  'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },
+  'long-turns-postgres': { postgres: 1, faults: LONG_TURNS },
   guest: { postgres: 1, faults: { ...APP_CODE, database: { lockEveryMs: 3_000, fullEveryMs: 5_000 } } },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },

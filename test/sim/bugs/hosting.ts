@@ -1,4 +1,5 @@
 /** Planted bugs in what keeps one customer from stopping the others. */
+import { LONG_TURNS } from '../worlds.js';
 import { inScene, type PlantedBug } from './planted-bug.js';
 import { onDatabase } from './postgres.js';
 
@@ -13,6 +14,14 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
     file: 'packages/server/src/space/indexed-rows.ts',
     find: 'if (!index.isWhole) this.#code.need(index);',
     put: '',
+  }]),
+  ...inScene({ servers: 3, browsers: 0, faults: LONG_TURNS }, [{
+    name: 'slow-update-unseats-every-leader',
+    what: 'followers replace a leader that is busy with a slow update, and the next leader runs it again',
+    breaks: 'everything settles once the faults are over',
+    file: 'packages/server/src/paxos/group.ts',
+    find: 'role.leader === member) this.#patience.excuse(now);',
+    put: 'role.leader === member) return;',
   }]),
   {
     name: 'unknown-batch-goes-back-into-the-queue',

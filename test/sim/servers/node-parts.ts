@@ -13,6 +13,7 @@ import { keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM, type Swarm } from '../s
 import { userNamed } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import type { Process, World } from '../world/world.js';
+import { durationOf } from './slow-code.js';
 
 /** A server that is paused notices later that a token has expired. */
 const TOKEN_LATE_MS = { paused: 15_000, running: 2_000 };
@@ -51,11 +52,19 @@ function stopping(world: World, { stopsCode = 0, turmoilMs }: Swarm, random: Ran
   };
 }
 
+/** Lets the process stand still for as long as the app's code takes. */
+const taking = (setting: Setting, process: Process, asApp: AsApp): AsApp => (call, limitMs, run) => {
+  const durationMs = durationOf(setting, call);
+  if (durationMs !== undefined) process.work(durationMs);
+  return asApp(call, limitMs, run);
+};
+
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(
-  { world, swarm, seeds, rights, certifier, files, keepOf }: Setting, process: Process, version: Version,
+  setting: Setting, process: Process, version: Version,
   logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
 ): NodeParts {
+  const { world, swarm, seeds, rights, certifier, files, keepOf } = setting;
   const { name } = process;
   const run = `${name} ${world.now}`;
   // As on a real machine, the clocks of two runs have nothing to do with each other.
@@ -65,7 +74,8 @@ export function nodePartsOf(
   return {
     name, app: appOf(swarm, version), dev: true, clock, certifier, files: files()?.driversOf(process),
     keep: keepOf?.(process),
-    asApp: swarm.stopsCode === undefined ? undefined : stopping(world, swarm, seeds.fork(`stops of ${run}`)),
+    asApp: swarm.stopsCode === undefined && swarm.slowCode === undefined
+      ? undefined : taking(setting, process, stopping(world, swarm, seeds.fork(`stops of ${run}`))),
     verifier: {
       warnings: [],
       verify: (token, _replica, done) => {
@@ -99,6 +109,7 @@ export function nodePartsOf(
         fileTicketMs: haveRightDates(swarm) ? 2_000 : YEARS_MS,
       }),
       ...(swarm.indexUnits !== undefined && { indexUnitsPerTurn: swarm.indexUnits }),
+      ...(swarm.migrationMs !== undefined && { migrationMsPerTurn: swarm.migrationMs }),
       ...(swarm.firstLoadChars !== undefined && { firstLoadCommitCharsMax: swarm.firstLoadChars }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
@@ -112,7 +123,7 @@ export function listen(
 ): void {
   files()?.started(process, node);
   const tokenMs = tokenMsOf(swarm);
-  const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined;
+  const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined || swarm.slowCode !== undefined;
   const lateMs = TOKEN_LATE_MS[mayPause ? 'paused' : 'running'];
   network.listen(process, {
     accept: (link) => {

@@ -37,7 +37,9 @@ export class SimNodeLinks implements NodeLinks {
     const unlessStopped = (tell: () => void): void => {
       if (!this.#isStopped) tell();
     };
+    this.#process.pulse = () => unlessStopped(() => this.#network.pulse(this.#process.name, 'control'));
     this.#network.attach(this.#process, {
+      busy: (peer) => unlessStopped(() => events.busy?.(peer)),
       linked: (peer, channel) => unlessStopped(() => events.linked(peer, channelOf(channel))),
       frame: (peer, channel, frame) => unlessStopped(() => {
         if (channel === 'passed') this.#passedEnds.received(peer, this.#process.name, frame);
@@ -58,6 +60,7 @@ export class SimNodeLinks implements NodeLinks {
     if (this.#isStopped) return false;
     const frame = Buffer.concat(parts);
     const { name: self } = this.#process;
+    if (this.#process.afterWork(() => this.send(name, channel, frame))) return this.#network.isUp(self, name, channel);
     if (channel === 'passed' && this.#network.isUp(self, name, channel)) {
       this.#passedEnds.sent(self, name, frame);
     }
@@ -103,6 +106,7 @@ export class LateLinks implements NodeLinks {
   start(events: NodeLinkEvents): void {
     this.#links.start({
       linked: (peer, channel) => events.linked(peer, channel),
+      busy: (peer) => events.busy?.(peer),
       frame: (peer, channel, frame) => {
         const tell = (): void => events.frame(peer, channel, frame);
         if (this.#held === undefined || !isOfSystemGroup(channel, frame)) tell();

@@ -29,6 +29,7 @@ export interface NodeEnd<Frame> {
   linked(peer: string, channel: string): void;
   frame(peer: string, channel: string, frame: Frame): void;
   cut(peer: string, channel: string): void;
+  busy?(peer: string): void;
 }
 
 /** A server gives up a link after this time without a frame. */
@@ -103,6 +104,15 @@ export class NodeNetwork<Frame> {
   /** Returns false if there is no link. */
   send(from: string, to: string, channel: string, frame: Frame): boolean {
     return this.#links.get(keyOf(from, to, channel))?.send(from, frame) ?? false;
+  }
+
+  /** Sends a pulse to each server that has a link with this one on the channel. */
+  pulse(from: string, channel: string): void {
+    for (const [to, { process, end }] of this.#attached) {
+      const arrives = this.isUp(from, to, channel) && !this.isBlocked(from, to, channel) &&
+        !this.random.chance(this.faults.loss);
+      if (arrives) this.world.after(this.delayMs(), process.bound(() => end.busy?.(from)));
+    }
   }
 
   isUp(a: string, b: string, channel: string): boolean {

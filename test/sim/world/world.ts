@@ -21,6 +21,8 @@ const before = (a: Event, b: Event): boolean =>
   a.at !== b.at ? a.at < b.at : a.tie !== b.tie ? a.tie < b.tie : a.order < b.order;
 
 const EVENTS_MAX = 600_000;
+/** As the real watchdog, a process in a long turn sends its first pulse late, and then often. */
+const PULSE_MS = { first: 400, next: 80 };
 
 /** 2026-01-01, so that timestamps look real. */
 export const EPOCH_MS = 1_767_225_600_000;
@@ -153,6 +155,10 @@ export class Process {
    * of it.
    */
   #isCatchingUp = false;
+  /** Set during a long turn: what the process does as soon as that is over. */
+  #afterWork: (() => void)[] | undefined;
+  /** Called again and again during a long turn, as if by another thread. */
+  pulse = (): void => undefined;
 
   constructor(world: World, name: string, skewMs: number, rate = 1) {
     this.#world = world;
@@ -179,7 +185,36 @@ export class Process {
     this.#alive = false;
     this.#held = undefined;
     this.#isCatchingUp = false;
+    this.#afterWork = undefined;
     this.#world.trace(`${this.name} crashes`);
+  }
+
+  /**
+   * Makes the present turn take this long. The code runs in no time, so the process stands still
+   * afterwards, and `afterWork` holds back the results. Does nothing if the turn is long already.
+   */
+  work(ms: number): void {
+    if (this.#afterWork !== undefined) return;
+    const tasks: (() => void)[] = [];
+    this.#afterWork = tasks;
+    this.pause();
+    const pulse = (): void => {
+      if (this.#afterWork !== tasks) return;
+      this.pulse();
+      this.#world.after(PULSE_MS.next, pulse);
+    };
+    this.#world.after(PULSE_MS.first, pulse);
+    this.#world.after(ms, () => {
+      if (this.#afterWork !== tasks) return;
+      this.#afterWork = undefined;
+      for (const task of tasks) task();
+      this.resume();
+    });
+  }
+
+  /** Returns false if the process is in no long turn, so that the task need not wait. */
+  afterWork(task: () => void): boolean {
+    return this.#afterWork?.push(task) !== undefined;
   }
 
   /** Stops the process until `resume` is called. Its tasks wait. */
@@ -191,10 +226,10 @@ export class Process {
   /** Lets the process go on. First it runs the tasks that have waited, one after the other. */
   resume(): void {
     const held = this.#held;
-    if (held === undefined) return;
+    if (held === undefined || this.#afterWork !== undefined) return;
     this.#world.trace(`${this.name} goes on`);
     const next = (): void => {
-      if (this.#held !== held) return;
+      if (this.#held !== held || this.#afterWork !== undefined) return;
       const task = held.shift();
       if (task === undefined) {
         this.#held = undefined;
