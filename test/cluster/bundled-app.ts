@@ -6,7 +6,7 @@ import type { Version } from '../e2e/upgrade-app.js';
 /** Builds an app of this folder into `folder`. Returns the path of the module. */
 export async function bundledApp(
   folder: string,
-  name: 'list-app' | 'account-app' | 'self-kill' | '../spaces/cards-server' | '../released/app'
+  name: 'list-app' | 'account-app' | 'self-kill' | 'slow-app' | '../spaces/cards-server' | '../released/app'
     | '../reports/ledger-app' | '../keep/tally-app' = 'list-app',
 ): Promise<string> {
   const outfile = join(folder, `${basename(name)}.mjs`);
