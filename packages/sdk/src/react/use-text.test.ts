@@ -3,7 +3,7 @@ import { createElement, StrictMode } from 'react';
 import { expect, it, onTestFinished } from 'vitest';
 import { defineApp, memory, openReplica } from '../index.js';
 import { textMutation, textOf, textTable, type SharedText } from '../text.js';
-import { useText } from '../text-react.js';
+import { useText } from './use-text.js';
 import { newPage, probe } from './testing/page.js';
 
 const tables = { body: textTable() };

@@ -1,4 +1,4 @@
-/** `useText`. It has an entry of its own, so that the other hooks do not load the text's code. */
+/** Shared text in React. It is an entry of its own, so the other hooks load none of its code. */
 import { useEffect, useInsertionEffect, useMemo, useState } from 'react';
 import type { Space } from '../api/space.js';
 import type { AppDefinition, PresenceOf } from '../model/index.js';

@@ -1,2 +1,0 @@
-/** Shared text in React: docs/text.md. */
-export { useText } from './react/use-text.js';
