@@ -108,6 +108,7 @@ describe.concurrent('a deputy that has half of an update', () => {
     for (const one of [ann, cat]) await world.link(bob, one);
     await soon(() => expect([ann, cat].map(conflictsOf))
       .toEqual([[[{ room: 'hall' }, 'rolled-back']], [[{ room: 'blue' }, 'rolled-back']]]));
+    expect(ann.team.conflicts[0]?.attempt.map(({ table }) => table)).toEqual(['booking']);
     expect(await cat.book('red')).toBe('applied');
     expect(codesOf(bob)).not.toContain('update-kept-in-part');
   });

@@ -61,7 +61,8 @@ function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictReco
   const { name, version, args, at: askedAt, needs, formerly: firstId = id } = body;
   return {
     id, csn: 0, at, name, version, args, askedAt,
-    attempt: effects, outcome: { kind: 'rolled-back', was: outcome }, effects: [],
+    attempt: effects.filter(({ table }) => table[0] !== '.'),
+    outcome: { kind: 'rolled-back', was: outcome }, effects: [],
     obstacles: [], refused: [], undoes: needs?.undoes, firstId,
   };
 }
