@@ -474,7 +474,7 @@ function drawWithText(random: Random, scene: Scene): Swarm {
   const isGiven = scene.servers !== undefined || scene.postgres !== undefined;
   const around = isGiven ? {} : random.fork('around text').pick(TEXT_SCENES);
   const all = drawSwarm(random, { ...around, outage: 'none', ...scene, text: 0 });
-  return { ...all, text: true, burst: Math.min(all.burst, 3), segmentBytes: Math.max(all.segmentBytes, 64 * 1_024) };
+  return { ...all, text: true, burst: Math.min(all.burst, 3), segmentBytes: Math.max(all.segmentBytes, 256 * 1_024) };
 }
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
@@ -1205,7 +1205,7 @@ export function payloadBytesMaxOf(
   // A commit of a lock may write a row for each ticket.
   const ticketsBytes = backends && features ? 12 * 1_024 : 0;
   // An edit may write a row for each character that it deletes, and a restore may write all rows.
-  const textBytes = text ? 48 * 1_024 : 0;
+  const textBytes = text ? 192 * 1_024 : 0;
   return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes + ticketsBytes + textBytes;
 }
 
