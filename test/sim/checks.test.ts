@@ -131,7 +131,7 @@ describe('two updates that each append to one list and read the other', () => {
     }
     then(truths);
     const tally = newTally();
-    new Moments(new EventCounter()).check(truths, new Map(), true, tally);
+    new Moments(new EventCounter()).check(truths, new Map(), tally);
     return tally;
   }
   const restore = (truths: Map<string, Truth>): void => {

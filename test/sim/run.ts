@@ -239,10 +239,10 @@ class Run {
     for (const space of swarm.spaces) this.#checkOrder(space);
     for (const truth of this.#setting.truths.values()) countRequests(truth, this.#coverage['no request is applied twice']);
     if (swarm.money.gifts > 0) {
-      const { truths, orders, parts, moments, timestamps } = this.#setting;
+      const { truths, orders, parts, moments } = this.#setting;
       checkMoney(truths);
       parts.check();
-      moments.check(truths, orders, timestamps.areAllBound, this.#coverage['strict serializability']);
+      moments.check(truths, orders, this.#coverage['strict serializability']);
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();

@@ -7,11 +7,11 @@ import { COUNTED_CHECKS, describeTally, totalOf, type CountedCheck } from './che
 import type { Scene } from './swarm.js';
 
 /**
- * Long sweeps examine more than 90 %. A test has few seeds, and one of them with a long split of a
- * group may excuse much, so its limit is lower. Below `ITEMS_MIN`, a share says nothing.
+ * Long sweeps examine more than 90 %. A test has few seeds, and a single one with a long split of a
+ * group may excuse much. So its limit is lower, and leaves room for a few more items.
  */
-const SHARE_MIN = 0.75;
-const ITEMS_MIN = 20;
+const SHARE_MIN = 0.8;
+const SLACK_ITEMS = 20;
 
 afterAll(endHunts);
 
@@ -33,8 +33,7 @@ export async function mustHold(
   expect(failures.map(({ seed, violation }) => `npm run sim -- --seed ${seed}${flags}\n${violation}`)).toEqual([]);
   for (const check of COUNTED_CHECKS) {
     const tally = coverage[check];
-    const total = totalOf(tally);
-    const least = Math.max(total < ITEMS_MIN ? 0 : SHARE_MIN * total, Number(busy.includes(check)));
+    const least = Math.max(SHARE_MIN * totalOf(tally) - SLACK_ITEMS, Number(busy.includes(check)));
     expect(tally.examined, describeTally(check, tally)).toBeGreaterThanOrEqual(least);
   }
 }

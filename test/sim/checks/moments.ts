@@ -32,10 +32,20 @@ interface Read extends Moment, Span {
 
 type Lists = Moment['lists'];
 
+/** What a read of the past has shown. */
+interface Past {
+  readonly lists: Lists;
+  /**
+   * True if the servers had always known the time until then. Otherwise the timestamps of different
+   * groups may have the wrong order, and the read may show only a part of an update.
+   */
+  readonly isSure: boolean;
+}
+
 export class Moments {
   readonly #history: History<'read', Moment>;
   /** Reads of the past, with the moment that was asked for, in ms since 1970. */
-  readonly #pasts: History<number, Lists>;
+  readonly #pasts: History<number, Past>;
 
   /** `events`: the counter that all histories of the run share. */
   constructor(events: EventCounter) {
@@ -49,7 +59,7 @@ export class Moments {
   }
 
   /** The same as `asked`, for a read of the past. */
-  askedPast(client: string, atMs: number): OpenOperation<Lists> {
+  askedPast(client: string, atMs: number): OpenOperation<Past> {
     return this.#pasts.asked(client, atMs);
   }
 
@@ -58,22 +68,22 @@ export class Moments {
     return this.#history.asked(client, 'read');
   }
 
-  /**
-   * `isPastSure`: the servers always knew the time. Otherwise the timestamps of different groups
-   * may have the wrong order, and reads of the past may show only a part of an update.
-   */
-  check(present: Truths, orders: Orders, isPastSure: boolean, tally: Tally): void {
+  check(present: Truths, orders: Orders, tally: Tally): void {
     const reads = this.#history.operations().flatMap(({ client, output, askedAt, answeredAt }): Read[] =>
       (output === undefined ? [] : [{ name: `the read of ${client} at ${askedAt}`, ...output, askedAt, answeredAt }]));
-    const pasts = this.#pasts.operations().flatMap(({ client, input: atMs, output: lists, answeredAt }): PastRead[] =>
-      (lists === undefined ? [] : [{ name: `the read of ${client} as of ${atMs}`, atMs, lists, askedAt: -1, answeredAt }]));
-    if (isPastSure) mustGrow(pasts);
+    const pasts: PastRead[] = [];
+    for (const { client, input: atMs, output, answeredAt } of this.#pasts.operations()) {
+      if (output === undefined) continue;
+      if (output.isSure) pasts.push({ name: `the read of ${client} as of ${atMs}`, atMs, lists: output.lists, askedAt: -1, answeredAt });
+      else count(tally, 'it read the past after a commit had got its timestamp from an unbound clock');
+    }
+    mustGrow(pasts);
     // An update belongs to all histories that begin after it. A take-over may keep it without what
     // it has read in another space, so its reads must be possible in only one of them.
     const best = new Map<CommitEntry | Read | PastRead, Described>();
     for (const truths of historiesOf(present)) {
       const own = reads.filter(({ shown }) => [...shown].every(([space, { history }]) => history === truths.get(space)));
-      for (const [item, described] of checkHistory(truths, orders, own, truths === present && isPastSure ? pasts : [])) {
+      for (const [item, described] of checkHistory(truths, orders, own, truths === present ? pasts : [])) {
         if ((best.get(item)?.reads ?? 'impossible') === 'impossible') best.set(item, described);
       }
     }
@@ -82,7 +92,6 @@ export class Moments {
       count(tally, found === 'unclear' ? 'it read an empty list, before or after the deletion of that space' : undefined);
     }
     for (const read of reads) if (read.lists.size > 0 && !best.has(read)) count(tally, 'it showed spaces of two histories');
-    for (const past of pasts) if (!best.has(past)) count(tally, 'it read the past in a run in which a clock was unbound');
   }
 }
 

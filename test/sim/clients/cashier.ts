@@ -101,7 +101,7 @@ export class Cashier {
         const found = queryRows(parts, rows, (tx) => swarm.spaces.map((space) =>
           ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
         if (timestamps.areAllBound) checkSum(found.map(({ euros }) => euros));
-        asked.answered(new Map(found.map(({ space, values }) => [space, values])));
+        asked.answered({ lists: new Map(found.map(({ space, values }) => [space, values])), isSure: timestamps.areAllBound });
       },
       failed: (error) => {
         // This server keeps less, or has lost what it had.
