@@ -21,7 +21,7 @@ const exclude = [
  */
 const last = [
   'test/**/*.{netns,containers}.long.test.ts',
-  'test/cluster/{busy,released}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
+  'test/cluster/{busy,released,throttled}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
 ];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating*.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];

@@ -1,6 +1,6 @@
 /**
- * An app with code that is slow but honest, and with code that does not end. The environment
- * variable `APP_VERSION` chooses between two versions, of which the second has a slow migration.
+ * An app whose code is as slow as the test asks. The environment variable
+ * `APP_VERSION` chooses between two versions, of which the second has a slow migration.
  */
 import { readFileSync } from 'node:fs';
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
@@ -24,6 +24,12 @@ export const appOf = (version: number) => defineApp({
     fill: mutation({
       args: unchecked<number>(),
       apply: (tx, count) => { for (let id = 0; id < count; id++) tx.item.put({ id, version }); },
+    }),
+    /** Blocks the server for this many milliseconds, as a synchronous request would. */
+    block: mutation({
+      args: unchecked<number>(),
+      apply: () => undefined,
+      server: { after: (_tx, ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms) },
     }),
     /** Takes this much processor time on the server, and writes to each of the spaces. */
     plan: mutation({

@@ -3,6 +3,7 @@
  * other threads do, such as hashing passwords. Only Linux lets one thread measure another.
  */
 import { openSync, readSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 
 /** Linux counts processor time in hundredths of a second on every platform that Node supports. */
 export const MS_PER_TICK = 10;
@@ -13,9 +14,17 @@ export class ThreadTime {
   /** The open `stat` file of the thread that has made this object. Undefined: there is none. */
   readonly statFile = openStatFile();
   readonly #buffer = Buffer.alloc(1_024);
+  #last = { atMs: -Infinity, usedMs: 0 };
+
+  /** Measuring costs a system call, so it is not repeated sooner than its result can change. */
+  usedMs(): number {
+    const atMs = performance.now();
+    if (atMs - this.#last.atMs >= MS_PER_TICK) this.#last = { atMs, usedMs: this.#measure() };
+    return this.#last.usedMs;
+  }
 
   /** Falls back to the time of the process on systems that cannot tell that of a thread. */
-  usedMs(): number {
+  #measure(): number {
     if (this.statFile === undefined) {
       const { threadCpuUsage }: { threadCpuUsage?: () => NodeJS.CpuUsage } = Object(process);
       const { user, system } = threadCpuUsage?.() ?? process.cpuUsage();
