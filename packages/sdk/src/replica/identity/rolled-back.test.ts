@@ -58,6 +58,19 @@ class Restored {
   }
 }
 
+test('a lost update leaves the conflicts when a newer backup brings it back', () => {
+  const world = new Restored();
+  for (const id of ['1', '2']) world.put(id);
+  world.sync();
+  const newer = world.primary.base();
+  world.put('3');
+  world.sync();
+  world.restore(1);
+  expect(world.inbox).toEqual([['2', 'rolled-back'], ['3', 'rolled-back']]);
+  expect(world.one.space.receiveBase({ ...newer, history: 'newer' }).kind).toBe('ok');
+  expect([world.rows, world.inbox]).toEqual([['1', '2'], [['3', 'rolled-back']]]);
+});
+
 test('updates that a restored server has lost are listed as conflicts, and are not sent again', () => {
   const world = new Restored();
   world.put('1');

@@ -521,9 +521,15 @@ export class Settler<A extends AppDefinition> {
    * conflicts, so that the user can repeat them.
    */
   #rollBack({ records, forgotten }: RolledBack): void {
-    const { ledger, undos, isLeaderTab, csn, deletedCsn } = this.#state;
+    const { ledger, undos, conflicts, isLeaderTab, csn, deletedCsn } = this.#state;
     const isGone = (id: UpdateId): boolean => id.seq > ledger.seqOf(id.replica);
     undos.rollBack(isGone);
+    // A newer backup, or the end of a split, may bring back what an earlier history had lost.
+    for (const { id, outcome } of conflicts.list) {
+      if (outcome.kind !== 'rolled-back' || isGone(id)) continue;
+      conflicts.remove(id);
+      this.#owner.changes.conflictRemoved(id);
+    }
     for (const record of records) {
       this.#putConflict(record);
       const { undoes: id, name, version, args } = record;
