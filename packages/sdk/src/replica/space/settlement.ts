@@ -390,6 +390,11 @@ export class Settler<A extends AppDefinition> {
     if (body !== undefined && state.ids.wasOurs(id.replica)) this.#noteTakenBack(body, outcome);
     const own = former ?? (isHeld && held.own ? held : undefined);
     if (own !== undefined) this.#keepInverse(own, { entry: done, before });
+    // A peer may bring an update under its first id, after a split has lost it under a later one.
+    if (own === undefined && outcome.kind !== 'rejected' && state.ids.wasOurs(id.replica)) {
+      this.#dropRolledBack(({ firstId, askedAt }) =>
+        firstId?.replica === id.replica && firstId.seq === id.seq && askedAt === body?.at);
+    }
     state.csn = entry.csn;
     state.at = entry.at;
     state.committedLamport = Math.max(state.committedLamport, entry.lamport);
@@ -521,15 +526,11 @@ export class Settler<A extends AppDefinition> {
    * conflicts, so that the user can repeat them.
    */
   #rollBack({ records, forgotten }: RolledBack): void {
-    const { ledger, undos, conflicts, isLeaderTab, csn, deletedCsn } = this.#state;
+    const { ledger, undos, isLeaderTab, csn, deletedCsn } = this.#state;
     const isGone = (id: UpdateId): boolean => id.seq > ledger.seqOf(id.replica);
     undos.rollBack(isGone);
     // A newer backup, or the end of a split, may bring back what an earlier history had lost.
-    for (const { id, outcome } of conflicts.list) {
-      if (outcome.kind !== 'rolled-back' || isGone(id)) continue;
-      conflicts.remove(id);
-      this.#owner.changes.conflictRemoved(id);
-    }
+    this.#dropRolledBack(({ id }) => !isGone(id));
     for (const record of records) {
       this.#putConflict(record);
       const { undoes: id, name, version, args } = record;
@@ -544,6 +545,16 @@ export class Settler<A extends AppDefinition> {
     // Only the tab that writes to the disk reports this. Other tabs may have started later, and
     // know less.
     if (forgotten > 0 && isLeaderTab) this.#owner.report(forgottenError(forgotten));
+  }
+
+  /** The user must not be offered to repeat an update that has taken effect after all. */
+  #dropRolledBack(isBack: (record: ConflictRecord) => boolean): void {
+    const { conflicts } = this.#state;
+    for (const record of conflicts.list) {
+      if (record.outcome.kind !== 'rolled-back' || !isBack(record)) continue;
+      conflicts.remove(record.id);
+      this.#owner.changes.conflictRemoved(record.id);
+    }
   }
 
   #putConflict(record: ConflictRecord): void {
