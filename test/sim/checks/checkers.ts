@@ -523,8 +523,10 @@ export function checkReceipt(truth: Truth, receipt: {
  * There is an exception: two updates can have the same id. A replica cannot distinguish them if it
  * has received all rows instead of single commits.
  */
-export function checkCarried(truth: Truth | undefined, { client, updates, receipt }: {
+export function checkCarried(truth: Truth | undefined, { client, updates, receipt, hasReadBundle }: {
   readonly client: string;
+  /** Another user's bundle has the commits without the details of rejections. */
+  readonly hasReadBundle?: boolean;
   readonly updates: readonly Update[];
   /** The receipt of the last update. */
   readonly receipt: { readonly stage: string; readonly outcome: { readonly kind: string } };
@@ -542,7 +544,8 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []].map(({ outcome }) => canonical(outcome));
+  const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []]
+    .flatMap(({ outcome }) => (hasReadBundle ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>
     `${updateKey(last.id)} at ${client}: ${outcomes.join()} / ${told}`);
 }

@@ -122,7 +122,9 @@ export class Drawer {
   check(truths: ReadonlyMap<string, Truth>): void {
     for (const [program, all] of this.#taken) {
       for (const { space, updates, receipt } of all) {
-        checkCarried(truths.get(space), { client: program.name, updates, receipt });
+        checkCarried(truths.get(space), {
+          client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
+        });
       }
     }
   }
