@@ -30,6 +30,10 @@ const briefly = (good: number, bad: number): string => `${good}x19 ${bad}`;
 const level = (name: string, good: number, bad: number): Pick<Case, 'fires' | 'silent'> =>
   ({ fires: { [name]: always(bad) }, silent: [{ [name]: always(good) }, { [name]: briefly(good, bad) }] });
 
+/** For damage, which is never a passing matter. */
+const atOnce = (name: string): Pick<Case, 'fires' | 'silent'> =>
+  ({ fires: { [name]: briefly(0, 1) }, silent: [{ [name]: always(0) }] });
+
 function slow(name: string, limit: number): Pick<Case, 'fires' | 'silent'> {
   const withFast = (ofThousand: number): Series => ({
     [`${name}_bucket,le="${limit}"`]: `0+${ofThousand}x20`,
@@ -70,8 +74,8 @@ const cases: Readonly<Record<string, Case>> = {
     severity: 'warning', labels: JOB,
   },
   OxbowSpaceNearlyFull: { ...level('oxbow_space_fullest_ratio', 0.79, 0.8), severity: 'warning' },
-  OxbowSpaceDamaged: { ...level('oxbow_spaces_damaged', 0, 1), severity: 'critical' },
-  OxbowCommitDamaged: { ...level('oxbow_spaces_with_damaged_commits', 0, 1), severity: 'warning' },
+  OxbowSpaceDamaged: { ...atOnce('oxbow_spaces_damaged'), severity: 'critical' },
+  OxbowCommitDamaged: { ...atOnce('oxbow_spaces_with_damaged_commits'), severity: 'warning' },
   OxbowSpacesStuck: { ...level('oxbow_spaces_stuck', 0, 1), severity: 'critical' },
   OxbowTransactionsGivenUp: {
     fires: { oxbow_two_phase_given_up_total: '0+1x20' },
