@@ -7,6 +7,11 @@ const QUIET = {
   reuseEveryMs: 0, falseViewEveryMs: 0, fullEveryMs: 0, broken: 0, powerLoss: 0, moves: false, cutsCopying: 0,
 };
 const TAKE_OVERS = { ...QUIET, deputyEveryMs: 500, takeOverEveryMs: 500, cutOffEveryMs: 1_500 };
+/** A deputy takes over with force before it has got all spaces. */
+const HALF_COPIES = {
+  serverless: { ...TAKE_OVERS, cutsCopying: 1, forces: 1 }, turmoilMs: 20_000,
+  spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400,
+};
 
 export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   serverless: 1, programs: 3, browsers: 0, faults: { turmoilMs: 12_000 },
@@ -56,7 +61,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
     name: 'deputy-keeps-half-an-update',
     what: 'a deputy takes over with the commit of an update in one space, and without that in another',
     breaks: 'an update happens in all its spaces or in none',
-    faults: { serverless: TAKE_OVERS, spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400 },
+    faults: { ...HALF_COPIES, keptEntries: 1_000 },
     file: `${group}/machine/whole-cut.ts`,
     find: 'return csn > 0 && (other?.history !== history || other.csn < csn);',
     put: 'return false;',
@@ -65,10 +70,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
     name: 'half-an-update-in-rows',
     what: 'the rows of a space do not say which commits of other spaces belong to them',
     breaks: 'an update happens in all its spaces or in none',
-    faults: {
-      serverless: { ...TAKE_OVERS, cutsCopying: 1, forces: 1 }, keptEntries: 4, turmoilMs: 20_000,
-      spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400,
-    },
+    faults: { ...HALF_COPIES, keptEntries: 4 },
     file: 'packages/server/src/group/group.ts',
     find: 'notesPartners: config.certifier?.isOfGroup,',
     put: '',
