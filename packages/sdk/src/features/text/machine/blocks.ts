@@ -107,14 +107,22 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
+  takeOpeningBack(rows, row, marker);
+  rows.put(rowOf(row.id, [marker], row.next, undefined));
+}
+
+/** Returns the ancestors that the heir has opened. It must still be the next block. */
+function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): readonly NodeSpec[] {
   const { id, keep = 0 } = row.remains?.heir ?? {};
-  const heir = id === undefined ? undefined : rows.get(id);
-  const next = heir?.parts[0];
-  const isHeir = heir !== undefined && isMarker(next) && next.keep < keep
-    && sharedTypes(marker, next) >= keep;
-  if (isHeir) rows.put({ ...heir, parts: [{ ...next, keep }] });
-  const block = isHeir ? [...next.block.slice(0, keep), ...marker.block.slice(keep)] : marker.block;
-  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
+  for (const heir of id === undefined ? [] : rowsBehind(rows, row)) {
+    const [next] = heir.parts;
+    if (!isMarker(next)) continue;
+    if (heir.id !== rows.prefix + id) break;
+    if (next.keep >= keep || sharedTypes(marker, next) < keep) break;
+    rows.put({ ...heir, parts: [{ ...next, keep }] });
+    return next.block.slice(0, keep);
+  }
+  return [];
 }
 
 /** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
@@ -122,8 +130,10 @@ function reopenBlock(rows: TextRows, id: CharId): void {
   const row = rows.get(id);
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
   const { marker, isInPlace } = row.remains;
-  if (isInPlace) reviveBlock(rows, row, marker);
-  else rows.put({ ...row, parts: [marker] });
+  if (!isInPlace) return rows.put({ ...row, parts: [marker] });
+  const opened = takeOpeningBack(rows, row, marker);
+  const block = [...opened, ...marker.block.slice(opened.length)];
+  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
 }
 
 /**
@@ -179,8 +189,10 @@ function divide(
   // Counted from the end, the nodes that only the rest has.
   const own = isMoved ? -1 : Math.min(rest.keep - was.block.length, -1);
   const outer = { block: [...set.block.slice(0, own), ...was.block.slice(own)], keep: set.keep };
-  const block = isMoved ? [...was.block.slice(0, -1), ...set.block.slice(-1)] : set.block;
-  return [mergeMarkers(was, outer, line), mergeMarkers(was, { block, keep: was.keep }, rest)];
+  // If the block was moved into other ancestors, both parts go there side by side.
+  const keep = isMoved ? Math.max(rest.keep + set.block.length - was.block.length, 0) : was.keep;
+  const inner = { block: set.block, keep: Math.min(keep, set.block.length - 1) };
+  return [mergeMarkers(was, outer, line), mergeMarkers(was, inner, rest)];
 }
 
 /**
