@@ -63,8 +63,8 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
     breaks: 'an update happens in all its spaces or in none',
     faults: { ...HALF_COPIES, keptEntries: 1_000 },
     file: `${group}/machine/whole-cut.ts`,
-    find: 'return csn > 0 && (other?.history !== history || other.csn < csn);',
-    put: 'return false;',
+    find: 'csns.set(space, first.csn - 1);\n      isStable = false;',
+    put: '',
   },
   {
     name: 'half-an-update-in-rows',
