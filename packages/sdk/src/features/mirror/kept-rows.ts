@@ -21,9 +21,9 @@ export const CONFIRMED = 'confirmed';
 
 const UNKNOWN = 'unknown';
 
-/** A table that is copied to another place than before is a new source of rows, too. */
+/** With other spaces or tables than before, the mirror may meet rows that it has not written. */
 export const originOf = ({ app, options }: Run, history: string): string => JSON.stringify([
-  history, app.name,
+  history, app.name, options.spaces,
   entriesOf(options.write).map(([name, one]) => [name, one.table, one.key, one.spaceColumn]),
 ]);
 
