@@ -183,6 +183,16 @@ describe('a server with little memory', () => {
     expect(open(server, 'new').fails).toEqual([]);
   });
 
+  it('closes spaces that nobody uses if their rows fit, but not together with their newest commits', () => {
+    const server = new TestServer({ limits }).start();
+    for (const space of ['a', 'b', 'c']) fill(server, space, 8_000);
+    const reader = open(server, 'a');
+    expect(server.machine.gauges()).toMatchObject({ spaces: 3 });
+    server.pass(server.limits.tickMs);
+    expect(server.machine.gauges()).toMatchObject({ spaces: 1 });
+    expect(reader.fails).toEqual([]);
+  });
+
   it('closes the largest space if the open spaces have grown too large together', () => {
     const server = new TestServer({ limits }).start();
     const writers = ['a', 'b', 'c'].map((space) => {

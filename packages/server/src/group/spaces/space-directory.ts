@@ -105,6 +105,8 @@ const SMALL_PART = 1 / 256;
 const MEASURED_SLACK = 1.1;
 /** A space that fails to load with one of these errors may well be whole. */
 const NO_DAMAGE: ReadonlySet<string> = new Set(['store-closed', 'store-busy']);
+/** A kept commit is in memory as text and as objects. */
+const KEPT_CHAR_BYTES = 2;
 const WARNED_MAX = 1_000;
 /** If a space takes more than this part of its allowed memory, the server logs a warning. */
 export const FILLING = 0.8;
@@ -250,6 +252,7 @@ export class SpaceDirectory {
     this.#giveRoom();
     this.#measureChanged();
     this.#maybeShortenLogs();
+    this.#dropIdleForCommits();
     if (!this.#makeRoom()) this.#closeLargest();
   }
 
@@ -293,6 +296,17 @@ export class SpaceDirectory {
     if (budgets.keptChars <= charsMax) return;
     const longChars = charsMax / budgets.spaces / 2;
     for (const space of this.#keptChars.above(longChars)) this.actor(space)?.halveRecentLog();
+  }
+
+  /**
+   * A bulk load fills the memory for rows and that for commits at once, which together would leave
+   * the garbage collector too little. So unused spaces stay only while both fit into the first.
+   */
+  #dropIdleForCommits(): void {
+    const { budgets, config: { limits: { spacesBytesMax } } } = this.#node;
+    while (budgets.spacesBytes + KEPT_CHAR_BYTES * budgets.keptChars > spacesBytesMax) {
+      if (!this.#dropIdle()) return;
+    }
   }
 
   /**
