@@ -196,10 +196,11 @@ describe('ProseMirror', () => {
     expect(ann.reports).toEqual([failing('value-too-large')]);
   });
 
-  it('takes no edit while another plugin keeps a change of others out, and never takes that change back', async () => {
+  it('takes no edit while the app keeps a change of others out, and never takes that change back', async () => {
     const [ann, bob] = await pair(paragraphs('one'));
     let isFiltering = false;
-    const { view, change } = await editorOf(bob, { plugins: [new Plugin({ filterTransaction: () => !isFiltering })] });
+    const { view, change } = await editorOf(bob);
+    view.setProps({ dispatchTransaction: (tr) => void (isFiltering || view.updateState(view.state.apply(tr))) });
     isFiltering = true;
     ann.text.splice(1, 0, 'Only ');
     await settle(ann, bob);
@@ -208,6 +209,19 @@ describe('ProseMirror', () => {
     await change((tr) => tr.insertText('!', 9));
     await settle(bob, ann);
     expect([view.state.doc, stored(ann)].map(String)).toEqual(Array(2).fill('doc(paragraph("Only one!"))'));
+  });
+
+  it('shows the edits of others although a plugin limits the length, which still holds for the user', async () => {
+    const [ann, bob] = await pair(paragraphs('Too long'));
+    const limit = new Plugin({ filterTransaction: ({ doc, before }) => doc.textContent.length <= Math.max(before.textContent.length, 5) });
+    const { view, change, find } = await editorOf(bob, { plugins: [limit] });
+    expect(view.state.doc.textContent).toBe('Too long');
+    ann.text.splice(9, 0, ' by far');
+    await settle(ann, bob);
+    await change((tr) => tr.insertText('no', 1));
+    await change((tr) => tr.delete(...find('Too ')));
+    await settle(bob, ann);
+    expect([view.state.doc, stored(ann)].map(String)).toEqual(Array(2).fill('doc(paragraph("long by far"))'));
   });
 
   it('writes nothing while the view is not editable or the user may only read, and shows the edits of others', async () => {

@@ -97,6 +97,21 @@ interface Shared {
 const mappingOf = (transactions: readonly Transaction[]): Mapping =>
   new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
 
+/**
+ * A plugin that filters transactions, such as a limit of the length, is meant for the user's edits.
+ * If it kept out what the text already has, the editor could never catch up. ProseMirror has no
+ * option for this, so the one state to which `tr` applies gets its own version of the method that
+ * asks the plugins.
+ */
+function exemptFromFilters(state: EditorState, tr: Transaction): void {
+  const { filterTransaction } = Object.getPrototypeOf(state);
+  Object.defineProperty(state, 'filterTransaction', {
+    configurable: true,
+    value: (other: Transaction, ...rest: unknown[]): boolean =>
+      other === tr || filterTransaction.call(state, other, ...rest),
+  });
+}
+
 class Bound implements PluginView, Binding {
   readonly #view: EditorView;
   readonly #shared: Shared;
@@ -106,8 +121,8 @@ class Bound implements PluginView, Binding {
   /** True if `#shown` has changes of which this binding was not told yet. */
   #isAhead = false;
   /**
-   * True while the editor lacks a change of the text, because showing it has failed or another
-   * plugin has filtered it. An edit would then hit other words, or take that change back.
+   * True while the editor lacks a change of the text, because showing it has failed or the app
+   * has not applied it. An edit would then hit other words, or take that change back.
    */
   #isBehind = false;
 
@@ -278,6 +293,7 @@ class Bound implements PluginView, Binding {
     this.#isShowing = true;
     try {
       const cursors = this.#cursorsIn(tr.doc);
+      if (tr.docChanged) exemptFromFilters(this.#view.state, tr);
       this.#view.dispatch(tr.setMeta(this.#shared.key, cursors).setMeta('addToHistory', false));
     } finally {
       this.#isShowing = false;
