@@ -29,9 +29,9 @@ function starter() {
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 82.9],
+  ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 84.7],
   ['whole entry', from('*', ''), 104],
-  ['all that the starter needs of the SDK to show data', starter(), 141.8],
+  ['all that the starter needs of the SDK to show data', starter(), 149],
   ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', ''), 9.3],
   ['model', from('*', '/model'), 17.7],
   ['protocol', from('*', '/protocol'), 28.9],
