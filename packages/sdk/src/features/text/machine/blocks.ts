@@ -52,9 +52,13 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   let next: Found | undefined;
   let left = start;
   let isReached = false;
+  /** The key of the later sibling, or of its heir if it was deleted. */
+  let sibling = rows.prefix + before;
   for (const row of rowsBehind(rows, start)) {
     const [marker] = row.parts;
     isReached ||= row.id === rows.prefix + before;
+    const heir = row.id === sibling && !isMarker(marker) ? row.remains?.heir : undefined;
+    if (heir !== undefined) sibling = rows.prefix + heir.id;
     if (isMarker(marker) && !isLast) {
       const isSibling = marker.keep <= Math.max(add.keep, shares);
       if (isSibling || (isReached && !isFirstChild)) next = { left, row, marker };
@@ -66,7 +70,9 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   if (isFirstChild && !isReached) return { left: start, add };
 
   const { row, marker } = next;
-  if (!isReached || sharedTypes(add, marker) < shares) return { left: next.left, add };
+  // Behind a deleted sibling, the next marker may begin another cell or list.
+  const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isFirstChild);
+  if (!isRelated || sharedTypes(add, marker) < shares) return { left: next.left, add };
   if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
   const keep = marker.keep < shares || isFirstChild ? marker.keep : add.keep;

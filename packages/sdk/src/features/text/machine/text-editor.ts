@@ -261,7 +261,10 @@ export class TextEditor<R> {
     this.#unborn = undefined;
     if (news.kind === 'all' || unborn !== undefined) return shown.compareAll(stored);
     const ids = news.changes.map(({ key }) => String(key).slice(shown.prefix.length));
-    return shown.compare(ids, stored);
+    const update = shown.compare(ids, stored);
+    // Others are in reach, so they will know these words as the start of their block.
+    if (update !== undefined) this.#oldStarts.clear();
+    return update;
   }
 
   #insert(
