@@ -187,6 +187,47 @@ describe('a rich text', () => {
   });
 });
 
+async function pairWithNote(content: string): Promise<[Writer, Writer]> {
+  const withNotes = new Schema({
+    nodes: schema.spec.nodes.addToEnd('note', { inline: true, group: 'inline', content, toDOM: () => ['cite', 0] }),
+    marks: schema.spec.marks,
+  });
+  const person = newTeam();
+  const [ann, bob] = [await writer(await person('ann'), { schema: withNotes }), await writer(await person('bob'), { schema: withNotes })];
+  const words = withNotes.text('see page');
+  ann.change((tr) => tr.insert(1, withNotes.node('note', null, content === 'text*' ? words : withNotes.node('paragraph', null, words))));
+  await settle(ann, bob);
+  part(ann, bob);
+  return [ann, bob];
+}
+
+it('an inline node keeps a block that one person adds while another types in it', async () => {
+  const [ann, bob] = await pairWithNote('paragraph+');
+  ann.change((tr) => tr.split(11).insertText('more', 13));
+  bob.change((tr) => tr.insertText('s', 11));
+  await settle(ann, bob);
+  expectAll([ann, bob], 'doc(paragraph(note(paragraph("see pages"), paragraph("more"))))');
+});
+
+describe.each(['text*', 'paragraph'])('when two people edit an inline node with the content %s', (content) => {
+  const start = content === 'paragraph' ? 3 : 2;
+  type Edit = (tr: Transaction) => Transaction;
+  const typing = (at: number, chars: string): Edit[] => [...chars].map((char, i) => (tr) => tr.insertText(char, start + at + i));
+
+  it.each<[string, Edit[], Edit[], string]>([
+    ['words at different places stay', [...typing(8, ' 12'), ...typing(0, 'Do ')], typing(4, 'that '), '"Do see that page 12"'],
+    ['words at the same place stay whole', typing(3, ' banana'), typing(3, ' a nab'), '"see a nab banana page"'],
+    ['words in a deleted passage stay', typing(6, 'X'), [(tr) => tr.delete(start + 3, start + 8)], '"seeX"'],
+    ['a mark and new words both stay', [(tr) => tr.addMark(start, start + 3, tr.doc.type.schema.mark('em'))], typing(8, 's'), 'em("see"), " pages"'],
+  ])('%s', async (_, anns, bobs, merged) => {
+    const [ann, bob] = await pairWithNote(content);
+    anns.forEach(ann.change);
+    bobs.forEach(bob.change);
+    await settle(ann, bob);
+    expectAll([ann, bob], `doc(paragraph(note(${content === 'paragraph' ? `paragraph(${merged})` : merged})))`);
+  });
+});
+
 it.each(seeds(runs(60)))('random commands on three devices give one valid document, and lose no character (seed %i)', async (seed) => {
   const random = new Random(seed);
   const person = newTeam();

@@ -9,6 +9,7 @@
  */
 import { sameValue } from '../../../model/index.js';
 import type { Drop, Insert, Line, Replace } from './edit.js';
+import { mergeContent } from './inline-content.js';
 import { HEAD, isMarker, rowOf, rowsBehind, rowsUpTo, shownIn } from './rows.js';
 import type {
   Atom, BlockMarker, CharId, NodeSpec, Piece, Remains, TextRow, TextRows,
@@ -231,7 +232,7 @@ export function mergeAtoms(was: Atom, set: Atom, now: Atom): Atom {
   if (sameValue(was, now)) return set;
   if (sameValue(was, set)) return now;
   if (!isMarker(was) && !isMarker(set) && !isMarker(now)) {
-    const { content } = sameValue(was.inline.content, set.inline.content) ? now.inline : set.inline;
+    const content = mergeContent(was.inline.content, set.inline.content, now.inline.content);
     const { type, attrs } = mergeNodes(was.inline, set.inline, now.inline);
     return { inline: { type, ...(attrs && { attrs }), ...(content !== undefined && { content }) } };
   }
