@@ -224,6 +224,18 @@ describe('ProseMirror', () => {
     expect([view.state.doc, stored(ann)].map(String)).toEqual(Array(2).fill('doc(paragraph("long by far"))'));
   });
 
+  it('makes one line feed of each line end, in an edit and in a document that is set', async () => {
+    const code = (lines: string): Node => node('doc', node('code_block', lines));
+    const [ann, bob] = await pair(code('a\r\nb\rc'));
+    const { view, change } = await editorOf(ann);
+    expect(view.state.doc.textContent).toBe('a\nb\nc');
+    await change((tr) => tr.insertText('\r\nd\re\r\n', 6));
+    await settle(ann, bob);
+    expect([view.state.doc.textContent, stored(bob).textContent]).toEqual(Array(2).fill('a\nb\nc\nd\ne\n'));
+    undo(view.state, view.dispatch);
+    expect(view.state.doc.textContent).toBe('a\nb\nc');
+  });
+
   it('writes nothing while the view is not editable or the user may only read, and shows the edits of others', async () => {
     const person = newTeam();
     const [ann, eve] = [await person('ann'), await person('eve')];

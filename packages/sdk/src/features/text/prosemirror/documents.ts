@@ -6,6 +6,7 @@ import { isContent } from '../machine/restore.js';
 import type { Marks, Piece, TextContent } from '../machine/rows.js';
 import type { SharedText } from '../shared-text.js';
 import { build } from './build.js';
+import { returnsIn } from './line-ends.js';
 import { tokensOf } from './tokens.js';
 import { writeChange, writeRepairs } from './write.js';
 
@@ -32,7 +33,9 @@ export function docOf(text: SharedText | TextContent | undefined, schema: Schema
 export function contentOfDoc(doc: Node): TextContent {
   mustBeDoc(doc, 'contentOfDoc');
   const runs: { piece: Piece; readonly marks?: Marks }[] = [];
-  for (const { piece, marks } of tokensOf(doc)) {
+  const surplus = new Set(returnsIn(doc).flatMap((one) => (one.isBeforeLineFeed ? one.pos : [])));
+  for (const { piece, marks, pos } of tokensOf(doc)) {
+    if (surplus.has(pos)) continue;
     const last = runs.at(-1);
     if (typeof piece === 'string' && typeof last?.piece === 'string' && last.marks === marks) {
       last.piece += piece;

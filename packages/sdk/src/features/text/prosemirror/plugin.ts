@@ -9,6 +9,7 @@ import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
 import type { Binding, SharedText } from '../shared-text.js';
 import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
+import { mendLineEnds } from './line-ends.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
 import { misleadsHistory, spareOthersInUndo } from './undo.js';
@@ -51,6 +52,13 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
       spareOthersInUndo(tr);
       return !tr.docChanged || tr.getMeta(key) !== undefined
         || shared.bound?.allowsEdit() !== false;
+    },
+    appendTransaction: (transactions, before, state) => {
+      const isEdit = transactions.some((tr) => tr.docChanged && tr.getMeta(key) === undefined);
+      const tr = isEdit ? mendLineEnds(before.doc, state) : undefined;
+      // ProseMirror does not show a plugin's filter its own transaction.
+      if (tr !== undefined) spareOthersInUndo(tr);
+      return tr;
     },
     props: {
       ...(options.files && imageProps(options.files, (error) => text.report(error))),
