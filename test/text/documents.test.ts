@@ -236,6 +236,15 @@ describe('ProseMirror', () => {
     expect(view.state.doc.textContent).toBe('a\nb\nc');
   });
 
+  it('reports an edit that comes before it shows the text', async () => {
+    const [ann] = await pair(paragraphs('one'));
+    const view = new EditorView(document.createElement('div'), { state: EditorState.create({ schema, plugins: [proseMirrorText(ann.text)] }) });
+    onTestFinished(() => view.destroy());
+    view.dispatch(view.state.tr.insertText('early'));
+    await Promise.resolve();
+    expect([view.state.doc.textContent, ann.reports]).toEqual(['one', [failing('editor-not-ready')]]);
+  });
+
   it('writes nothing while the view is not editable or the user may only read, and shows the edits of others', async () => {
     const person = newTeam();
     const [ann, eve] = [await person('ann'), await person('eve')];

@@ -5,6 +5,7 @@ import {
 } from 'prosemirror-state';
 import { Mapping } from 'prosemirror-transform';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
+import { OxbowError } from '../../../protocol/index.js';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
 import type { Binding, SharedText } from '../shared-text.js';
@@ -47,11 +48,11 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
         return tr.getMeta(key) ?? cursors.map(tr.mapping, tr.doc);
       },
     },
-    filterTransaction: (tr) => {
+    filterTransaction: (tr, state) => {
       if (misleadsHistory(tr, shared.made.get(tr.before))) return false;
       spareOthersInUndo(tr);
       return !tr.docChanged || tr.getMeta(key) !== undefined
-        || shared.bound?.allowsEdit() !== false;
+        || shared.bound?.admits(tr, state) !== false;
     },
     appendTransaction: (transactions, before, state) => {
       const isEdit = transactions.some((tr) => tr.docChanged && tr.getMeta(key) === undefined);
@@ -158,11 +159,25 @@ class Bound implements PluginView, Binding {
     return this.#shared.text.isEditable;
   }
 
+  /** Whether a transaction that changes the document of `state` may be applied. */
+  admits(tr: Transaction, state: EditorState): boolean {
+    const { text } = this.#shared;
+    const isByPlugin = state !== this.#view.state || tr.getMeta('addToHistory') === false;
+    if (this.#unbind === undefined && !isByPlugin) {
+      text.report(new OxbowError(
+        'editor-not-ready',
+        'An edit was dropped, because the new editor did not show the shared text yet. Edit in '
+        + "Tiptap's onCreate, or after `await Promise.resolve()`.",
+      ));
+    }
+    return this.#allowsEdit();
+  }
+
   /**
    * Other plugins may answer a change with one of their own, such as one that fills up a table. If
    * each device did that for the same change of another one, they would answer each other for ever.
    */
-  allowsEdit(): boolean {
+  #allowsEdit(): boolean {
     if (this.#isBehind && !this.#isShowing) this.#soon(() => this.refresh());
     return this.isEditable && this.#view.editable && this.#unbind !== undefined
       && !this.#isShowing && !this.#isBehind;
@@ -177,7 +192,7 @@ class Bound implements PluginView, Binding {
     if (state.doc === this.#shown.doc) {
       // An app may apply transactions later than they are dispatched.
       if (state.doc !== before.doc) this.#isBehind = false;
-    } else if (state.doc !== before.doc && !(this.allowsEdit() && this.#write(state.doc))) {
+    } else if (state.doc !== before.doc && !(this.#allowsEdit() && this.#write(state.doc))) {
       this.#isBehind = true;
       this.#soon(() => this.#show(undefined));
     }
