@@ -245,6 +245,23 @@ describe('ProseMirror', () => {
     expect([view.state.doc.textContent, ann.reports]).toEqual(['one', [failing('editor-not-ready')]]);
   });
 
+  it('stores no empty block that only a plugin has changed while the rows had not arrived', async () => {
+    const person = newTeam();
+    const [ann, bob] = [await person('ann'), await person('bob')];
+    part(bob);
+    setDoc(ann.text, paragraphs('one'));
+    await settle(ann);
+    const heading = schema.nodes['heading'];
+    const preparing = new Plugin({
+      appendTransaction: (_, __, { doc, tr }) => (doc.firstChild?.type === heading ? null : tr.setNodeMarkup(0, heading)),
+    });
+    const { view, change } = await editorOf(bob, { plugins: [preparing] });
+    await change((tr) => tr.setMeta('focus', true));
+    await change((tr) => tr.setNodeMarkup(0, heading).setMeta('addToHistory', false));
+    await settle(bob, ann);
+    expect([view.state.doc, stored(ann)].map(String)).toEqual(Array(2).fill('doc(paragraph("one"))'));
+  });
+
   it('writes nothing while the view is not editable or the user may only read, and shows the edits of others', async () => {
     const person = newTeam();
     const [ann, eve] = [await person('ann'), await person('eve')];

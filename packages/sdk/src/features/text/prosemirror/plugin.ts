@@ -106,6 +106,8 @@ interface Shared {
 const mappingOf = (transactions: readonly Transaction[]): Mapping =>
   new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
 
+const isBlank = (node: Node): boolean => !node.isLeaf && node.content.content.every(isBlank);
+
 /**
  * A plugin that filters transactions, such as a limit of the length, is meant for the user's edits.
  * If it kept out what the text already has, the editor could never catch up. ProseMirror has no
@@ -162,7 +164,9 @@ class Bound implements PluginView, Binding {
   /** Whether a transaction that changes the document of `state` may be applied. */
   admits(tr: Transaction, state: EditorState): boolean {
     const { text } = this.#shared;
-    const isByPlugin = state !== this.#view.state || tr.getMeta('addToHistory') === false;
+    // Plugins append their transactions, or change attributes outside of the history.
+    const isByPlugin = state !== this.#view.state
+      || (tr.getMeta('addToHistory') === false && tr.doc.nodeSize === tr.before.nodeSize);
     if (this.#unbind === undefined && !isByPlugin) {
       text.report(new OxbowError(
         'editor-not-ready',
@@ -170,7 +174,11 @@ class Bound implements PluginView, Binding {
         + "Tiptap's onCreate, or after `await Promise.resolve()`.",
       ));
     }
-    return this.#allowsEdit();
+    // An empty text may only lack its rows so far. If a plugin prepared its empty blocks, such as
+    // by giving them ids, each visit would add these blocks to the real document.
+    const isPreparing = isByPlugin && text.length === 0 && tr.before === this.#shown.doc
+      && isBlank(tr.doc);
+    return !isPreparing && this.#allowsEdit();
   }
 
   /**
