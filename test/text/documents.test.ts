@@ -296,6 +296,27 @@ describe('ProseMirror', () => {
   });
 });
 
+it('an editor is read-only from the end of the right until its return', async () => {
+  const app = defineApp({
+    name: 'members', version: 1,
+    tables: { body: textTable(), banned: table<{ id: string }>()({ key: 'id' }) },
+    mutations: {
+      write: textMutation<{ body: ReturnType<typeof textTable> }>()({ table: 'body', allow: () => true }),
+      ban: mutation({ args: unchecked<boolean>(), apply: (tx, is) => void (is ? tx.banned.put({ id: 'bob' }) : tx.banned.delete('bob')) }),
+    },
+    access: { from: (space) => space, right: (tx, user) => (tx.banned.has(user) ? undefined : 'rw') },
+  });
+  const server = await testServer({ app, rights: () => ({ '*': 'ask' }) });
+  onTestFinished(server.close);
+  const [anns, bobs] = [await (await server.device('ann')).open('page'), await (await server.device('bob')).open('page')];
+  const { view } = await editorOf({ text: openText(bobs, 'write', 'n') });
+  await server.settle();
+  for (const isBanned of [true, false]) {
+    anns.mutate.ban(isBanned);
+    await expect.poll(() => view.editable, { timeout: 30_000 }).toBe(!isBanned);
+  }
+});
+
 it('`allow` reads a lock in another space', async () => {
   const tables = { page: table<{ id: string; isLocked: boolean }>()({ key: 'id' }), body: textTable() };
   const app = defineApp({

@@ -83,11 +83,14 @@ export function openText<A extends AppDefinition>(
     throw error;
   }
 
+  // A space that was never readable may be waiting for the update that makes the user a member.
+  let hadRight = space.right !== undefined;
+  const isReader = (): boolean =>
+    space.right === 'r' || (hadRight && space.health.stalled?.code === 'access-ended');
   const text = new SharedText({
-    id, editor, clock, report, cursors, onRest: options.onRest,
+    id, editor, clock, report, cursors, isReader, onRest: options.onRest,
     isOnline: () => space.health.online,
     isWritable: () => closing.isOpen && parts.isOpen(),
-    isReader: () => space.right === 'r',
     release: () => {
       release();
       stopWatching();
@@ -97,10 +100,11 @@ export function openText<A extends AppDefinition>(
   });
   const forget = untilClosed(() => text.close());
   closing.drafts.add(text.rest);
-  let { right } = space;
+  let wasReader = isReader();
   const stopWatching = space.health.subscribe(() => {
-    if (space.right === right) return;
-    ({ right } = space);
+    hadRight ||= space.right !== undefined;
+    if (isReader() === wasReader) return;
+    wasReader = !wasReader;
     text.refresh();
   });
   for (const source of [changed, first]) source?.subscribe(() => text.pull());

@@ -36,7 +36,7 @@ export interface SharedTextParts {
   isOnline(): boolean;
   /** False when the space or the replica is closed. */
   isWritable(): boolean;
-  /** True if the server has said that the user may only read the space. */
+  /** True if the server has said that the user may only read the space, or has lost access. */
   isReader(): boolean;
   release(): void;
 }
@@ -93,7 +93,10 @@ export class SharedText {
     return !this.#isClosed && this.#parts.isWritable();
   }
 
-  /** False while the user's right is `r`, and after `close`. The bindings are read-only then. */
+  /**
+   * False while the user's right is `r` or has ended, and after `close`. The bindings are read-only
+   * then.
+   */
   get isEditable(): boolean {
     return this.isOpen && !this.#parts.isReader();
   }
