@@ -1,6 +1,7 @@
 // The editors need `globalThis.document`, so this file has a process of its own.
 import './dom.js';
 import { history, undo } from '@codemirror/commands';
+import { EditorState } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { bindTextarea } from '@oxbow/sdk/text';
 import { codeMirrorText } from '@oxbow/sdk/text/codemirror';
@@ -116,6 +117,14 @@ describe('CodeMirror', () => {
     await settle(bob, ann);
     expectAll([ann, bob], 'one\nor two\nthree!');
     expect(view.state.doc.toString()).toBe('one\nor two\nthree!');
+  });
+
+  it('breaks the lines of the text although it has another line separator', async () => {
+    const [ann] = await pair('one\ntwo');
+    const view = new EditorView({ extensions: [EditorState.lineSeparator.of('\r\n'), codeMirrorText(ann.text)] });
+    onTestFinished(() => view.destroy());
+    await Promise.resolve();
+    expect(view.state.sliceDoc()).toBe('one\r\ntwo');
   });
 
   it('gives words their ids back when it undoes their replacement', async () => {

@@ -1,6 +1,6 @@
 /** Binds a shared text to CodeMirror 6. */
 import {
-  Annotation, EditorState, StateEffect, StateField, Transaction, type Extension,
+  Annotation, EditorState, StateEffect, StateField, Text, Transaction, type Extension,
 } from '@codemirror/state';
 import {
   Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet, type PluginValue,
@@ -129,7 +129,9 @@ export function codeMirrorText(text: SharedText): Extension {
 
     #dispatch(changes: readonly TextChange[], hasCursors: boolean): void {
       this.#view.dispatch({
-        changes, filter: false,
+        // CodeMirror would split a string at the editor's own `lineSeparator`.
+        changes: changes.map((change) => ({ ...change, insert: Text.of(change.insert.split('\n')) })),
+        filter: false,
         effects: hasCursors ? setCursors.of(decorationsOf(text.cursors)) : [],
         annotations: [
           shared.of(true), Transaction.remote.of(true), Transaction.addToHistory.of(false),
