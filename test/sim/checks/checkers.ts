@@ -491,7 +491,10 @@ export function checkReceipt(truth: Truth, receipt: {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
   // into the older histories, too.
-  const entry = truth.get(key) ?? truth.formers.map((each) => each.truth.get(key)).find(Boolean);
+  const entries = truth.histories.flatMap((each) => each.get(key) ?? []);
+  // If a liar gives two updates the same id, each side of a split group may commit another one.
+  const isOwn = ({ body }: CommitEntry): boolean => body?.name === receipt.name && body.at === receipt.at;
+  const entry = (truth.hasBranches ? entries.find(isOwn) : undefined) ?? entries[0];
   must(entry !== undefined, 'a receipt tells the truth', () => `${key} is in no log`);
   if (receipt.outcome.kind === 'unknown') return;
   if (entry !== undefined && isForDeleted(entry)) {
