@@ -164,3 +164,24 @@ it('a deputy that got half of an update as rows refuses, or with force reports i
   await cat.group.takeOver();
   expect([await cat.book('red'), codesOf(cat).includes('update-kept-in-part')]).toEqual(['applied', false]);
 });
+
+it('a member that has half of an update when it becomes the deputy can take it back after a reload', { timeout: 120_000 }, async () => {
+  const world = new World({ app, code: primaryCode({ limits: { ...nodeLimits, keptEntriesMax: KEPT } }) });
+  onTestFinished(() => world.end());
+  const [ann] = await world.groupOf('ann');
+  for (let i = 0; i < 2 * KEPT; i++) await ann.book('');
+  const member = await world.admit(ann, await world.device('bob'));
+  await ann.book('hall');
+  await soon(() => expect(member.bookings()).toEqual(['hall: ann']));
+  // The primary is lost as soon as the key has arrived, so 'house' never does.
+  world.wires.tap = (_from, _to, text) => (member.group.state.role === 'deputy' ? undefined : text);
+  const naming = expect(ann.group.nameDeputy('bob')).rejects.toThrow();
+  await soon(() => expect(member.group.state.role).toBe('deputy'));
+  await world.close(ann);
+  await naming;
+
+  const bob = await world.reload(member);
+  await bob.group.takeOver({ force: true });
+  expect(codesOf(bob)).not.toContain('update-kept-in-part');
+  await soon(() => expect(bob.bookings()).toEqual([]));
+});

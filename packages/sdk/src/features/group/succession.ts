@@ -137,6 +137,9 @@ export class Succession implements LinkSuccession {
       const next = [...this.#unsaved.values()].reduce(recordWith, record);
       const deputy = viewsOf(next.views ?? [])?.own.view.deputy;
       return deputy?.device === selfOf(record).device ? { ...next, groupSecret } : record;
+    }, () => {
+      // A new deputy saves its before-images at the end of a turn.
+      this.#parts.host.machine.endTurnSoon();
     });
   }
 

@@ -27,6 +27,7 @@ export class BeforeImages implements Extension {
   readonly #cuts = new WeakMap<OpenSpace, { readonly history: string; readonly csn: number }>();
   /** The spaces that are known to have no records. */
   readonly #clean = new WeakSet<OpenSpace>();
+  #wasDeputy = false;
 
   constructor(machine: ReplicaMachine, isDeputy: IsDeputy) {
     this.#machine = machine;
@@ -34,8 +35,11 @@ export class BeforeImages implements Extension {
   }
 
   endTurn(news: readonly SpaceId[]): void {
-    const isDeputy = news.length === 0 ? undefined : this.#isDeputy();
-    if (isDeputy === undefined) return;
+    const isDeputy = this.#isDeputy();
+    // A member may have half updates already when it becomes the deputy, and no commit may follow.
+    const isNewDeputy = isDeputy === true && !this.#wasDeputy;
+    this.#wasDeputy = isDeputy === true;
+    if (isDeputy === undefined || (news.length === 0 && !isNewDeputy)) return;
     const spaces = [...this.#machine.spaces.values()];
     const csns = isDeputy ? this.#moveCut(spaces) : undefined;
     for (const open of spaces) this.#save(open, csns?.get(open.space) ?? open.replica.csn);
