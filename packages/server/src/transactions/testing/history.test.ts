@@ -43,13 +43,13 @@ describe('the checks of a history', () => {
 
   const [[a1, b1], [a2, b2]] = good;
   it.each<[string, History, string]>([
-    ['a commit in one space only', historyOf(good, { commits: new Map([[A, [a1, a2]], [B, [b1]]]) }), '2 is in a instead of a,b'],
-    ['a commit without its home', historyOf(good, { commits: new Map([[A, [a1]], [B, [b1, b2]]]) }), '2 is in b, but not in its home'],
+    ['a commit in one space only', historyOf(good, { commits: new Map([[A, [a1, a2]], [B, [b1]]]) }), 'an update happens in all its spaces or in none: 2 is in a instead of a,b'],
+    ['a commit without its home', historyOf(good, { commits: new Map([[A, [a1]], [B, [b1, b2]]]) }), 'an update happens in all its spaces or in none: 2 is in b, but not in its home'],
     ['a lost update', historyOf([commits(1, 1, 5, '')]), '2 was acknowledged and is lost'],
-    ['a second commit', historyOf(good, { commits: new Map([[A, [a1, a2]], [B, [b1, b2, { ...b2, csn: 3, at: 30 }]]]) }), '2 is in b twice'],
-    ['a read of old rows', historyOf([commits(1, 1, 5, ''), commits(2, 2, 25, '')]), '2 saw  in a instead of u1'],
+    ['a second commit', historyOf(good, { commits: new Map([[A, [a1, a2]], [B, [b1, b2, { ...b2, csn: 3, at: 30 }]]]) }), 'an update is committed once: 2 is in b twice'],
+    ['a read of old rows', historyOf([commits(1, 1, 5, ''), commits(2, 2, 25, '')]), 'updates are serializable: 2 saw  in a instead of u1'],
     ['a timestamp below that of an earlier update', historyOf(good, { updates: [made(1, 40, 50), made(2, 20, 30)] }), '1 was made after 2, but has no later timestamp'],
-    ['half an update in a read', historyOf(good, { reads: [{ sinceMs: 0, csns: new Map([[A, 1], [B, 0]]) }] }), 'a read of a,b has only a part of 1'],
+    ['half an update in a read', historyOf(good, { reads: [{ sinceMs: 0, csns: new Map([[A, 1], [B, 0]]) }] }), 'a read shows one moment: a read of a,b has only a part of 1'],
     ['a read without an acknowledged update', historyOf(good, { reads: [{ sinceMs: 15, csns: new Map([[B, 0]]) }] }), 'a read of b lacks 1, which was acknowledged before'],
   ])('find %s', (_what, history, fault) => {
     expect(faultIn(history)).toBe(fault);
