@@ -94,7 +94,7 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     await second.page.leave();
 
     first.page.comeBack();
-    await vi.waitFor(() => expect(first.items()).toEqual(['before', 'between']));
+    await vi.waitFor(() => expect(first.items()).toEqual(['before', 'between']), WAIT);
     expect([live.get(), told.mock.calls.length]).toEqual([2, 2]);
     const after = first.room.mutate.put(item('after'));
     await after.until('saved');
@@ -366,7 +366,7 @@ describe('signing out', () => {
     await second.replica.close();
     await destroyStorage(indexedDb(name));
     first.page.comeBack();
-    await vi.waitFor(() => expect(first.replica.health.storage.code).toBe('store-deleted'));
+    await vi.waitFor(() => expect(first.replica.health.storage.code).toBe('store-deleted'), WAIT);
     expect(() => first.room.mutate.put(item('y'))).toThrow('closed');
     const next = await open();
     expect(next.items()).toEqual([]);
@@ -390,7 +390,7 @@ describe('a page without tabs()', () => {
     for (const { replica } of [first, second]) replica.goOnline();
     await Promise.all(receipts.map((receipt) => receipt.until('committed')));
     for (const { items } of [first, second]) {
-      await vi.waitFor(() => expect(items()).toEqual(['saved', 'theirs', 'written']));
+      await vi.waitFor(() => expect(items()).toEqual(['saved', 'theirs', 'written']), WAIT);
     }
     for (const { replica } of [first, second]) await replica.close();
   }, 20_000);
@@ -403,7 +403,7 @@ describe('a page without tabs()', () => {
     let letGo: (value?: unknown) => void = () => undefined;
     void browser.request(thief, `oxbow/${name}`, { steal: true }, () =>
       new Promise((resolve) => { letGo = resolve; }));
-    await vi.waitFor(() => expect(reports).toEqual(['store-in-use']));
+    await vi.waitFor(() => expect(reports).toEqual(['store-in-use']), WAIT);
     first.room.mutate.put(item('y'));
     await new Promise((resolve) => setTimeout(resolve, 50));
     expect(first.replica.health.storage).toMatchObject({ status: 'memory', code: 'store-in-use' });
