@@ -42,6 +42,11 @@ export class BackendSpace {
     this.#replica = replica;
   }
 
+  /** The history of the committed rows. A restored server begins a new one. */
+  get history(): string {
+    return this.#replica.head.history;
+  }
+
   /** Reads the committed rows. */
   query<R>(fn: (tx: CoordinationTx) => R): R {
     // reason: the app has these tables (`mustCoordinate`).

@@ -71,7 +71,8 @@ export class Worker {
   readonly #busy = new Map<string, Company>();
   readonly #running = new Map<string, Abort>();
   readonly #busyTimetables = new Set<Timetable>();
-  readonly #done: string[] = [];
+  /** The successes that are not sent yet, each with the history in which its attempt began. */
+  readonly #done: { readonly key: string; readonly history: string }[] = [];
   readonly #failures: Failure[] = [];
   #beginning = 0;
   #lease: Lease | undefined;
@@ -213,6 +214,7 @@ export class Worker {
   #run(job: JobRow, lease: Lease): void {
     const { key, kind, attempts: attempt } = job;
     const { timeoutMs } = this.#options;
+    const { history } = this.#space;
     const args = copyValue(this.#space.query((tx) => tx.oxbowJobArgs.get(key)?.args));
     let isOver = false;
     const end = (error?: OxbowError): void => {
@@ -220,7 +222,7 @@ export class Worker {
       isOver = true;
       cancel();
       this.#running.delete(key);
-      if (error === undefined) this.#done.push(key);
+      if (error === undefined) this.#done.push({ key, history });
       // Another job may have blocked the thread, and so ended the lease.
       else this.#fail(job, lease.isHeld ? error : interrupted(job, error));
       this.#turnSoon();
@@ -256,12 +258,22 @@ export class Worker {
 
   /** Successes go by themselves, because even a full space takes an update that only deletes. */
   #sendEnds(): void {
-    const keys = this.#done.splice(0);
+    const keys: string[] = [];
+    for (const { key, history } of this.#done.splice(0)) {
+      if (history === this.#space.history) keys.push(key);
+      else this.#repeat(key);
+    }
     if (keys.length > 0) {
       this.#space.call('oxbowEndJobs', { keys }, (outcome) => this.#release(keys, outcome));
     }
     const failures = this.#failures;
     while (failures.length > 0) this.#sendFailures(failures.splice(0, FAILURES_AT_ONCE));
+  }
+
+  /** A restored server may have lost what the handler had committed, so the job stays due. */
+  #repeat(key: string): void {
+    this.#busy.delete(key);
+    this.#turnSoon();
   }
 
   /** A job that cannot be given up is picked for ever, so a full space gets no errors. */

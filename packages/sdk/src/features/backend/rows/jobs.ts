@@ -80,8 +80,12 @@ export const jobMutations = {
     }
     return undefined;
   }),
-  /** It needs no lock: a job is done even if its worker has lost the lock meanwhile. */
+  /**
+   * It needs no lock: a job is done even if its worker has lost the lock meanwhile. But a reissued
+   * update ends no job, because a restored server may have lost what the handlers had committed.
+   */
   oxbowEndJobs: define<{ keys: readonly string[] }>((tx, { keys }) => {
+    if (callOf(tx).update.formerly !== undefined) return;
     for (const key of keys) remove(tx, key);
   }),
   oxbowFailJobs: define<{ jobs: readonly Failure[] }>((tx, { jobs }, { serverNow }) => {
