@@ -232,6 +232,24 @@ describe('a user who has lost the right to a space in which an update waits', ()
     expect(moneyAt(server, 'home')).toBe(5);
   });
 
+  it('sends an update that still waited for the disk when an earlier one was overtaken', () => {
+    const { server, ann, allow, older } = removed();
+    pass(server, [ann], 1);
+    // The disk does not finish the first write, so the second update and the mark share the next.
+    const add = (): Receipt => ann.open('team').mutate('add', { id: 'c', by: 1 }, server.now);
+    const first = add();
+    while (ann.step('turn'));
+    const second = add();
+    for (let half = 0; half < 14; half++) {
+      server.pass(500);
+      while (ann.step('turn') || ann.step('send') || ann.step('receive'));
+    }
+    expect(ends(older, second)).toEqual(['saved overtaken', 'local applied']);
+    allow('home', 'team');
+    pass(server, [ann], 40);
+    expect(ends(first, second)).toEqual(['committed applied', 'committed applied']);
+  });
+
   it('loses nothing if the right is back within a few seconds', () => {
     const { server, ann, allow, older, newer } = removed();
     pass(server, [ann], 1);

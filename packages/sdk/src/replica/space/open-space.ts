@@ -447,7 +447,11 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     // reason: while this object is being created there is no replica yet. Only own updates can get
     // new ids then.
     const own = this.replica as SpaceReplica<A> | undefined;
-    if (own === undefined || isSeatOf(own.profile, id.replica)) this.#newest.set(id.replica, id);
+    if (own !== undefined && !isSeatOf(own.profile, id.replica)) return;
+    // An earlier update is written again when it is marked as overtaken.
+    const noted = this.#newest.get(id.replica);
+    if (noted !== undefined && noted.seq > id.seq && own?.insides.state.held(noted)) return;
+    this.#newest.set(id.replica, id);
   }
 }
 
