@@ -700,7 +700,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   /** True if the state machine must learn the result of this write. */
-  protected isStillOurs(_store: Store, written: Result<void>): boolean {
+  isStillOurs(_store: Store, written: Result<void>): boolean {
     // An update that has reached the disk keeps its number, so the state machine must learn of it
     // even while the page is asleep.
     return this.phase !== 'asleep' || written.ok;

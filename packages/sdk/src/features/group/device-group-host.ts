@@ -373,6 +373,9 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
         this.#writing = undefined;
         if (written.ok) this.record = record;
         end(written);
+        // A tab that became the leader tab with a full disk must take the store over once more.
+        const isOvertaken = !written.ok && written.error.code === 'store-overtaken';
+        if (isOvertaken && !this.#config.host.isStillOurs(store, written)) this.#keepUp();
       });
     }));
     if (this.#changes.length === 1) this.#changes[0]?.();

@@ -340,7 +340,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     this.#leave();
   }
 
-  protected override isStillOurs(store: Store, written: Result<void>): boolean {
+  override isStillOurs(store: Store, written: Result<void>): boolean {
     if (this.phase === 'asleep') return super.isStillOurs(store, written);
     if (this.store !== store) return false;
     const isOvertaken = !written.ok && written.error.code === 'store-overtaken';
