@@ -8,6 +8,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { AnyChange, AnyWrite } from '../backend/feed/change.js';
 import type { NewRound } from '../backend/feed/delivery.js';
 import type { FeedCall } from '../backend/feed/feed.js';
+import { mustNotCascade } from './cascades.js';
 import { formsOf, Refusal, REFUSED, workOf, type Work } from './changes.js';
 import {
   causeOf, isAboutRow, isAboutTable, isBlocked, rowsOf, type Queries,
@@ -157,6 +158,11 @@ export class Copy {
           if (!isDoubted) await target.delete();
           else if (await target.hasOthers()) keeping.unshift(work.table.table);
         })).reverse();
+        const [first] = isDoubted ? [] : works;
+        if (first !== undefined) {
+          const tables = this.#tables.map(([, table]) => table);
+          deletions.unshift(() => blaming(first, () => mustNotCascade(db, tables, targets)));
+        }
         for (const step of way === 'at once' ? [...upserts, ...deletions] : [...deletions, ...upserts]) await step();
       }
       // The detail of a deferred constraint names its row.

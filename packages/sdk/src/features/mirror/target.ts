@@ -52,6 +52,9 @@ const SAME_KEY = 'the table has a row whose key is spelled differently, but equa
 export const isConflict = (error: unknown): boolean => (error instanceof Refusal
   ? error.cause === SAME_KEY || isConflict(error.cause) : /^23(505|P01)$/.test(sqlStateOf(error)));
 
+/** SQL for a text that names one version of a row, also in a partitioned table. */
+export const addressOf = (alias: string): string => `concat(${alias}.tableoid, ' ', ${alias}.ctid)`;
+
 export class Target {
   readonly #parts: TargetParts;
   readonly #work: Work;
@@ -94,11 +97,33 @@ export class Target {
     }
   }
 
-  /** A deletion names the space, so it cannot remove a row that has moved. */
   async delete(): Promise<void> {
+    await this.#withGone((where, values) =>
+      this.#parts.db.query(`delete from ${this.#work.table.table} held where ${where}`, values));
+  }
+
+  /** Locks the rows that `delete` would remove, so that their addresses stay valid. */
+  async addressesToDelete(): Promise<string[]> {
+    const addresses: string[] = [];
+    await this.#withGone(async (where, values) => {
+      const found = await rowsOf<{ address: string }>(this.#parts.db, `
+        select ${addressOf('held')} as address from ${this.#work.table.table} held where ${where} for update`, values);
+      for (const { address } of found) addresses.push(address);
+    });
+    return addresses;
+  }
+
+  /**
+   * Calls `use` with conditions for the rows that the space no longer has. They name the space, so
+   * they cannot match a row that has moved.
+   */
+  async #withGone(use: (where: string, values: unknown[]) => Promise<unknown>): Promise<void> {
     const { db } = this.#parts;
-    const { table: { table }, space, deleted } = this.#work;
-    if (this.#work.isWhole) return this.#deleteOthers();
+    const { space, kept, deleted, isWhole } = this.#work;
+    if (isWhole) {
+      await db.query(NO_TIMEOUT);
+      return void await use(this.#isOther, [jsonOf(kept), space]);
+    }
     await this.#bisect(deleted, async (entries) => {
       const found = await this.#find(entries);
       const gone: Entry[] = [];
@@ -107,9 +132,7 @@ export class Target {
           && spellingsOf(entry).has(entry.key);
         if (isStored && !await this.#hasTwin(entry)) gone.push(entry);
       }
-      await db.query(`
-        delete from ${table} held using ${this.#given(this.#keys)}
-        where ${this.#inSpace} = $2 and ${this.#isSameRow}`, [jsonOf(gone), space]);
+      await use(`${this.#inSpace} = $2 and ${this.#isGiven}`, [jsonOf(gone), space]);
       // No row has a key that the column's type refuses, so there is nothing to delete.
     }, async (entry) => await attempt(db, () => this.#find([entry])) !== undefined);
   }
@@ -120,12 +143,6 @@ export class Target {
     await this.#parts.db.query(NO_TIMEOUT);
     const found = await rowsOf(this.#parts.db, `select from ${table} held where ${this.#isOther} limit 1`, [jsonOf(kept), space]);
     return found.length > 0;
-  }
-
-  async #deleteOthers(): Promise<void> {
-    const { table: { table }, space, kept } = this.#work;
-    await this.#parts.db.query(NO_TIMEOUT);
-    await this.#parts.db.query(`delete from ${table} held where ${this.#isOther}`, [jsonOf(kept), space]);
   }
 
   /** `isTolerated` decides whether a refused entry is left out, or ends the transaction. */
@@ -268,12 +285,13 @@ export class Target {
     return `(${of('held', this.#keys)}) = (${of('given', this.#keys)})`;
   }
 
-  get #isSameRow(): string {
-    return `${this.#hasKey} and ${this.#texts('held')} = ${this.#texts('given')}`;
+  get #isGiven(): string {
+    return `exists (select from ${this.#given(this.#keys)}
+      where ${this.#hasKey} and ${this.#texts('held')} = ${this.#texts('given')})`;
   }
 
   get #isOther(): string {
-    return `${this.#inSpace} = $2 and not exists (select from ${this.#given(this.#keys)} where ${this.#isSameRow})`;
+    return `${this.#inSpace} = $2 and not ${this.#isGiven}`;
   }
 
   /** A `char(n)` pads its value, and a cast to text removes that again. */
