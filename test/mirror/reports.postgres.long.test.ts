@@ -1,7 +1,8 @@
 /** Kinds of faults that users have reported of other tools for change data capture. */
+import type { Pool } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import type { Order } from './app.js';
-import { preparing } from './prepare.js';
+import { preparing, SOME } from './prepare.js';
 import { Site } from './site.js';
 
 let site: Site;
@@ -40,5 +41,46 @@ describe.concurrent('the mirror', () => {
     await shop.mutate.cancel('c').until('committed');
     await equal();
     await expect.poll(status).toMatchObject({ failed: 0 });
+  });
+
+  test.for(['begin isolation', 'txid_current_snapshot()::text as text', 'with keys as', 'with changed as'])(
+    'goes on when a connection falls silent at "%s"', async (statement, context) => {
+      const { expect } = context;
+      const { sql, start, shop, equal, idle, pool, said } = await prepare(context, SOME);
+      let isArmed = false;
+      const lossy: Pool = {
+        query: (text, values) => pool.query(text, values),
+        async connect() {
+          const client = await pool.connect();
+          let isSilent = false;
+          return {
+            query(text, values) {
+              if (isArmed && text.includes(statement)) [isArmed, isSilent] = [false, true];
+              return isSilent ? new Promise(() => undefined) : client.query(text, values);
+            },
+            release: (isBroken) => client.release(isBroken),
+            on: (event, listener) => client.on(event, listener),
+            off: (event, listener) => client.off(event, listener),
+          };
+        },
+      };
+      start({ leaseMs: 5_000 }, lossy);
+      await idle();
+      isArmed = true;
+      await sql('update products set cents = 1');
+      await shop.mutate.order(order('a')).until('committed');
+      await expect.poll(() => said('mirror-database-failed') + said('feed-failed')).toMatch(/stopped answering/);
+      await sql('update products set cents = 2');
+      await equal();
+    });
+
+  test('waits for a statement that is only slow', async (context) => {
+    const { start, shop, equal, said } = await prepare(context, `
+      create function slow() returns trigger language plpgsql as $$ begin perform pg_sleep(6); return new; end $$;
+      create trigger slow before insert on orders for each row execute function slow();`);
+    start({ leaseMs: 5_000 });
+    await shop.mutate.order(order('a')).until('committed');
+    await equal();
+    context.expect(said('feed-failed')).not.toMatch(/stopped answering/);
   });
 });

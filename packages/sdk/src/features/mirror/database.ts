@@ -1,25 +1,8 @@
 /** The team's database as the mirror uses it: transactions, quoting, and the kinds of errors. */
 import { errorMessage } from '../../protocol/index.js';
+import { Connection, quickQuery, type ConnectionParts, type Pool, type SqlResult } from './connection.js';
 
-/** What `query` of `pg` returns. */
-export interface SqlResult {
-  readonly rows: unknown[];
-  readonly fields: readonly { readonly name: string; readonly dataTypeID: number }[];
-}
-
-/** What the mirror needs of a connection of `pg`. */
-export interface PoolClient {
-  query(text: string, values?: unknown[]): Promise<SqlResult>;
-  release(isBroken?: boolean): void;
-  on(event: 'error', listener: () => void): unknown;
-  off(event: 'error', listener: () => void): unknown;
-}
-
-/** What the mirror needs of a `Pool` of `pg`. */
-export interface Pool {
-  query(text: string, values?: unknown[]): Promise<SqlResult>;
-  connect(): Promise<PoolClient>;
-}
+export type { Pool, PoolClient, SqlResult } from './connection.js';
 
 export type Queries = Pick<Pool, 'query'>;
 
@@ -59,12 +42,15 @@ export const LOCK_WAIT_MS =
 export class Database implements Queries {
   readonly schema: string;
   readonly leaseMs: number;
-  readonly #pool: Pool;
+  readonly #connecting: ConnectionParts;
   readonly #obeysPolicies: boolean;
 
   /** `schema` is the mirror's own. */
-  constructor(pool: Pool, schema: string, leaseMs: number, obeysPolicies: boolean) {
-    this.#pool = pool;
+  constructor(
+    { pool, clock }: Pick<ConnectionParts, 'pool' | 'clock'>, schema: string, leaseMs: number,
+    obeysPolicies: boolean,
+  ) {
+    this.#connecting = { pool, clock, patienceMs: Math.max(leaseMs, 5_000) };
     this.schema = schema;
     this.leaseMs = leaseMs;
     this.#obeysPolicies = obeysPolicies;
@@ -77,28 +63,23 @@ export class Database implements Queries {
 
   /** Returns a text that changes whenever a transaction commits. It reads no table. */
   async commitsSoFar(): Promise<string | undefined> {
-    const [found] = await rowsOf<{ text: string }>(this.#pool, 'select txid_current_snapshot()::text as text');
+    const [found] = await rowsOf<{ text: string }>(
+      { query: (text) => quickQuery(this.#connecting, text) }, 'select txid_current_snapshot()::text as text');
     return found?.text;
   }
 
   async transaction<R>(mode: Mode, use: (db: Queries) => Promise<R>): Promise<R> {
-    const client = await this.#pool.connect();
-    // A broken connection also fails the next statement. Without a listener it would end the
-    // process.
-    const onError = (): void => undefined;
-    client.on('error', onError);
-    let isBroken = false;
+    const connection = await Connection.open(this.#connecting);
     try {
-      await client.query(this.#begin(mode));
-      const result = await use(client);
-      await client.query('commit');
+      await connection.begin(this.#begin(mode));
+      const result = await use(connection);
+      await connection.query('commit');
       return result;
     } catch (error) {
-      isBroken = await client.query('rollback').then(() => false, () => true);
+      await connection.rollBack();
       throw error;
     } finally {
-      if (!isBroken) client.off('error', onError);
-      client.release(isBroken);
+      connection.release();
     }
   }
 
@@ -110,7 +91,7 @@ export class Database implements Queries {
   #begin(mode: Mode): string {
     const isSnapshot = mode === 'snapshot' || mode === 'place';
     const settings = [
-      `idle_in_transaction_session_timeout = ${Math.max(this.leaseMs, 5_000)}`,
+      `idle_in_transaction_session_timeout = ${this.#connecting.patienceMs}`,
       `row_security = ${this.#obeysPolicies}`, 'jit = off', ...(mode === 'write' ? FORMATS : READ_FORMATS),
     ];
     return [

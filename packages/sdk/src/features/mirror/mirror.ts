@@ -57,7 +57,7 @@ export async function mirror<A extends AppDefinition>(
   const { name, signal, leaseMs = LEASE_MS, obeysPolicies = false } = options;
   const app = replica?.[INSIDES]?.app;
   must(app !== undefined && typeof pool?.connect === 'function', `it needs a replica and a pool. Write: ${USAGE}`);
-  const database = new Database(pool, schemaOf(name), leaseMs, obeysPolicies === true);
+  const schema = schemaOf(name);
   mustFitApp(options, app);
   mustBeWithin('leaseMs', leaseMs, 100, COMPARE_EVERY_MS);
   mustBeWithin('compareEveryMs', options.compareEveryMs ?? COMPARE_EVERY_MS, 1, Number.MAX_SAFE_INTEGER);
@@ -70,6 +70,8 @@ export async function mirror<A extends AppDefinition>(
   try {
     if (signal?.aborted === true) return;
     await untilClosed<A, unknown>(space, (home, resolve, reject) => {
+      const database = new Database(
+        { pool, clock: home.clock }, schema, leaseMs, obeysPolicies === true);
       const run = { app, options, database, home };
       const installed = untilInstalled(run, end.signal);
       directions = [
