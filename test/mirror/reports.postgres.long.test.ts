@@ -2,7 +2,7 @@
 import type { Pool } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import type { Order } from './app.js';
-import { preparing, SOME } from './prepare.js';
+import { preparing, SOME, thingOf } from './prepare.js';
 import { Site } from './site.js';
 
 let site: Site;
@@ -82,5 +82,14 @@ describe.concurrent('the mirror', () => {
     await shop.mutate.order(order('a')).until('committed');
     await equal();
     context.expect(said('feed-failed')).not.toMatch(/stopped answering/);
+  });
+
+  test('copies infinite timestamps, and those before the year 1 or after 9999', async (context) => {
+    const { start, shop } = await prepare(context, `create table things (id int primary key, at timestamptz, more timestamptz[]);
+      insert into things values (1, 'infinity', '{-infinity, 0044-03-15 12:00Z BC, 0001-01-01Z BC, 12000-01-01 00:00:00.1239Z}');`,
+    ({ name }) => thingOf(name, 'id', 'at, more'));
+    start();
+    const more = [-8.64e15, '-000043-03-15T12:00Z', '0000-01-01T00:00Z', '+012000-01-01T00:00:00.123Z'].map((at) => new Date(at));
+    await context.expect.poll(() => shop.query((tx) => tx.thing.all())).toEqual([{ id: 1, at: new Date(8.64e15), more }]);
   });
 });

@@ -20,9 +20,20 @@ interface Conversion {
 const CONVERSIONS: Readonly<Partial<Record<number, Conversion>>> = {
   20: { cast: 'text', parse: BigInt }, 1016: { cast: 'text[]', parse: BigInt },
   1700: { cast: 'text' }, 1231: { cast: 'text[]' },
-  1184: { parse: (text) => new Date(text) }, 1185: { parse: (text) => new Date(text) },
+  1184: { parse: dateOf }, 1185: { parse: dateOf },
   700: { parse: Number }, 1021: { parse: Number }, 701: { parse: Number }, 1022: { parse: Number },
 };
+
+/** The time of the last `Date` that JavaScript has. */
+const LAST_MS = 8.64e15;
+
+/** JavaScript wants a sign and six digits for an unusual year, and calls 1 BC the year 0. */
+function dateOf(text: string): Date {
+  if (text.endsWith('infinity')) return new Date(text.startsWith('-') ? -LAST_MS : LAST_MS);
+  const [, digits, rest, era] = /^(\d+)(\S+)( BC)?$/.exec(text) ?? [];
+  const year = era === undefined ? Number(digits) : 1 - Number(digits);
+  return new Date(`${year < 0 ? '-' : '+'}${String(Math.abs(year)).padStart(6, '0')}${rest}`);
+}
 
 export async function fieldsOf(db: Queries, described: SqlResult['fields']): Promise<Field[]> {
   const nested = await rowsOf<{ oid: string }>(db, `
