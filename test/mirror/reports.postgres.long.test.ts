@@ -92,4 +92,16 @@ describe.concurrent('the mirror', () => {
     const more = [-8.64e15, '-000043-03-15T12:00Z', '0000-01-01T00:00Z', '+012000-01-01T00:00:00.123Z'].map((at) => new Date(at));
     await context.expect.poll(() => shop.query((tx) => tx.thing.all())).toEqual([{ id: 1, at: new Date(8.64e15), more }]);
   });
+
+  test('names the cure for a key that is deferrable', async (context) => {
+    const { sql, start, shop, status, equal } = await prepare(
+      context, 'alter table items drop constraint items_pkey, add primary key (order_id, line) deferrable;');
+    start();
+    await shop.mutate.order(order('a')).until('committed');
+    await context.expect.poll(status).toMatchObject({
+      failures: [{ table: 'item', code: 'mirror-row-refused', message: context.expect.stringMatching(/items_pkey .* Replace it/) }],
+    });
+    await sql('alter table items drop constraint items_pkey, add primary key (order_id, line)');
+    await equal();
+  });
 });

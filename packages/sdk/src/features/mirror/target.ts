@@ -153,6 +153,12 @@ export class Target {
     await bisect(this.#parts.db, entries, write, async (entry, error) => {
       if (!await isTolerated(entry, error)) throw new Refusal(this.#work, entry.key, error);
     }).catch((error: unknown) => {
+      // `on conflict` fails with this code, and names the constraint, if the key is deferrable.
+      if (sqlStateOf(error) === '55000' && fieldOf(error, 'constraint') !== '') {
+        throw new Refusal(
+          this.#work, undefined, `the constraint ${fieldOf(error, 'constraint')} of its key is deferrable`,
+          'Replace it by one that is not deferrable');
+      }
       throw isAboutTable(error) ? new Refusal(this.#work, entries[0]?.key, error) : error;
     });
   }
