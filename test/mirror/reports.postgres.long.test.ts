@@ -3,7 +3,7 @@ import type { Pool } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import type { Order } from './app.js';
 import { preparing, SOME, thingOf } from './prepare.js';
-import { Site } from './site.js';
+import { Site, type Shop } from './site.js';
 
 let site: Site;
 beforeAll(async () => {
@@ -13,14 +13,72 @@ afterAll(() => site.close());
 const prepare = preparing(() => site);
 
 const order = (id: string, more?: Order['more']): Order => ({ id, product: 1, amount: 1, ...(more && { more }) });
+const INVOICES = 'create table invoices (order_id text references orders on delete cascade);';
+
+/** Moves each order from the first of its spaces to the second, all in one update. */
+const move = (replica: Shop, moves: readonly (readonly [string, string, string])[], home: string[] = []) =>
+  replica.transact([...new Set([...home, ...moves.flatMap(([, ...spaces]) => spaces)])], { id: crypto.randomUUID() }, (tx) => {
+    for (const [id, from, to] of moves) {
+      tx.in(from).order.delete(id);
+      tx.in(to).order.put(order(id));
+    }
+  });
 
 describe.concurrent('the mirror', () => {
+  test.for([
+    ['while it runs', 0], ['while it is stopped', 0], ['before a new round', 0], ['before a new round', 40],
+  ] as const)('keeps the invoices of orders that move %s, beside %i other spaces', async ([when, count], context) => {
+    const { expect } = context;
+    const { sql, start, name, equal, status } = await prepare(context, INVOICES);
+    const admin = await site.connect('admin', { '*': 'all' });
+    const shops = Array.from({ length: 4 + count }, (_, at) => String(at + 1));
+    const [one = '', two = '', three = '', four = '', ...others] = shops.map((shop) => `${name}/${shop}`);
+    const stop = start();
+    await admin.transact([one, two], { id: 'first' }, (tx) => {
+      for (const id of ['a', 'c', 'gone']) tx.in(one).order.put(order(id));
+      tx.in(two).order.put(order('b'));
+    });
+    await equal();
+    await sql('insert into invoices select id from orders');
+    if (when !== 'while it runs') await stop();
+    await move(admin, [['a', one, two], ['b', two, one]]);
+    await move(admin, [['c', one, three]], [four]);
+    await move(admin, [['c', three, others.at(-1) ?? four]]);
+    await admin.transact([one], { id: 'last' }, (tx) => tx.in(one).order.delete('gone'));
+    await Promise.all(others.map(async (space) =>
+      (await admin.open(space)).mutate.edit({ put: [order(space)] }).until('committed')));
+    if (when === 'before a new round') await sql(`update mirror_${name}.state set requests = requests + 1`);
+    if (when !== 'while it runs') start();
+    // This is much cheaper to repeat than reading all the spaces.
+    await expect.poll(() => sql(`select from orders where space <> '${one}'`), { interval: 250, timeout: 90_000 })
+      .toHaveLength(2 + count);
+    await equal(shops);
+    expect(await sql('select order_id as id from invoices order by 1')).toEqual([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
+    await expect.poll(status).toMatchObject({ failed: 0 });
+  });
+
+  test('keeps an order in its old space for as long as the new one is refused', async (context) => {
+    const { expect } = context;
+    const { sql, start, name, shop, equal, status } = await prepare(
+      context, `${INVOICES} alter table orders add constraint closed check (space not like '%/2');`);
+    start();
+    await shop.mutate.edit({ put: [order('a')] }).until('committed');
+    await equal();
+    await sql("insert into invoices values ('a')");
+    await move(await site.connect('admin', { '*': 'all' }), [['a', shop.id, `${name}/2`]]);
+    await expect.poll(async () => (await status()).failures).toContainEqual(
+      expect.objectContaining({ space: shop.id, key: 'a', message: expect.stringContaining('has moved') }));
+    await sql('alter table orders drop constraint closed');
+    await equal();
+    expect(await sql('select from invoices')).toHaveLength(1);
+  });
+
   test.for(['cascade', 'set null'])('refuses a deletion that would %s on a row that Oxbow still has', async (action, context) => {
     const { expect } = context;
     const { sql, start, shop, status, equal } = await prepare(context, `
       alter table orders add follows text references orders on delete ${action};
       alter table items drop constraint items_order_id_fkey, add foreign key (order_id) references orders on delete cascade;
-      create table invoices (order_id text references orders on delete cascade);`);
+      ${INVOICES}`);
     const refused = (key: string) => expect.poll(status).toMatchObject({
       failures: [{ code: 'mirror-row-refused', message: expect.stringContaining(key) }],
     });

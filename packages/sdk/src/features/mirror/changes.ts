@@ -29,6 +29,8 @@ export interface Work {
   readonly binary: ReadonlyMap<string, Key>;
   readonly kept: readonly Entry[];
   readonly deleted: readonly Entry[];
+  /** Rows that stay although the space lacks them, because they have moved (moves.ts). */
+  readonly spared: readonly Entry[];
 }
 
 /**
@@ -87,7 +89,7 @@ export function workOf(
       throw new Refusal(place, key, cause);
     }
   }
-  return { ...place, columns: [...columns], binary, kept, deleted };
+  return { ...place, columns: [...columns], binary, kept, deleted, spared: [] };
 }
 
 function arrayIn(key: Key): readonly unknown[] | undefined {

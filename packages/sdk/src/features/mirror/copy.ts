@@ -6,15 +6,16 @@
 import { throwIfAborted } from '../../host/closing.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { AnyChange, AnyWrite } from '../backend/feed/change.js';
-import type { NewRound } from '../backend/feed/delivery.js';
+import type { AskDue, NewRound } from '../backend/feed/delivery.js';
 import type { FeedCall } from '../backend/feed/feed.js';
 import { mustNotCascade } from './cascades.js';
 import { formsOf, Refusal, REFUSED, workOf, type Work } from './changes.js';
 import {
-  causeOf, isAboutRow, isAboutTable, isBlocked, rowsOf, type Queries,
+  attempt, causeOf, isAboutRow, isAboutTable, isBlocked, rowsOf, type Queries,
 } from './database.js';
 import { assumeOrigin, checkSpaces, CONFIRMED, isInDoubt, keepRows, originOf } from './kept-rows.js';
-import { entriesOf, isInPattern, type WriteTable } from './options.js';
+import { Moves, sparing, type KeysIn, type Leaving, type Spared } from './moves.js';
+import { columnsOf, entriesOf, isInPattern, type WriteTable } from './options.js';
 import { sleep, type Run } from './run.js';
 import { noteFailures } from './status.js';
 import { columnsIn, type Column } from './target-columns.js';
@@ -33,15 +34,19 @@ type Way = 'at once' | 'reordered' | 'by commit' | 'parked';
 
 /** So often the mirror gives way to the team's locks before it lets the feed pause the space. */
 const BLOCKED_MAX = 3;
+/** So often, and after such pauses, it looks whether a moved row has been taken over. */
+const MOVES = { looksMax: 5, pauseMs: 200 };
 
 export class Copy {
   readonly #run: Run;
   readonly #hasRow: HasRow;
+  readonly #moves: Moves;
   readonly #tables: readonly (readonly [string, WriteTable])[];
 
-  constructor(run: Run, hasRow: HasRow) {
+  constructor(run: Run, keysIn: KeysIn) {
     this.#run = run;
-    this.#hasRow = hasRow;
+    this.#hasRow = async (...asked) => (await keysIn(...asked)).length > 0;
+    this.#moves = new Moves(run, keysIn);
     this.#tables = entriesOf(run.options.write);
   }
 
@@ -52,6 +57,7 @@ export class Copy {
     if (this.#tables.length === 0) return;
     const run = this.#run;
     const { history } = round;
+    this.#moves.beginRound();
     await assumeOrigin(run, round);
     await this.#raiseToken(call);
     await run.database.transaction('own', (db) => this.#fence(db, call));
@@ -64,14 +70,23 @@ export class Copy {
     }
   }
 
-  async write(change: AnyChange, call: FeedCall): Promise<void> {
-    const { database } = this.#run;
+  /** `askDue` is given if rows that the space lacks may have moved to another one. */
+  async write(change: AnyChange, call: FeedCall, askDue?: AskDue): Promise<void> {
+    const { database, home } = this.#run;
     const { space } = change;
     try {
       const works = this.#worksOf(change, change.kind === 'rows' ? change.rows : change.commits.flatMap(({ writes }) => writes));
       if (works.length === 0) return;
       await this.#raiseToken(call);
-      await this.#writeInSomeWay(change, works, call);
+      for (let looks = 1; ; looks++) {
+        const spared = askDue
+          && await this.#moves.among(await this.#leaving(change, works, call), askDue, call.signal);
+        await this.#writeInSomeWay(change, works, spared, call);
+        this.#moves.wrote(change, spared);
+        if (spared === undefined) return;
+        if (looks === MOVES.looksMax) throw spared.refusal;
+        await sleep(home.clock, MOVES.pauseMs, call.signal);
+      }
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       const { table, key, message, cause } = error;
@@ -88,13 +103,39 @@ export class Copy {
       .filter(({ isWhole, kept, deleted }) => isWhole || kept.length + deleted.length > 0);
   }
 
-  async #writeInSomeWay(change: AnyChange, works: readonly Work[], call: FeedCall): Promise<void> {
+  /** A row cannot move if its space is a part of its key. */
+  async #leaving(change: AnyChange, works: readonly Work[], call: FeedCall): Promise<Leaving[]> {
+    const { database } = this.#run;
+    const movable = works.filter(({ table }) => !columnsOf(table.key).includes(table.spaceColumn));
+    const origin = originOf(this.#run, change.history);
+    let leaving = movable.map((work): Leaving => [work, work.deleted]);
+    if (change.kind === 'rows') {
+      await this.#givingWay(call, () => database.transaction('write', async (db) => {
+        await this.#fence(db, call);
+        leaving = [];
+        if (await isInDoubt(db, database.schema, origin, change.space)) return;
+        for (const work of movable) {
+          const target = await blaming(work, () => this.#targetOf(db, work, origin, new Map()));
+          // A row that fails here also fails the write, which can tell which row it is.
+          await blaming(work, () => attempt(db, async () => {
+            leaving.push([work, await target.entriesToDelete()]);
+          }));
+        }
+      }));
+    }
+    return leaving.filter(([, entries]) => entries.length > 0);
+  }
+
+  async #writeInSomeWay(
+    change: AnyChange, works: readonly Work[], spared: Spared | undefined, call: FeedCall,
+  ): Promise<void> {
     const commits = change.kind === 'commits' ? change.commits : [];
     const ways: Way[] = ['at once', 'reordered', ...(commits.length > 1 ? ['by commit' as const] : []), 'parked'];
     let refusal: unknown;
     for (const way of ways) {
       try {
-        const steps = way === 'by commit' ? commits.map(({ writes }) => this.#worksOf(change, writes)) : [works];
+        const steps = (way === 'by commit' ? commits.map(({ writes }) => this.#worksOf(change, writes)) : [works])
+          .map((step) => step.map((work) => sparing(work, spared)));
         return await this.#givingWay(call, () => this.#transact(change, steps, way, call));
       } catch (error) {
         if (!(error instanceof Refusal) || (way === 'at once' && !isConflict(error))) throw error;

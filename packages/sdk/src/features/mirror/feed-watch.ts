@@ -2,10 +2,10 @@
  * What the mirror learns from watching its feed. It stores the feed's lag and failures for the
  * status, and requests a comparison when an operator has changed a space past the mirror.
  */
-import { OxbowError } from '../../protocol/index.js';
-import type { Backlog, FeedObserver, NewRound } from '../backend/feed/delivery.js';
+import { OxbowError, type CommitEntry } from '../../protocol/index.js';
+import type { AskDue, Backlog, FeedObserver, NewRound } from '../backend/feed/delivery.js';
 import { REFUSED } from './changes.js';
-import { entriesOf } from './options.js';
+import { entriesOf, isInPattern } from './options.js';
 import { requestSql, type Run } from './run.js';
 import { HEARTBEAT_MS, noteFailures } from './status.js';
 
@@ -20,6 +20,8 @@ export class FeedWatch implements FeedObserver {
   readonly #writes: boolean;
   /** The spaces that may have been replaced. True: a comparison has been requested for it. */
   readonly #replaced = new Map<string, boolean>();
+  /** The spaces whose next change may lack rows because they have moved to another space. */
+  readonly #mayMove = new Map<string, AskDue>();
   /** Undefined: there is no news, as in a process that stands by. */
   #backlog: Backlog | undefined;
   /** An earlier process may have left some. */
@@ -40,6 +42,14 @@ export class FeedWatch implements FeedObserver {
     if (this.#reads && !this.#replaced.has(space)) this.#replaced.set(space, false);
   }
 
+  delivers(space: string, entries: readonly CommitEntry[], askDue: AskDue): void {
+    const isOther = (name: string): boolean =>
+      name !== space && isInPattern(this.#run.options.spaces, name);
+    const mayMove = entries.length === 0
+      || entries.some(({ of, parts = {} }) => of !== undefined || Object.keys(parts).some(isOther));
+    if (mayMove) this.#mayMove.set(space, askDue);
+  }
+
   waits(backlog: Backlog): void {
     this.#backlog = backlog;
   }
@@ -56,14 +66,16 @@ export class FeedWatch implements FeedObserver {
    * Writes a change of the space. A refused change comes again and again, so a comparison is
    * requested only the first time, and once more when it succeeds, for what has happened since.
    */
-  async around(space: string, write: () => Promise<void>): Promise<void> {
+  async around(space: string, write: (askDue?: AskDue) => Promise<void>): Promise<void> {
     const { database } = this.#run;
+    const askDue = this.#mayMove.get(space);
+    this.#mayMove.delete(space);
     const wasRequested = this.#replaced.get(space);
     if (wasRequested === false) {
       await database.query(requestSql(database, 'read'));
       this.#replaced.set(space, true);
     }
-    await write();
+    await write(askDue);
     if (wasRequested === true) await database.query(requestSql(database, 'read'));
     this.#replaced.delete(space);
   }

@@ -22,11 +22,11 @@ import { Database, type Pool } from './database.js';
 import { FeedWatch } from './feed-watch.js';
 import { mustBeInstalled } from './install.js';
 import { HOME } from './mirrored.js';
+import type { KeysIn } from './moves.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
 import { basisOf, LOOK_MS, repeat, type Run } from './run.js';
 import { Sources } from './sources.js';
 import { Trouble } from './status.js';
-import type { HasRow } from './target.js';
 
 const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
 /** Each takes a connection, and the other direction needs some of the ten that `pg` opens. */
@@ -138,7 +138,7 @@ async function toDatabase<A extends AppDefinition>(
   const { database, home, options: { spaces, write, label } } = run;
   const tables = entriesOf(write);
   const described = tables.map(([name, table]) => [name, table, String(table.row)]);
-  const hasRow: HasRow = (space, table, keys) => replica.read([space], (tx) => keys.some((key) =>
+  const keysIn: KeysIn = (space, table, keys) => replica.read([space], (tx) => keys.filter((key) =>
     // reason: a `tx` has a getter for each table of the app.
     (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true));
   /** Returns the basis as soon as it is not `known`, or undefined if `until` aborts first. */
@@ -154,7 +154,7 @@ async function toDatabase<A extends AppDefinition>(
     return until.aborted ? undefined : basis;
   };
   for (let basis = await otherBasis(undefined, signal); basis !== undefined;) {
-    const [copy, watch, end] = [new Copy(run, hasRow), new FeedWatch(run), new AbortController()];
+    const [copy, watch, end] = [new Copy(run, keysIn), new FeedWatch(run), new AbortController()];
     const next: Promise<string | undefined> =
       otherBasis(basis, AbortSignal.any([signal, end.signal])).finally(() => end.abort());
     const watching = repeat(run, end.signal, () => watch.step());
@@ -165,7 +165,8 @@ async function toDatabase<A extends AppDefinition>(
         await watch.beforeRound();
         await copy.beginRound(watch.round, names, call);
       },
-    }, (change, call) => watch.around(change.space, () => copy.write(change, call)), watch)
+    }, (change, call) => watch.around(
+      change.space, (askDue) => copy.write(change, call, askDue)), watch)
       .finally(() => {
         end.abort();
         return watching;

@@ -113,16 +113,33 @@ export class Target {
     return addresses;
   }
 
+  /** The keys of the rows that `delete` would remove, as the database spells them. */
+  async entriesToDelete(): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    await this.#withGone(async (where, values) => {
+      const found = await rowsOf<{ texts: string; json: string }>(this.#parts.db, `
+        select to_json(${this.#texts('held')})::text as texts,
+          (select to_json(keys.*)::text from (select ${of('held', this.#keys)}) keys) as json
+        from ${this.#work.table.table} held where ${where}`, values);
+      for (const { texts, json } of found) {
+        // reason: the statement builds an array of texts.
+        const parts = JSON.parse(texts) as string[];
+        entries.push({ key: parts.length === 1 ? String(parts[0]) : texts, parts, json });
+      }
+    });
+    return entries;
+  }
+
   /**
    * Calls `use` with conditions for the rows that the space no longer has. They name the space, so
    * they cannot match a row that has moved.
    */
   async #withGone(use: (where: string, values: unknown[]) => Promise<unknown>): Promise<void> {
     const { db } = this.#parts;
-    const { space, kept, deleted, isWhole } = this.#work;
+    const { space, kept, deleted, spared, isWhole } = this.#work;
     if (isWhole) {
       await db.query(NO_TIMEOUT);
-      return void await use(this.#isOther, [jsonOf(kept), space]);
+      return void await use(this.#isOther, [jsonOf([...kept, ...spared]), space]);
     }
     await this.#bisect(deleted, async (entries) => {
       const found = await this.#find(entries);

@@ -8,7 +8,7 @@
  *    the handler gets these changes again.
  * 4. Before a new round (rows/cursors.ts) all calls end. The round is saved, and `onRestore` runs.
  */
-import { OxbowError, type SpaceId } from '../../../protocol/index.js';
+import { OxbowError, type CommitEntry, type SpaceId } from '../../../protocol/index.js';
 import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watch.js';
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
@@ -47,12 +47,20 @@ export interface NewRound {
   readonly isFamiliar: boolean;
 }
 
+/**
+ * Calls `done` with the spaces that have commits up to now which the handler has not finished, and
+ * with their heads. A space that a transaction still holds has the head `Infinity`.
+ */
+export type AskDue = (done: (heads: ReadonlyMap<SpaceId, number>) => void) => void;
+
 /** What the mirror needs to know about its feed, beyond the changes. */
 export interface FeedObserver {
   /** `onRestore` is called next. */
   beginsRound(round: NewRound): void;
   /** The next change of this space may come from a rewind, an import or a deletion. */
   replaced(space: string): void;
+  /** The next change of this space comes from these entries, or has all rows if there are none. */
+  delivers(space: string, entries: readonly CommitEntry[], askDue: AskDue): void;
   /** Called once a second. */
   waits(backlog: Backlog): void;
 }
@@ -179,6 +187,18 @@ export class Delivery {
     return head > this.#cursors.of(space) || this.#spoiled.has(space);
   }
 
+  /** A server that cannot set a mark leaves the heads as they are known. */
+  #askDue(done: Parameters<AskDue>[0]): void {
+    this.#watch.mark(undefined, (mark) => {
+      const due = [...this.#dueSince.keys()].filter((space) => this.#isDue(space));
+      const held = mark instanceof OxbowError ? [] : mark.held;
+      done(new Map([
+        ...due.map((space) => [space, this.#watch.heads.get(space) ?? 0] as const),
+        ...held.map((space) => [space, Infinity] as const),
+      ]));
+    });
+  }
+
   #look(space: SpaceId): void {
     if (this.#isDue(space)) {
       this.#queue.add(space);
@@ -290,7 +310,8 @@ export class Delivery {
       if (commits === undefined) return this.#done(space, 0);
       if (commits.length === 0) return this.#done(space, last.csn);
       if (hasRewind(read.entries)) observer?.replaced(space);
-      return this.#deliver(space, { kind: 'commits', space, history, csn: last.csn, commits });
+      return this.#deliver(
+        space, { kind: 'commits', space, history, csn: last.csn, commits }, read.entries);
     }
     const [rows, { csn }] = [rowsOf(app, read.base), read.base];
     if (rows === 'newer') return this.#pause(space, outdated(space));
@@ -319,8 +340,9 @@ export class Delivery {
     ));
   }
 
-  #deliver(space: SpaceId, change: AnyChange): void {
+  #deliver(space: SpaceId, change: AnyChange, entries: readonly CommitEntry[] = []): void {
     if (this.#onDrained !== undefined || !this.#lease.isHeld) return this.#pause(space, undefined);
+    this.#parts.observer?.delivers(space, entries, (done) => this.#askDue(done));
     const { handlers } = this.#parts;
     this.#call(`The handler for '${space}'`, (done) => handlers.change(change, this.#lease, done), {
       late: () => {
