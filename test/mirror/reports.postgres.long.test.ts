@@ -162,4 +162,24 @@ describe.concurrent('the mirror', () => {
     await sql('alter table items drop constraint items_pkey, add primary key (order_id, line)');
     await equal();
   });
+
+  test('reports a space whose right it has lost, until the right is back', async (context) => {
+    const { expect } = context;
+    const { start, name, shop, device, pool, equal, status } = await prepare(context, '', () => ({ read: {} }));
+    let stop = start();
+    await shop.mutate.order(order('a')).until('committed');
+    await (await device.open(`${name}/2`)).mutate.order(order('b')).until('committed');
+    await equal();
+    await stop();
+    const reports: string[] = [];
+    const rights = { [`${name}/2`]: 'rw', [`feeds/mirror-${name}`]: 'all' };
+    stop = start({}, pool, await site.connect('backend', rights, ({ code }) => reports.push(code)));
+    await shop.mutate.order(order('c')).until('committed');
+    await expect.poll(status).toMatchObject({ failures: [{ direction: 'write', space: shop.id, code: 'mirror-space-refused' }] });
+    expect(reports).toContain('mirror-space-refused');
+    await stop();
+    start();
+    await equal();
+    await expect.poll(status).toMatchObject({ failed: 0 });
+  });
 });

@@ -24,6 +24,7 @@ export class FeedWatch implements FeedObserver {
   readonly #mayMove = new Map<string, AskDue>();
   /** Undefined: there is no news, as in a process that stands by. */
   #backlog: Backlog | undefined;
+  #unlisted: ReadonlyMap<string, OxbowError> = new Map();
   /** An earlier process may have left some. */
   #mayHaveFailures = true;
   #storedLag: { readonly ageMs: number | undefined; readonly at: number } | undefined;
@@ -85,9 +86,22 @@ export class FeedWatch implements FeedObserver {
     const backlog = this.#backlog;
     this.#backlog = undefined;
     if (backlog === undefined) return STEP_MS;
-    await this.#storeFailures(backlog.errors);
+    const unlisted = new Map((this.#writes ? backlog.unlisted : []).map((space) =>
+      [space, this.#unlisted.get(space) ?? this.#reportUnlisted(space)]));
+    this.#unlisted = unlisted;
+    await this.#storeFailures(new Map([...backlog.errors, ...unlisted]));
     await this.#storeLag(backlog.ageMs);
     return STEP_MS;
+  }
+
+  /** To other feeds, an ended right is no failure. Here, new orders would stay away in silence. */
+  #reportUnlisted(space: string): OxbowError {
+    const { database, home } = this.#run;
+    const error = new OxbowError(
+      'mirror-space-refused',
+      `The server no longer lists '${space}', so its new rows do not reach the database. Give the mirror's token the right to this space again. If it should have none, run: ${requestSql(database, 'write')}.`);
+    home.report(error);
+    return error;
   }
 
   async #storeFailures(errors: Backlog['errors']): Promise<void> {

@@ -41,6 +41,10 @@ export class Cursors {
     return this.#csns.get(space) ?? 0;
   }
 
+  spaces(): string[] {
+    return [...this.#csns.keys()];
+  }
+
   set(space: string, csn: number): void {
     this.#csns.set(space, csn);
     this.#unsaved.add(space);

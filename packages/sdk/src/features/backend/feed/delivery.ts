@@ -39,6 +39,8 @@ export interface Backlog {
   readonly ageMs: number | undefined;
   /** The last error of each space that fails. That of `onRestore` is under the empty name. */
   readonly errors: ReadonlyMap<string, OxbowError>;
+  /** The spaces that the feed has followed in this round, and that the server no longer lists. */
+  readonly unlisted: readonly string[];
 }
 
 export interface NewRound {
@@ -100,6 +102,7 @@ export class Delivery {
   /** Since when each space is due. Undefined: it was due before this process has watched it. */
   readonly #dueSince = new Map<SpaceId, number | undefined>();
   readonly #calls = new Set<Abort>();
+  #unlisted: readonly string[] = [];
   /** The list of heads may come from a newer token than the one that the reader has shown. */
   #mayReaderLag = false;
   #isRoundSpoiled = false;
@@ -123,6 +126,7 @@ export class Delivery {
       changed: (changed) => this.#look(changed),
       listed: () => {
         this.#mayReaderLag = true;
+        this.#unlisted = this.#cursors.spaces().filter((space) => !this.#isListed(space));
         this.#lookAtAll();
       },
     });
@@ -158,7 +162,14 @@ export class Delivery {
       this.#errors.delete(space);
     }
     if (!this.#lease.isHeld) return;
-    this.#parts.observer?.waits({ ageMs: this.#ageMs(), errors: this.#errors });
+    const unlisted = !this.#isRoundPresent ? [] : this.#unlisted
+      .filter((space) => this.#cursors.of(space) > 0 && !this.#isListed(space));
+    this.#parts.observer?.waits({ ageMs: this.#ageMs(), errors: this.#errors, unlisted });
+  }
+
+  #isListed(space: string): boolean {
+    const heads: ReadonlyMap<string, number> = this.#watch.heads;
+    return heads.has(space);
   }
 
   #ageMs(): number | undefined {
