@@ -4,7 +4,7 @@ import './dom.js';
 import { memory, openReplica } from '@oxbow/sdk/node';
 import { openText, type TextEdit } from '@oxbow/sdk/text';
 import { docOf, proseMirrorText } from '@oxbow/sdk/text/prosemirror';
-import { splitBlock } from 'prosemirror-commands';
+import { joinBackward, splitBlock } from 'prosemirror-commands';
 import { redo, undo } from 'prosemirror-history';
 import { Schema, type Node } from 'prosemirror-model';
 import { sinkListItem, splitListItem } from 'prosemirror-schema-list';
@@ -42,6 +42,7 @@ const set = (depth: number, name: string, value: unknown): Act =>
   change((tr) => tr.setNodeAttribute(depth === 0 ? tr.selection.$from.before() : tr.selection.$from.before(depth), name, value));
 const tick = set(-1, 'isDone', true);
 const deleteTask = change((tr) => tr.delete(tr.selection.$from.before(-1), tr.selection.$from.after(-1)));
+const erase = change((tr) => tr.deleteSelection());
 const newTask = run(splitListItem(taskType));
 const link = change((tr) => tr.addMark(tr.selection.from, tr.selection.to, wikiSchema.mark('link', { href: '/x' })));
 const heading = change((tr) => tr.setBlockType(tr.selection.from, tr.selection.to, wikiSchema.nodes['heading'] ?? taskType));
@@ -70,6 +71,14 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
     [
       'a tick stays with its task when a line is typed in front of it', tasks('call'), [behind('call'), tick], [before('call'), type('fly'), newTask],
       'tasks(task(paragraph(fly)) task:true(paragraph(call)))',
+    ],
+    [
+      'a tick stays when a line is typed in front of its task and joined to it again', tasks('call'), [behind('call'), tick],
+      [before('call'), type('fly'), newTask, change((tr) => tr.delete(tr.selection.from - 4, tr.selection.from))], 'tasks(task:true(paragraph(flycall)))',
+    ],
+    [
+      'an alignment stays when a line is typed in front of its block and undone', p('plan'), [behind('plan'), set(0, 'align', 'right')],
+      [before('plan'), type('Hi'), run(splitBlock), run(undo)], 'paragraph:right(plan)',
     ],
     [
       'a tick stays when its task is indented', tasks('rent', 'call'), [behind('call'), tick], [behind('call'), run(sinkListItem(taskType))],
@@ -122,6 +131,48 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
     expectAll(merged);
   });
 
+  it('an alignment stays with words that were typed at the start of its block before it was chosen', async () => {
+    const { team, ann, bob, act, expectAll } = await page(p('plan'));
+    act(bob, before('plan'), type('Our'));
+    team.sync(order);
+    act(ann, behind('plan'), set(0, 'align', 'right'));
+    act(bob, run(splitBlock));
+    team.sync(order);
+    expectAll('paragraph:right(Our) paragraph(plan)');
+  });
+
+  it('words that an undo brings back into a deleted task keep that task', async () => {
+    const { team, ann, bob, act, expectAll } = await page(tasks('rent', 'call Tom'));
+    act(bob, select('Tom'), erase);
+    team.sync(order);
+    act(ann, behind('call'), deleteTask);
+    act(bob, run(undo));
+    team.sync(order);
+    expectAll('tasks(task(paragraph(rent)) task(paragraph(Tom)))');
+  });
+
+  it('words come back once if both undo their deletions, and new words stand in the middle of them', async () => {
+    const { team, ann, bob, act, expectAll } = await page(p('one two three'));
+    act(ann, select('one two'), erase);
+    act(bob, select('two'), type('2'));
+    team.sync(order);
+    act(ann, run(undo));
+    act(bob, run(undo));
+    team.sync(order);
+    expectAll('paragraph(one two three)');
+  });
+
+  it('words come back once if one of the undos also takes back words that were typed among them', async () => {
+    const { team, ann, bob, act, expectAll } = await page(p('one two three'));
+    act(ann, behind('one'), type('X'), select('oneX two'), erase);
+    act(bob, select('one'), erase);
+    team.sync(order);
+    act(ann, run(undo));
+    act(bob, run(undo));
+    team.sync(order);
+    expectAll('paragraph(one two three)');
+  });
+
   it('no row keeps a link that was deleted, or that was put on deleted words', async () => {
     const { team, ann, bob, act } = await page(p('one two end'));
     act(ann, select('one'), link);
@@ -148,6 +199,30 @@ describe('undo', () => {
     act(ann, run(redo));
     team.sync([0, 1]);
     expectAll('paragraph(Agenda) paragraph(First!) paragraph(OthBOBer)');
+  });
+
+  it('does not insert words again that a restored version has brought back', async () => {
+    const { team, bob, act, expectAll } = await page(p('one two'), p('three'));
+    const version = team.texts[0]?.content() ?? [];
+    act(bob, select('two'), erase, before('three'), run(joinBackward));
+    team.sync([1, 0]);
+    team.texts[0]?.restore(version);
+    team.sync([0, 1]);
+    act(bob, run(undo));
+    team.sync([1, 0]);
+    expectAll('paragraph(one two) paragraph(three)');
+  });
+
+  it('gives a deleted task its words and its tick back, around the words that another person has typed in it', async () => {
+    const { team, ann, bob, act, expectAll } = await page(tasks('rent', 'call Tom'));
+    act(bob, behind('call'), tick);
+    team.sync([1, 0]);
+    act(ann, behind('call'), deleteTask);
+    act(bob, type(' up'));
+    team.sync([0, 1]);
+    act(ann, run(undo));
+    team.sync([0, 1]);
+    expectAll('tasks(task(paragraph(rent)) task:true(paragraph(call up Tom)))');
   });
 
   it('leaves an attribute that another person has changed on the same block', async () => {

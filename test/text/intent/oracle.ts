@@ -23,6 +23,8 @@ interface Char {
   /** The innermost node of each type around the character. Its own block is under `block`. */
   readonly boxes: Readonly<Record<string, Box | undefined>>;
   readonly marks: readonly string[];
+  /** The block before its own has no words. */
+  readonly followsEmpty: boolean;
 }
 
 type Chars = ReadonlyMap<string, Char>;
@@ -40,9 +42,11 @@ interface Round {
 
 function charsOf(doc: Node): Chars {
   const chars = new Map<string, Char>();
+  let [last, followsEmpty]: [Node | undefined, boolean] = [undefined, false];
   const visit = (node: Node, boxes: Char['boxes'], all: readonly Box[]): void => {
+    if (node.isTextblock) [last, followsEmpty] = [node, last?.content.size === 0];
     for (const char of node.text ?? '') {
-      chars.set(char, { boxes, marks: node.marks.map((mark) => JSON.stringify(mark)) });
+      chars.set(char, { boxes, followsEmpty, marks: node.marks.map((mark) => JSON.stringify(mark)) });
       for (const box of all) box.chars.push(char);
     }
     const box = { node, chars: [] };
@@ -103,14 +107,14 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       // The words of a block that others have deleted do not run into the words of another block.
       const known = new Set(neighbours.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));
       const stranger = company.find((one) => base.has(one) && !known.has(one) && !own.includes(one));
-      const isJoined = others.some(({ earlier, hasRemoved }) => hasRemoved && earlier.some((chars) => hasJoined(chars, base)));
+      const isJoined = others.some(({ earlier, hasRemoved }) => hasRemoved && earlier.some((chars, at) => hasJoined(chars, base) || hasJoined(chars, earlier[at - 1] ?? base)));
       const isOpenToJoins = neighbours.length === 0 && others.some(({ hasRemoved }) => hasRemoved);
       if (stranger !== undefined && !isJoined && !isOpenToJoins) yield `place: ${char} has joined the block of ${stranger}`;
     }
   }
 }
 
-/** True if old words have come into another block than their own. */
+/** True if words of `base` have come into another block than their own. */
 function hasJoined(chars: Chars, base: Chars): boolean {
   const old = [...chars.keys()].filter((char) => base.has(char));
   return old.some((char, at) => areTogether(chars, 'block', char, old[at - 1] ?? char) && !areTogether(base, 'block', char, old[at - 1] ?? char));
@@ -161,6 +165,10 @@ function* attributes(round: Round): Generator<string> {
       const mayHaveMoved = ({ chars, hasRemoved }: Author): boolean =>
         hasRemoved && (valueIn(chars) !== valueIn(base) || chars.get(char)?.boxes[kind]?.chars[0] !== char);
       if (kind === 'block' && authors.some(mayHaveMoved)) continue;
+      // A node without words cannot be recognized, but an author can join this one to it.
+      const hasJoinedEmpty = ({ chars, hasRemoved }: Author): boolean =>
+        hasRemoved && chars.get(char)?.boxes[kind]?.node.firstChild?.textContent.includes(char) === false;
+      if (kind === 'task' && base.get(char)?.followsEmpty === true && authors.some(hasJoinedEmpty)) continue;
       if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }

@@ -57,6 +57,8 @@ export interface Author {
   readonly binding?: Binding;
   /** True for an undo or a redo of the editor. */
   readonly isUndo?: boolean;
+  /** The turns of the edits that it takes back, if the binding knows them. */
+  readonly undone?: readonly number[];
 }
 
 /** What `openText` returns. Positions count UTF-16 code units, as in JavaScript strings. */
@@ -241,10 +243,9 @@ export class SharedText {
    * `change` uses `editor`, and returns what it has done. If it throws, the text is unchanged, and
    * a binding that shows the edit must show the text anew. @internal
    */
-  edit(change: () => TextUpdate, { binding, isUndo = false }: Author = {}): void {
+  edit(change: () => TextUpdate, { binding, isUndo = false, undone }: Author = {}): void {
     if (!this.isOpen) throw new OxbowError('live-closed', 'This text was closed. Open it again.');
-    this.editor.isUndoing = isUndo;
-    const update = this.editor.atomically(change);
+    const update = this.editor.atomically(change, isUndo ? new Set(undone) : undefined);
     if (this.#cancelFlush === undefined) {
       const { clock, isOnline } = this.#parts;
       const pauseMs = isOnline() ? ONLINE_PAUSE_MS : OFFLINE_PAUSE_MS;

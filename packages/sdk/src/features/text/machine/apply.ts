@@ -4,7 +4,7 @@
  */
 import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { dropBlock, place, replaceAtom, reviveBlock } from './blocks.js';
+import { dropBlock, joinLine, place, reopenBlock, replaceAtom, reviveBlock } from './blocks.js';
 import { isInsert } from './edit.js';
 import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
@@ -76,6 +76,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if ('drop' in op) {
     eachRow(rows, op.id, op.drop, (row, from, to) => {
       if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
+      if (op.line !== undefined) joinLine(rows, row, op.line);
       // A block that another person has deleted as well keeps its remains.
       if (shownIn(row) === 0 && row.marks === undefined) return;
       const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
@@ -131,7 +132,8 @@ function format(rows: TextRows, op: Format): void {
   });
 }
 
-function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {
+function revive(rows: TextRows, { id, revive: content, marks, block }: Revive): void {
+  if (block !== undefined) reopenBlock(rows, block);
   let end = offsetOf(id);
   for (const piece of typeof content === 'string' ? chunksOf(content, ROW_CHARS_MAX) : [content]) {
     const start = end;

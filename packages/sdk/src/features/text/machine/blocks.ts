@@ -133,7 +133,7 @@ function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): rea
 }
 
 /** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
-function reopenBlock(rows: TextRows, id: CharId): void {
+export function reopenBlock(rows: TextRows, id: CharId): void {
   const row = rows.get(id);
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
   const { marker, isInPlace } = row.remains;
@@ -162,15 +162,34 @@ function splitOffLine(
   const row = named && markerOf(rows, named, after);
   const now = row?.parts[0];
   if (row === undefined || !isMarker(now) || sameValue(now, was)) return add;
+  // Whoever has seen the line's words in this block has meant them, too.
+  const seen = row.changedFor === undefined ? undefined : rows.last(row.changedFor);
+  const last = after === null ? undefined : rows.last(after);
+  const words = [...rowsUpTo(rows, row, after) ?? [], last];
+  if (seen !== undefined && words.some((one) => one?.id === seen.id)) return add;
   const [first, rest] = divide(was, now, was, add);
   if (!sameValue(first, now)) rows.put({ ...row, parts: [first] });
   return rest;
 }
 
+/** The line's end in `row` is being deleted, so what has moved there returns to the line. */
+export function joinLine(rows: TextRows, row: TextRow, { id, was }: Line): void {
+  const first = rows.get(id);
+  const [now, line] = [row.parts[0], first?.parts[0]];
+  if (first === undefined || !isMarker(now) || !isMarker(line) || sameValue(was, now)) return;
+  const { block } = mergeMarkers(was, now, line);
+  rows.put({ ...first, parts: [{ block, keep: Math.min(line.keep, block.length - 1) }] });
+}
+
 /** Applies the change of a marker or of an inline node, which is in `row`. */
 export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const [now] = row.parts;
-  if (typeof now !== 'object') return;
+  if (typeof now !== 'object') {
+    // The block's words may live on behind a line that was typed in front of them and deleted.
+    const heir = markerOf(rows, row, op.before);
+    if (heir !== row && op.was !== undefined && !op.isRepair) replaceAtom(rows, heir, op);
+    return;
+  }
   const { was = now, set } = op;
   if (op.isRepair && !sameValue(was, now)) return;
   updateOpeners(rows, row, op);
@@ -182,7 +201,10 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
     return rows.put({ ...later, parts: [rest] });
   }
   const atom = mergeAtoms(was, set, now);
-  rows.put(rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks));
+  // An author who has not seen the last change says nothing about the words for which it was meant.
+  const changedFor = sameValue(was, now) ? op.before : row.changedFor;
+  const changed = rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks);
+  rows.put({ ...changed, ...(changedFor && { changedFor }) });
 }
 
 /**

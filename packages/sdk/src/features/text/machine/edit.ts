@@ -48,6 +48,8 @@ export interface Drop {
   readonly isWhole?: true;
   /** The marker for words of others in that block, if the block itself must not stay. */
   readonly instead?: BlockMarker;
+  /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
+  readonly line?: Line;
 }
 
 /** Changes the marks of `count` characters of one bunch. */
@@ -80,6 +82,8 @@ export interface Replace {
 export interface Revive {
   readonly id: CharId;
   readonly revive: Piece;
+  /** For inline content of a rich text: the marker of its block. */
+  readonly block?: CharId;
   readonly marks?: MarksChange;
 }
 

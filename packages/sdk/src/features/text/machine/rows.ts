@@ -76,6 +76,8 @@ export interface TextRow {
   readonly marks?: Marks;
   /** Only in the row of a marker whose block was deleted. */
   readonly remains?: Remains;
+  /** Only in the row of a marker that was changed: the first character that its author saw. */
+  readonly changedFor?: CharId;
   /** Only in the head, while `deleteText` has left rows. */
   readonly isDeleted?: true;
   /** Only in the head: the checksum of the initial content, if there was any. */

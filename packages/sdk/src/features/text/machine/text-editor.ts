@@ -9,8 +9,9 @@ import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
 import { changesBetween, type TextUpdate } from './changes.js';
-import { DeletedChars } from './deleted-chars.js';
+import { DeletedChars, type Sides } from './deleted-chars.js';
 import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
+import type { Undo } from './originals.js';
 import type { RowNode } from './row-tree.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
@@ -54,8 +55,6 @@ export const INHERITED = 'inherited';
 
 export class TextEditor<R> {
   readonly shown: ShownText;
-  /** Set during an undo or a redo. What it inserts may be what this editor has deleted there. */
-  isUndoing = false;
   readonly #parts: EditorParts<R>;
   /** `shown`, but it weighs what is written. */
   readonly #rows: TextRows;
@@ -70,6 +69,10 @@ export class TextEditor<R> {
   readonly #ends = new Map<string, number>();
   /** For own bunches that were typed at the start of a block: the character that was there. */
   readonly #oldStarts = new Map<string, CharId>();
+  /** For own markers that end a line typed at the start of a block: that block's old marker. */
+  readonly #lineEnds = new Map<CharId, CharId>();
+  /** Set if the present edit, or the last one, is an undo or a redo. */
+  #undo: { turns: ReadonlySet<number>; copies: Set<CharId>; revived: Set<CharId> } | undefined;
   #bunchCount = 0;
   /** Set while the replica has no rows of the text. */
   #unborn: { readonly initial: InitialText | undefined } | undefined;
@@ -96,8 +99,27 @@ export class TextEditor<R> {
     return this.#draft.length > 0;
   }
 
-  /** If `change` throws, the shown rows and the draft are as they were before it. */
-  atomically<T>(change: () => T): T {
+  /** The number of the last edit. */
+  get turn(): number {
+    return this.#deleted.turn;
+  }
+
+  /** Undefined unless the last edit was an undo or a redo that has made new ids. */
+  get lastUndo(): Undo | undefined {
+    const undo = this.#undo;
+    if (undo === undefined || undo.copies.size === 0) return undefined;
+    return {
+      ...undo, deletionOf: (id) => this.#deleted.deletedIn(undo.turns, id),
+      isOwn: (id) => this.#ends.has(bunchOf(id)),
+    };
+  }
+
+  /**
+   * If `change` throws, the shown rows and the draft are as they were before it. For an undo or a
+   * redo, `undone` has the turns of the edits that it takes back, as far as they are known.
+   */
+  atomically<T>(change: () => T, undone?: ReadonlySet<number>): T {
+    this.#undo = undone && { turns: undone, copies: new Set(), revived: new Set() };
     const units = this.#units;
     const rollback: (() => void)[] = this.#rollback = [];
     this.#deleted.beginEdit();
@@ -149,17 +171,27 @@ export class TextEditor<R> {
    * if they are what the runs say. Otherwise it does nothing and returns false.
    */
   undelete(at: number, runs: readonly Run[]): boolean {
-    if (!this.isUndoing || runs.length === 0) return false;
-    const found = this.#deleted.find(this.shown.deletedAt(at), runs);
-    for (const { id, piece, marks } of found ?? []) this.revive(id, piece, marks);
+    const undo = this.#undo;
+    if (undo === undefined || runs.length === 0) return false;
+    const ids = this.shown.deletedAt(at);
+    const found = undo.turns.size === 0 ? this.#deleted.find(ids, runs)
+      : this.#deleted.findAmong(ids.filter((id) => this.#deleted.deletedIn(undo.turns, id)), runs);
+    for (const { id, piece, marks } of found ?? []) {
+      this.revive(id, piece, marks);
+      addIds(undo.revived, id, piece);
+    }
     return found !== undefined;
   }
 
   /** Gives deleted characters of one bunch their content again. */
   revive(id: CharId, piece: Piece, marks: Marks | undefined): void {
     let offset = offsetOf(id);
+    const at = this.shown.positionOf(id, 0) ?? 0;
+    const isInBlock = !isMarker(piece) && isMarker(this.shown.spans(0, 1)[0]?.piece);
+    const block = isInBlock && this.#blockBefore(at)?.id;
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
-      this.#run({ id: idAt(bunchOf(id), offset), revive, ...(marks && { marks }) });
+      const context = { ...(marks && { marks }), ...(block && { block }) };
+      this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
       offset += sizeOf(revive);
     }
   }
@@ -190,25 +222,38 @@ export class TextEditor<R> {
    */
   deleteBlocks(from: number, to: number, instead: BlockMarker | undefined): void {
     const spans = this.shown.spans(from, to);
+    this.#deleted.add(spans, this.#sidesOf(from, to));
     this.#drop(spans.filter(({ piece }) => !isMarker(piece)));
-    const markers = spans.filter(({ piece }) => isMarker(piece));
-    this.#deleted.add(markers);
-    for (const span of markers) {
+    for (const span of spans.filter(({ piece }) => isMarker(piece))) {
       this.#run({ id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }) });
     }
   }
 
   delete(from: number, to: number): void {
-    this.#drop(this.shown.spans(from, to));
+    const spans = this.shown.spans(from, to);
+    this.#deleted.add(spans, this.#sidesOf(from, to));
+    const last = spans.findLast(({ piece }) => isMarker(piece));
+    const start = last && this.#lineEnds.get(idOf(last));
+    const id = start === undefined ? undefined : this.#blockBefore(from)?.id;
+    if (id === undefined || !isMarker(last?.piece) || (this.#lineEnds.get(id) ?? id) !== start) {
+      return this.#drop(spans);
+    }
+    this.#run({ id: idOf(last), drop: 1, line: { id, was: last.piece } });
+    this.#drop(spans.filter((span) => span !== last));
+  }
+
+  #sidesOf(from: number, to: number): Sides {
+    const [left] = from === 0 ? [] : this.shown.spans(from - 1, from);
+    const [right] = this.shown.spans(to, to + 1);
+    return { left: left && idOf(left), right: right && idOf(right) };
   }
 
   #drop(spans: readonly Span[]): void {
-    this.#deleted.add(spans);
     for (const { id, count } of rangesOf(spans)) {
       const last = this.#draft.at(-1)?.at(-1);
       const op = { id, drop: count };
       // Backspace and Delete extend the range of the keystroke before.
-      const both = last && 'drop' in last && !last.isWhole
+      const both = last && 'drop' in last && !last.isWhole && !last.line
         && union({ id: last.id, count: last.drop }, { id, count });
       this.#run(op, both ? { id: both.id, drop: both.count } : undefined);
     }
@@ -286,6 +331,8 @@ export class TextEditor<R> {
       ? [bunchOf(left.node.id), end] : [this.#newBunch(), 0];
     const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];
     this.#ends.set(bunch, offset + sizeOf(add));
+    if (this.#undo !== undefined) addIds(this.#undo.copies, id, add);
+    if (place?.line) this.#lineEnds.set(id, this.#lineEnds.get(place.line.id) ?? place.line.id);
 
     const last = this.#draft.at(-1)?.at(-1);
     if (isContinued && after === seen && marks === undefined && last && isInsert(last)
@@ -324,9 +371,13 @@ export class TextEditor<R> {
 
   /** The marker of the block that has the character before the position. */
   markerBefore(at: number): BlockMarker | undefined {
-    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
-    const marker = left && blockOf(left.node)?.row.parts[0];
+    const marker = this.#blockBefore(at)?.row.parts[0];
     return isMarker(marker) ? marker : undefined;
+  }
+
+  #blockBefore(at: number): RowNode | undefined {
+    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    return left && blockOf(left.node);
   }
 
   /** Any writer can use any id, including those that this editor would take next. */
@@ -367,6 +418,10 @@ export class TextEditor<R> {
 }
 
 const idOf = ({ node, offset }: Span): CharId => idAt(bunchOf(node.id), offset);
+
+function addIds(ids: Set<CharId>, first: CharId, piece: Piece): void {
+  for (let at = 0; at < sizeOf(piece); at++) ids.add(idAt(bunchOf(first), offsetOf(first) + at));
+}
 
 /** The row of the marker that begins the block of this row. */
 function blockOf(start: RowNode): RowNode | undefined {

@@ -8,13 +8,14 @@ import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { OxbowError } from '../../../protocol/index.js';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
+import { exchangeFor } from '../machine/originals.js';
 import type { Binding, SharedText } from '../shared-text.js';
 import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
 import { mendLineEnds } from './line-ends.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
-import { misleadsHistory, spareOthersInUndo } from './undo.js';
-import { writeChange, writeRepairs } from './write.js';
+import { misleadsHistory, noteTurn, spareOthersInUndo, undoneBy } from './undo.js';
+import { writeChange, writeExchange, writeRepairs } from './write.js';
 
 export interface RichTextOptions {
   /**
@@ -263,7 +264,9 @@ class Bound implements PluginView, Binding {
         const update = writeChange(text.editor, doc, now, mappingOf(transactions));
         this.#shown = { ...this.#shown, doc: now };
         return update;
-      }, { binding: this, isUndo });
+      }, { binding: this, isUndo, undone: isUndo ? undoneBy(transactions) : [] });
+      noteTurn(transactions, text.editor.turn);
+      this.#exchangeCopies();
     } catch (error) {
       text.report(error);
       return false;
@@ -272,6 +275,14 @@ class Bound implements PluginView, Binding {
     // Anchors of deleted words have a place again, so decorations must be drawn anew.
     if (isUndo) this.#soon(() => this.refresh());
     return true;
+  }
+
+  /** The editor is told of this edit like of one by another person. */
+  #exchangeCopies(): void {
+    const { text } = this.#shared;
+    const { editor, editor: { lastUndo } } = text;
+    const exchange = lastUndo && exchangeFor(editor.shown, lastUndo);
+    if (exchange) text.edit(() => writeExchange(editor, exchange, this.#view.state.schema));
   }
 
   /** Those that were made since the shown document. */

@@ -45,6 +45,37 @@ export function misleadsHistory(tr: Transaction, last: Transaction | undefined):
   });
 }
 
+/** The edit of the text that has changed a document. Its turn is known once it is written. */
+interface Edit {
+  turn?: number;
+}
+
+const edits = new WeakMap<Node, Edit>();
+/** For the content of an inverse step: the edits that have deleted it. */
+const deleters = new WeakMap<Slice, readonly Edit[]>();
+
+/** `inverse` puts back what a step has deleted from `doc`. */
+function noteDeleter<S extends { readonly slice: Slice }>(inverse: S, doc: Node): S {
+  const edit = edits.get(doc) ?? {};
+  edits.set(doc, edit);
+  if (inverse.slice.size > 0) deleters.set(inverse.slice, [edit]);
+  return inverse;
+}
+
+/** The transactions were written as the edit with this turn. */
+export function noteTurn(transactions: readonly Transaction[], turn: number): void {
+  for (const doc of transactions.flatMap(({ docs }) => docs)) {
+    const edit = edits.get(doc);
+    if (edit !== undefined) edit.turn = turn;
+  }
+}
+
+/** The turns of the edits whose deletions these transactions take back. */
+export const undoneBy = (transactions: readonly Transaction[]): number[] => transactions
+  .flatMap(({ steps }) => steps.flatMap((step) => (step instanceof PartsStep ? step.parts : step)))
+  .flatMap((step) => deleters.get(Object(step).slice) ?? [])
+  .flatMap(({ turn }) => turn ?? []);
+
 const sparing = (step: ReplaceStep): SparingStep =>
   new SparingStep(step.from, step.to, step.slice, isStructure(step));
 
@@ -60,11 +91,15 @@ const isStructure = (step: Step): boolean => Object(step).structure === true;
 
 class SparingStep extends ReplaceStep {
   override invert(doc: Node): ReplaceStep {
-    return sparing(super.invert(doc));
+    return sparing(noteDeleter(super.invert(doc), doc));
   }
 
   override merge(other: Step): ReplaceStep | null {
     const merged = super.merge(other);
+    if (merged !== null && merged.slice.size > 0) {
+      const both = [this.slice, Object(other).slice].flatMap((slice) => deleters.get(slice) ?? []);
+      deleters.set(merged.slice, both);
+    }
     return merged && sparing(merged);
   }
 
@@ -101,7 +136,8 @@ class SparingAroundStep extends ReplaceAroundStep {
   override invert(doc: Node): ReplaceAroundStep {
     const isMarkup = this.gapFrom === this.from + 1 && this.gapTo === this.to - 1
       && this.insert === 1 && this.slice.size === 2 && this.slice.openStart === 0;
-    return sparingAround(super.invert(doc), isMarkup ? this.slice.content.child(0) : undefined);
+    const inverse = noteDeleter(super.invert(doc), doc);
+    return sparingAround(inverse, isMarkup ? this.slice.content.child(0) : undefined);
   }
 
   override map(mapping: Mappable): ReplaceAroundStep | null {
@@ -235,6 +271,10 @@ class PartsStep extends Step {
     this.#sizes = sizes;
   }
 
+  get parts(): ReplaceStep[] {
+    return this.#done.map(({ part }) => part);
+  }
+
   apply(before: Node): StepResult {
     let doc = before;
     this.#done = [];
@@ -249,19 +289,19 @@ class PartsStep extends Step {
   }
 
   override getMap(): StepMap {
-    const parts = this.#done.map(({ part }) => part);
+    const { parts } = this;
     const ranges = parts.flatMap(({ from, to, slice }) => [from, to - from, slice.size]);
     const isRestored = this.#sizes
       .every((size, at) => size === 0 || parts[at]?.slice.size === size);
     return isRestored ? new StepMap(ranges) : new LossyMap(ranges);
   }
 
-  invert(): Step {
+  invert(before: Node): Step {
     let shift = 0;
     const inverses = this.#done.map(({ part: { from, to, slice }, doc }) => {
       const inverse = new SparingStep(from + shift, from + shift + slice.size, doc.slice(from, to));
       shift += slice.size - (to - from);
-      return inverse;
+      return noteDeleter(inverse, before);
     });
     return new PartsStep(inverses, inverses.map(({ slice }) => slice.size));
   }

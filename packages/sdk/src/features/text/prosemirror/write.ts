@@ -6,6 +6,7 @@ import { marksChange } from '../machine/apply.js';
 import { mergeAtoms } from '../machine/blocks.js';
 import type { TextChange, TextRange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
+import type { Exchange } from '../machine/originals.js';
 import { isHighSurrogate, isMarker, plainOf, type Atom, type BlockMarker } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
 import { build } from './build.js';
@@ -57,6 +58,25 @@ export function writeChange(
   const similar = pairByDiff(old, fresh, pairing);
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar));
   return rewrite(editor, { at, old, fresh, pairing: paired, schema: now.type.schema });
+}
+
+/** Exchanges the copies that an undo has made for their originals (machine/originals.ts). */
+export function writeExchange(editor: Editor, exchange: Exchange, schema: Schema): TextUpdate {
+  const { shown } = editor;
+  return editor.compared(() => {
+    for (const range of exchange.copies) remove(editor, range, schema);
+    for (const { id, piece, marks } of exchange.originals) {
+      const row = shown.get(id);
+      const [now] = row?.parts ?? [];
+      if (!isMarker(piece) || !isMarker(now) || row?.remains !== undefined) {
+        editor.revive(id, piece, marks);
+        continue;
+      }
+      // A block that has stayed for the words of others may have lost its attributes.
+      const bare = { ...piece, block: piece.block.map(({ type }) => ({ type })) };
+      ensureAtom(editor, shown.positionOf(id, 0) ?? 0, mergeAtoms(bare, piece, now));
+    }
+  });
 }
 
 /** The tokens of the fewest neighbouring blocks that contain all differences. */

@@ -1,0 +1,103 @@
+/**
+ * An editor's undo puts deleted words back at one position. If others have worked there meanwhile,
+ * the words may belong on both sides of theirs, or may be back already. The undo then makes copies
+ * with new ids, which would double the words as soon as anybody brings back the originals. So the
+ * copies are exchanged for the originals, which exist only once.
+ */
+import type { TextRange } from './changes.js';
+import { charOf, isAlike, joinRuns, type Deleted, type Found } from './deleted-chars.js';
+import { bunchOf, idAt, isMarker, offsetOf, sizeOf } from './rows.js';
+import type { CharId, Piece, TextRow } from './rows.js';
+import type { ShownText } from './shown-text.js';
+
+/** An undo or a redo that has just been written. */
+export interface Undo {
+  /** The ids that it has made. */
+  readonly copies: ReadonlySet<CharId>;
+  /** The ids that it has brought back. */
+  readonly revived: ReadonlySet<CharId>;
+  /** Undefined unless the undone edits have deleted this character. */
+  deletionOf(id: CharId): Deleted | undefined;
+  isOwn(id: CharId): boolean;
+}
+
+export interface Exchange {
+  /** The last one first. */
+  readonly copies: readonly TextRange[];
+  /** In the order of the text. Some may be visible already. */
+  readonly originals: readonly Found[];
+}
+
+interface Char {
+  readonly id: CharId;
+  readonly row: TextRow;
+  readonly position: number;
+  /** Undefined if the character is deleted. */
+  readonly piece: Piece | undefined;
+}
+
+/** Undefined if the copies must stay. It takes as long as the text is. */
+export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined {
+  const chars = charsOf(shown);
+  const copies = chars.filter(({ id, piece }) => piece !== undefined && undo.copies.has(id));
+  const wanted = chars.flatMap((char) => {
+    const deletion = undo.revived.has(char.id) ? undefined : undo.deletionOf(char.id);
+    return deletion === undefined ? [] : { char, deletion };
+  });
+  const letters = copies.filter(({ piece }) => !isMarker(piece));
+  const isContested = wanted.some(({ char }) => char.piece !== undefined)
+    || haveOthersTyped(chars, wanted.map(({ deletion }) => deletion), undo);
+  if (letters.length === 0 || !isContested) return undefined;
+
+  // The undone edits may also have deleted what they had typed themselves, which stays away.
+  const blockCount = copies.length - letters.length;
+  const hasBlocks = wanted.filter(({ deletion }) => isMarker(deletion.piece)).length >= blockCount;
+  let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
+  const originals = wanted.flatMap(({ char, deletion: { piece } }): Found | [] => {
+    if (isMarker(piece)) return blocksLeft-- > 0 ? { id: char.id, piece } : [];
+    const copy = letters[next];
+    if (copy?.piece === undefined || !isAlike(piece, copy.piece)) return [];
+    next++;
+    return { id: char.id, piece: copy.piece, marks: copy.row.marks };
+  });
+  if (next < letters.length) return undefined;
+  const ranges = rangesOf(hasBlocks ? copies : letters);
+  return { copies: ranges.reverse(), originals: joinRuns(originals) };
+}
+
+/** Where nobody else has worked, the editor's own history knows best what an undo must give. */
+function haveOthersTyped(
+  chars: readonly Char[], deletions: readonly Deleted[], undo: Undo,
+): boolean {
+  const indexes = new Map<CharId | undefined, number>(chars.map(({ id }, at) => [id, at]));
+  return [...new Set(deletions.map(({ sides }) => sides))].some(({ left, right }) =>
+    chars.slice((indexes.get(left) ?? -1) + 1, indexes.get(right))
+      .some(({ id, piece }) => piece !== undefined && !undo.isOwn(id) && !undo.revived.has(id)));
+}
+
+function charsOf(shown: ShownText): Char[] {
+  const chars: Char[] = [];
+  let position = 0;
+  for (const row of shown.rows()) {
+    const first = row.id.slice(shown.prefix.length);
+    let offset = offsetOf(first);
+    for (const part of row.parts) {
+      for (let at = 0; at < sizeOf(part); at++) {
+        const piece = typeof part === 'number' ? undefined : charOf(part, at);
+        chars.push({ id: idAt(bunchOf(first), offset++), row, position, piece });
+        if (piece !== undefined) position++;
+      }
+    }
+  }
+  return chars;
+}
+
+function rangesOf(chars: readonly Char[]): TextRange[] {
+  const ranges: { from: number; to: number }[] = [];
+  for (const { position } of chars) {
+    const last = ranges.at(-1);
+    if (last?.to === position) last.to++;
+    else ranges.push({ from: position, to: position + 1 });
+  }
+  return ranges;
+}
