@@ -141,6 +141,25 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
     expectAll('paragraph:right(Our) paragraph(plan)');
   });
 
+  it('words that are joined to a deleted block keep that block', async () => {
+    const { team, ann, bob, act, expectAll } = await page(p('one'), p('two'), p('three'));
+    act(ann, before('three'), run(joinBackward));
+    act(bob, behind('two'), change((tr) => tr.delete(tr.selection.$from.before(), tr.selection.$from.after())));
+    team.sync(order);
+    expectAll('paragraph(one) paragraph(three)');
+  });
+
+  it('a list stays whole if both editors store the paragraph that its first task lacks', async () => {
+    const { team, ann, bob, act } = await page(p('old'));
+    const block = ['tasks', 'task', 'heading'].map((name) => ({ type: name }));
+    team.texts[0]?.restore([{ piece: { block: [{ type: 'title' }], keep: 0 } }, { piece: { block, keep: 2 } }, { piece: 'plan' }]);
+    team.sync([0, 1]);
+    act(ann, behind('plan'), set(-2, 'owner', 'ann'));
+    act(bob, behind('plan'), type('!'));
+    team.sync(order);
+    expect(ann.state.doc.children.slice(1).map(({ attrs, textContent }) => [attrs['owner'], textContent])).toEqual([['ann', 'plan!']]);
+  });
+
   it('words that an undo brings back into a deleted task keep that task', async () => {
     const { team, ann, bob, act, expectAll } = await page(tasks('rent', 'call Tom'));
     act(bob, select('Tom'), erase);

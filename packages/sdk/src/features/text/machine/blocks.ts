@@ -191,7 +191,7 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
     return;
   }
   const { was = now, set } = op;
-  if (op.isRepair && !sameValue(was, now)) return;
+  if (op.isRepair && (!sameValue(was, now) || isOpenedMeanwhile(rows, op))) return;
   updateOpeners(rows, row, op);
   const later = markerOf(rows, row, op.before);
   const [other] = later.parts;
@@ -205,6 +205,15 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const changedFor = sameValue(was, now) ? op.before : row.changedFor;
   const changed = rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks);
   rows.put({ ...changed, ...(changedFor && { changedFor }) });
+}
+
+/** True if the marker shall open its nodes, but a block that has come in front of it does that. */
+function isOpenedMeanwhile(rows: TextRows, { id, was, set, after }: Replace): boolean {
+  if (!isMarker(was) || !isMarker(set) || set.keep >= was.keep) return false;
+  const start = after === undefined ? undefined : rows.last(after);
+  const between = (start && rowsUpTo(rows, start, id)) ?? [];
+  const before = between.map(({ parts }) => parts[0]).findLast(isMarker);
+  return before !== undefined && sharedTypes(before, was) > set.keep;
 }
 
 /**
@@ -315,7 +324,7 @@ const haveSameTypes = (a: readonly NodeSpec[], b: readonly NodeSpec[]): boolean 
   a.length === b.length && a.every(({ type }, depth) => type === b[depth]?.type);
 
 /** How many ancestors of two blocks have the same types, counted from the outside. */
-function sharedTypes({ block: a }: BlockMarker, { block: b }: BlockMarker): number {
+export function sharedTypes({ block: a }: BlockMarker, { block: b }: BlockMarker): number {
   const most = Math.min(a.length, b.length) - 1;
   let count = 0;
   while (count < most && a[count]?.type === b[count]?.type) count++;

@@ -48,6 +48,8 @@ export interface Drop {
   readonly isWhole?: true;
   /** The marker for words of others in that block, if the block itself must not stay. */
   readonly instead?: BlockMarker;
+  /** For a marker: the marker of the block that its words join. */
+  readonly block?: CharId;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
   readonly line?: Line;
 }

@@ -233,12 +233,13 @@ export class TextEditor<R> {
     const spans = this.shown.spans(from, to);
     this.#deleted.add(spans, this.#sidesOf(from, to));
     const last = spans.findLast(({ piece }) => isMarker(piece));
-    const start = last && this.#lineEnds.get(idOf(last));
-    const id = start === undefined ? undefined : this.#blockBefore(from)?.id;
-    if (id === undefined || !isMarker(last?.piece) || (this.#lineEnds.get(id) ?? id) !== start) {
-      return this.#drop(spans);
-    }
-    this.#run({ id: idOf(last), drop: 1, line: { id, was: last.piece } });
+    const block = last && this.#blockBefore(from)?.id;
+    if (block === undefined || !isMarker(last?.piece)) return this.#drop(spans);
+
+    // The words behind the last marker join the block in which the range begins.
+    const isLine = this.#lineEnds.get(idOf(last)) === (this.#lineEnds.get(block) ?? block);
+    const line = isLine && { line: { id: block, was: last.piece } };
+    this.#run({ id: idOf(last), drop: 1, ...(this.#firstAt(to) && { block }), ...line });
     this.#drop(spans.filter((span) => span !== last));
   }
 
@@ -253,7 +254,7 @@ export class TextEditor<R> {
       const last = this.#draft.at(-1)?.at(-1);
       const op = { id, drop: count };
       // Backspace and Delete extend the range of the keystroke before.
-      const both = last && 'drop' in last && !last.isWhole && !last.line
+      const both = last && 'drop' in last && !last.isWhole && !last.line && !last.block
         && union({ id: last.id, count: last.drop }, { id, count });
       this.#run(op, both ? { id: both.id, drop: both.count } : undefined);
     }
