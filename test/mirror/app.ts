@@ -21,8 +21,8 @@ const outside = mirrored({
   store: plain(), inventory: plain(), rental: plain(), payment: plain(),
 });
 
-const app = defineApp({
-  name: 'shop', version: 1,
+export const appOf = (version: number) => defineApp({
+  name: 'shop', version,
   tables: {
     ...coordination.tables, ...outside.tables,
     order: table<Order>()({ key: 'id' }), item: table<{ id: string; text: string }>()({ key: 'id' }),
@@ -68,6 +68,7 @@ const app = defineApp({
     }),
   },
 });
+const app = appOf(1);
 export default app;
 
 export type Options = MirrorOptions<typeof app>;

@@ -1,7 +1,7 @@
 /** Kinds of faults that users have reported of other tools for change data capture. */
 import type { Pool } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import type { Order } from './app.js';
+import { optionsFor, type Order } from './app.js';
 import { preparing, SOME, thingOf } from './prepare.js';
 import { Site, type Shop } from './site.js';
 
@@ -71,6 +71,53 @@ describe.concurrent('the mirror', () => {
     await sql('alter table orders drop constraint closed');
     await equal();
     expect(await sql('select from invoices')).toHaveLength(1);
+  });
+
+  test.for(['timestamptz', 'timestamp', 'date'])('keeps a moved order whose key is a Date in a %s, in a new round', async (type, context) => {
+    const { expect } = context;
+    const { sql, start, name, shop, status } = await prepare(context, `
+      alter table items drop constraint items_order_id_fkey;
+      alter table orders alter id type ${type} using null, add constraint closed check (space not like '%/2');
+      create table invoices (order_id ${type} references orders on delete cascade);`);
+    // reason: the table takes any key, although the other tests use texts.
+    const id = new Date('2024-05-06') as unknown as string;
+    const stop = start();
+    await shop.mutate.edit({ put: [order(id)] }).until('committed');
+    await expect.poll(() => sql('select from orders')).toHaveLength(1);
+    await sql('insert into invoices select id from orders');
+    await stop();
+    await move(await site.connect('admin', { '*': 'all' }), [[id, shop.id, `${name}/2`]]);
+    await sql(`update mirror_${name}.state set requests = requests + 1`);
+    start();
+    await expect.poll(async () => (await status()).failures).toContainEqual(
+      expect.objectContaining({ space: shop.id, message: expect.stringContaining('has moved') }));
+    await sql('alter table orders drop constraint closed');
+    await expect.poll(() => sql('select space from orders')).toEqual([{ space: `${name}/2` }]);
+    expect(await sql('select from invoices')).toHaveLength(1);
+  });
+
+  test.for(['cascade', 'set null'])("refuses a deletion that would %s on a copy by way of the team's rows", async (action, context) => {
+    const { expect } = context;
+    const { sql, start, shop, status, equal } = await prepare(context, `
+      create table parcels (
+        id int primary key, order_id text references orders on delete cascade, inside int references parcels on delete cascade);
+      alter table orders add parcel int references parcels on delete ${action};`);
+    start();
+    await shop.mutate.edit({ put: [order('a'), order('c')] }).until('committed');
+    await equal();
+    // The first two parcels form a cycle, and the order 'own' is the team's.
+    await sql(`insert into parcels values (1, 'a', 2), (2, null, 1), (3, 'c', null);
+      insert into orders values ('own', 1, 1, null, 3)`);
+    await shop.mutate.edit({ put: [order('b', { parcel: 2 })], remove: ['c'] }).until('committed');
+    await equal();
+    shop.mutate.edit({ remove: ['a'] });
+    await expect.poll(status).toMatchObject({
+      failures: [{ code: 'mirror-row-refused', message: expect.stringContaining('orders_parcel_fkey') }],
+    });
+    expect(await sql("select parcel from orders where id = 'b'")).toEqual([{ parcel: 2 }]);
+    await shop.mutate.edit({ remove: ['b'] }).until('committed');
+    await equal();
+    expect(await sql('select from parcels')).toEqual([]);
   });
 
   test.for(['cascade', 'set null'])('refuses a deletion that would %s on a row that Oxbow still has', async (action, context) => {
@@ -161,6 +208,26 @@ describe.concurrent('the mirror', () => {
     });
     await sql('alter table items drop constraint items_pkey, add primary key (order_id, line)');
     await equal();
+  });
+
+  test('leaves its locks to a newer backend when the server gets a new version', async (context) => {
+    const own = await Site.start();
+    context.onTestFinished(() => own.close());
+    const { sql, start, name, pool, shop, equal, said } = await preparing(() => own)(context, SOME);
+    start();
+    await shop.mutate.order(order('a')).until('committed');
+    await equal();
+    await own.serve('next-app.ts');
+    const newer = await own.connect('backend', { '*': 'all' }, undefined, 2);
+    const { read, write } = optionsFor(name);
+    // These options show which of the two backends has copied a row.
+    start({
+      read: { ...read, product: { ...read.product, columns: 'name, 2 as cents' } },
+      write: { order: { ...write.order, row: ({ product }) => ({ product, amount: 2 }) } },
+    }, pool, newer);
+    await context.expect.poll(() => sql('select amount from orders')).toEqual([{ amount: 2 }]);
+    await context.expect.poll(() => shop.query((tx) => tx.product.get(1)?.cents)).toBe(2);
+    context.expect(said('app-outdated')).toContain('version');
   });
 
   test('reports a space whose right it has lost, until the right is back', async (context) => {

@@ -12,13 +12,13 @@ import {
 } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { bundle } from '../bench/bundle.js';
 import { Nodes } from '../cluster/nodes.js';
-import app from './app.js';
+import { appOf } from './app.js';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const root = join(here, '../..');
 const SECRET = 'a-secret-that-signs-the-tokens-of-this-test';
 
-export type Shop = Replica<typeof app>;
+export type Shop = Replica<ReturnType<typeof appOf>>;
 
 export const tokenFor = (user: string, spaces: object): Promise<string> => new SignJWT({ spaces })
   .setProtectedHeader({ alg: 'HS256' }).setSubject(user).setExpirationTime('1h').sign(Buffer.from(SECRET));
@@ -71,9 +71,19 @@ export class Site {
     return pool;
   }
 
-  async connect(user: string, rights: object, onReport: (error: OxbowError) => void = () => undefined): Promise<Shop> {
+  /** Restarts the only node with the app in this file. */
+  async serve(file: string): Promise<void> {
+    const app = await bundle(file, this.folder, here);
+    await this.nodes.signal(0, 'SIGTERM');
+    this.nodes.spawn(0, { app });
+    await this.nodes.ready();
+  }
+
+  async connect(
+    user: string, rights: object, onReport: (error: OxbowError) => void = () => undefined, version = 1,
+  ): Promise<Shop> {
     const sync = [server(this.nodes.urls, { token: await tokenFor(user, rights) })];
-    const replica = await openReplica({ app, storage: memory(), dev: false, onReport, sync });
+    const replica = await openReplica({ app: appOf(version), storage: memory(), dev: false, onReport, sync });
     this.#ends.push(() => replica.close());
     return replica;
   }

@@ -125,9 +125,13 @@ export function survives({ parts }: Entry, texts: readonly (string | null)[]): b
     const text = texts[at] ?? null;
     if (text === null) return false;
     if (!(part instanceof Date)) return typeof part !== 'object' && String(part) === text;
-    return Date.parse(/T[\d:.]+$/.test(text) ? `${text}Z` : text) === part.getTime();
+    return timeIn(text) === part.getTime();
   });
 }
+
+/** Reads a date as PostgreSQL writes it in JSON. Returns NaN for any other text. */
+export const timeIn = (text: string): number => (/^[+-]?\d{4,}-\d\d-\d\d/.test(text)
+  ? Date.parse(/T[\d:.]+$/.test(text) ? `${text}Z` : text) : NaN);
 
 /**
  * The *spellings* of a key are the keys of Oxbow that give the same columns: 7, 7n and "7", or

@@ -24,7 +24,7 @@ import { mustBeInstalled } from './install.js';
 import { HOME } from './mirrored.js';
 import type { KeysIn } from './moves.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
-import { basisOf, LOOK_MS, repeat, type Run } from './run.js';
+import { basisOf, LOOK_MS, repeat, sleep, type Run } from './run.js';
 import { Sources } from './sources.js';
 import { Trouble } from './status.js';
 
@@ -75,9 +75,10 @@ export async function mirror<A extends AppDefinition>(
       const run = { app, options, database, home };
       const installed = untilInstalled(run, end.signal);
       directions = [
-        installed.then(() => fromDatabase(run, replica, space, end.signal)),
-        installed.then(() => toDatabase(run, replica, end.signal)),
-      ];
+        (until: AbortSignal) => fromDatabase(run, replica, space, until),
+        (until: AbortSignal) => toDatabase(run, replica, until),
+      ].map((direction) =>
+        installed.then(() => whileUpToDate(run, replica, end.signal, direction)));
       Promise.all(directions).then(resolve, reject);
       return stop;
     });
@@ -102,6 +103,43 @@ async function untilInstalled(run: Run, signal: AbortSignal): Promise<void> {
     return 0;
   });
   if (refusal !== undefined) throw refusal;
+}
+
+/**
+ * Runs a direction, except while the server has a newer version of the app. An outdated backend
+ * cannot read migrated spaces, and its locks would keep a newer one from working. The replica
+ * itself reports `app-outdated`.
+ */
+async function whileUpToDate<A extends AppDefinition>(
+  run: Run, replica: Replica<A>, signal: AbortSignal,
+  direction: (until: AbortSignal) => Promise<void>,
+): Promise<void> {
+  let serverVersion = run.app.version;
+  const isOutdated = (): boolean => {
+    const { links } = replica[INSIDES].page.present.machine;
+    const versions = links.flatMap(({ appVersion }) => appVersion ?? []);
+    if (versions.length > 0) serverVersion = Math.max(...versions);
+    return serverVersion > run.app.version;
+  };
+  while (!signal.aborted) {
+    if (isOutdated()) {
+      await sleep(run.home.clock, LOOK_MS, signal);
+      continue;
+    }
+    const end = new AbortController();
+    const until = AbortSignal.any([signal, end.signal]);
+    const watching = repeat(run, until, () => {
+      if (isOutdated()) end.abort();
+      return Promise.resolve(LOOK_MS);
+    });
+    try {
+      await direction(until);
+      if (!until.aborted) return;
+    } finally {
+      end.abort();
+      await watching;
+    }
+  }
 }
 
 async function fromDatabase<A extends AppDefinition>(

@@ -7,7 +7,7 @@
 import { keyText, type Key } from '../../model/index.js';
 import type { AnyChange } from '../backend/feed/change.js';
 import type { AskDue } from '../backend/feed/delivery.js';
-import { Refusal, spellingsOf, type Entry, type Work } from './changes.js';
+import { Refusal, spellingsOf, timeIn, type Entry, type Work } from './changes.js';
 import { isInPattern } from './options.js';
 import { called, type Run } from './run.js';
 
@@ -57,7 +57,7 @@ export class Moves {
     const spared = new Map<string, readonly Entry[]>();
     let refusal: Refusal | undefined;
     for (const [work, entries] of leaving) {
-      const spelled = entries.map((entry) => ({ entry, keys: [...spellingsOf(entry).keys()] }));
+      const spelled = entries.map((entry) => ({ entry, keys: keysFor(entry) }));
       for (const [space] of others) {
         const found = await this.#keysIn(space, work.name, spelled.flatMap(({ keys }) => keys));
         if (found.length === 0) continue;
@@ -80,6 +80,12 @@ export class Moves {
     if (spared === undefined) this.#written.delete(space);
     else this.#written.set(space, csn);
   }
+}
+
+/** A key that was read from the database is a text, even if Oxbow has it as a `Date`. */
+function keysFor(entry: Entry): Key[] {
+  const time = typeof entry.key === 'string' ? timeIn(entry.key) : NaN;
+  return [...spellingsOf(entry).keys(), ...(Number.isNaN(time) ? [] : [new Date(time)])];
 }
 
 export function sparing(work: Work, spared: Spared | undefined): Work {
