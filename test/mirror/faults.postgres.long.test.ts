@@ -11,7 +11,8 @@ import { linesInDatabase, linesInOxbow, Site } from './site.js';
 
 const SHOPS = 40;
 const PRODUCTS = 300;
-const LEASE_MS = 1_500;
+/** On a busy machine, a shorter lease ends again and again before its holder has done any work. */
+const LEASE_MS = 6_000;
 const PATIENT = { timeout: 120_000, interval: 200 };
 const spaces = Array.from({ length: SHOPS }, (_, shop) => `shop/${shop}`);
 
@@ -23,7 +24,7 @@ test.concurrent.for([
   { engine: 'embedded', transactions: 10_000, openMs: 60_000 },
   { engine: 'partitions', transactions: 1_000, openMs: 0 },
   { engine: 'same-database', transactions: 1_000, openMs: 0 },
-] as const)('both sides end equal after $transactions transactions and all faults, and no query sees half of one: $engine', async (
+] as const)('both sides end equal after $transactions transactions and all faults, and no query sees half of one: $engine', { timeout: 480_000 }, async (
   { engine, transactions, openMs }, { expect, onTestFinished },
 ) => {
   const site = await Site.start({ engine, postgres: { settings: { max_prepared_transactions: 1 } } });

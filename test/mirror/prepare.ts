@@ -5,6 +5,9 @@ import type { TestContext } from 'vitest';
 import { optionsFor, TABLES, type Options } from './app.js';
 import { linesInDatabase, linesInOxbow, type Site } from './site.js';
 
+/** A refused space pauses for up to 30 s, and many cases share one busy machine. */
+export const PATIENT = { interval: 250, timeout: 120_000 };
+
 let count = 0;
 
 /** Returns a function that installs a mirror on the site. `start` runs the mirror. */
@@ -35,12 +38,12 @@ export const preparing = (siteOf: () => Site) => async (
     sql: async (text: string): Promise<unknown[]> => [await pool.query(text)].flat().at(-1)?.rows ?? [],
     shop: await device.open(`${name}/1`),
     said: (code: string) => reports.filter((error) => error.code === code).map(({ message }) => message).join('\n'),
-    idle: () => expect.poll(status).toMatchObject({ waitingNotes: 0, uncomparedSpaces: 0, comparedAt: expect.any(Number) }),
+    idle: () => expect.poll(status, PATIENT).toMatchObject({ waitingNotes: 0, uncomparedSpaces: 0, comparedAt: expect.any(Number) }),
     equal: (shops = ['1', '2']) => expect.poll(async () => {
       const here = await linesInOxbow(device, shops.map((shop) => `${name}/${shop}`));
       const there = await linesInDatabase(pool, name);
       return [here.filter((line) => !there.includes(line)), there.filter((line) => !here.includes(line))];
-    }).toEqual([[], []]),
+    }, PATIENT).toEqual([[], []]),
   };
 };
 

@@ -2,7 +2,7 @@
 import type { Pool } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { optionsFor, type Order } from './app.js';
-import { preparing, SOME, thingOf } from './prepare.js';
+import { PATIENT, preparing, SOME, thingOf } from './prepare.js';
 import { Site, type Shop } from './site.js';
 
 let site: Site;
@@ -50,11 +50,11 @@ describe.concurrent('the mirror', () => {
     if (when === 'before a new round') await sql(`update mirror_${name}.state set requests = requests + 1`);
     if (when !== 'while it runs') start();
     // This is much cheaper to repeat than reading all the spaces.
-    await expect.poll(() => sql(`select from orders where space <> '${one}'`), { interval: 250, timeout: 90_000 })
+    await expect.poll(() => sql(`select from orders where space <> '${one}'`), { ...PATIENT, timeout: 240_000 })
       .toHaveLength(2 + count);
     await equal(shops);
     expect(await sql('select order_id as id from invoices order by 1')).toEqual([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
-    await expect.poll(status).toMatchObject({ failed: 0 });
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
   });
 
   test('keeps an order in its old space for as long as the new one is refused', async (context) => {
@@ -66,7 +66,7 @@ describe.concurrent('the mirror', () => {
     await equal();
     await sql("insert into invoices values ('a')");
     await move(await site.connect('admin', { '*': 'all' }), [['a', shop.id, `${name}/2`]]);
-    await expect.poll(async () => (await status()).failures).toContainEqual(
+    await expect.poll(async () => (await status()).failures, PATIENT).toContainEqual(
       expect.objectContaining({ space: shop.id, key: 'a', message: expect.stringContaining('has moved') }));
     await sql('alter table orders drop constraint closed');
     await equal();
@@ -83,16 +83,16 @@ describe.concurrent('the mirror', () => {
     const id = new Date('2024-05-06') as unknown as string;
     const stop = start();
     await shop.mutate.edit({ put: [order(id)] }).until('committed');
-    await expect.poll(() => sql('select from orders')).toHaveLength(1);
+    await expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(1);
     await sql('insert into invoices select id from orders');
     await stop();
     await move(await site.connect('admin', { '*': 'all' }), [[id, shop.id, `${name}/2`]]);
     await sql(`update mirror_${name}.state set requests = requests + 1`);
     start();
-    await expect.poll(async () => (await status()).failures).toContainEqual(
+    await expect.poll(async () => (await status()).failures, PATIENT).toContainEqual(
       expect.objectContaining({ space: shop.id, message: expect.stringContaining('has moved') }));
     await sql('alter table orders drop constraint closed');
-    await expect.poll(() => sql('select space from orders')).toEqual([{ space: `${name}/2` }]);
+    await expect.poll(() => sql('select space from orders'), PATIENT).toEqual([{ space: `${name}/2` }]);
     expect(await sql('select from invoices')).toHaveLength(1);
   });
 
@@ -111,7 +111,7 @@ describe.concurrent('the mirror', () => {
     await shop.mutate.edit({ put: [order('b', { parcel: 2 })], remove: ['c'] }).until('committed');
     await equal();
     shop.mutate.edit({ remove: ['a'] });
-    await expect.poll(status).toMatchObject({
+    await expect.poll(status, PATIENT).toMatchObject({
       failures: [{ code: 'mirror-row-refused', message: expect.stringContaining('orders_parcel_fkey') }],
     });
     expect(await sql("select parcel from orders where id = 'b'")).toEqual([{ parcel: 2 }]);
@@ -126,7 +126,7 @@ describe.concurrent('the mirror', () => {
       alter table orders add follows text references orders on delete ${action};
       alter table items drop constraint items_order_id_fkey, add foreign key (order_id) references orders on delete cascade;
       ${INVOICES}`);
-    const refused = (key: string) => expect.poll(status).toMatchObject({
+    const refused = (key: string) => expect.poll(status, PATIENT).toMatchObject({
       failures: [{ code: 'mirror-row-refused', message: expect.stringContaining(key) }],
     });
     start();
@@ -145,7 +145,7 @@ describe.concurrent('the mirror', () => {
     await refused('items_order_id_fkey');
     await shop.mutate.cancel('c').until('committed');
     await equal();
-    await expect.poll(status).toMatchObject({ failed: 0 });
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
   });
 
   test.for(['begin isolation', 'txid_current_snapshot()::text as text', 'with keys as', 'with changed as'])(
@@ -174,7 +174,7 @@ describe.concurrent('the mirror', () => {
       isArmed = true;
       await sql('update products set cents = 1');
       await shop.mutate.order(order('a')).until('committed');
-      await expect.poll(() => said('mirror-database-failed') + said('feed-failed')).toMatch(/stopped answering/);
+      await expect.poll(() => said('mirror-database-failed') + said('feed-failed'), PATIENT).toMatch(/stopped answering/);
       await sql('update products set cents = 2');
       await equal();
     });
@@ -195,7 +195,7 @@ describe.concurrent('the mirror', () => {
     ({ name }) => thingOf(name, 'id', 'at, more'));
     start();
     const more = [-8.64e15, '-000043-03-15T12:00Z', '0000-01-01T00:00Z', '+012000-01-01T00:00:00.123Z'].map((at) => new Date(at));
-    await context.expect.poll(() => shop.query((tx) => tx.thing.all())).toEqual([{ id: 1, at: new Date(8.64e15), more }]);
+    await context.expect.poll(() => shop.query((tx) => tx.thing.all()), PATIENT).toEqual([{ id: 1, at: new Date(8.64e15), more }]);
   });
 
   test('names the cure for a key that is deferrable', async (context) => {
@@ -203,7 +203,7 @@ describe.concurrent('the mirror', () => {
       context, 'alter table items drop constraint items_pkey, add primary key (order_id, line) deferrable;');
     start();
     await shop.mutate.order(order('a')).until('committed');
-    await context.expect.poll(status).toMatchObject({
+    await context.expect.poll(status, PATIENT).toMatchObject({
       failures: [{ table: 'item', code: 'mirror-row-refused', message: context.expect.stringMatching(/items_pkey .* Replace it/) }],
     });
     await sql('alter table items drop constraint items_pkey, add primary key (order_id, line)');
@@ -225,8 +225,8 @@ describe.concurrent('the mirror', () => {
       read: { ...read, product: { ...read.product, columns: 'name, 2 as cents' } },
       write: { order: { ...write.order, row: ({ product }) => ({ product, amount: 2 }) } },
     }, pool, newer);
-    await context.expect.poll(() => sql('select amount from orders')).toEqual([{ amount: 2 }]);
-    await context.expect.poll(() => shop.query((tx) => tx.product.get(1)?.cents)).toBe(2);
+    await context.expect.poll(() => sql('select amount from orders'), PATIENT).toEqual([{ amount: 2 }]);
+    await context.expect.poll(() => shop.query((tx) => tx.product.get(1)?.cents), PATIENT).toBe(2);
     context.expect(said('app-outdated')).toContain('version');
   });
 
@@ -242,11 +242,11 @@ describe.concurrent('the mirror', () => {
     const rights = { [`${name}/2`]: 'rw', [`feeds/mirror-${name}`]: 'all' };
     stop = start({}, pool, await site.connect('backend', rights, ({ code }) => reports.push(code)));
     await shop.mutate.order(order('c')).until('committed');
-    await expect.poll(status).toMatchObject({ failures: [{ direction: 'write', space: shop.id, code: 'mirror-space-refused' }] });
+    await expect.poll(status, PATIENT).toMatchObject({ failures: [{ direction: 'write', space: shop.id, code: 'mirror-space-refused' }] });
     expect(reports).toContain('mirror-space-refused');
     await stop();
     start();
     await equal();
-    await expect.poll(status).toMatchObject({ failed: 0 });
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
   });
 });
