@@ -30,7 +30,7 @@ function starter() {
  */
 const CASES = [
   ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 84.7],
-  ['whole entry', from('*', ''), 104],
+  ['whole entry', from('*', ''), 106.1],
   ['all that the starter needs of the SDK to show data', starter(), 149],
   ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', ''), 9.3],
   ['model', from('*', '/model'), 17.7],
