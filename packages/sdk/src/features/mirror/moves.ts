@@ -24,8 +24,11 @@ export interface Spared {
   readonly refusal: Refusal;
 }
 
-/** With more spaces, it is cheaper to copy them first than to search them for each deletion. */
-const SEARCHED_MAX = 32;
+/**
+ * So many spaces are searched side by side. Waiting for them instead would never end while they all
+ * keep getting commits.
+ */
+const SEARCHED_AT_ONCE = 16;
 const CURE = 'It is tried again when that has been copied, so look for other failures if this one lasts';
 
 export class Moves {
@@ -47,20 +50,14 @@ export class Moves {
     if (first === undefined) return undefined;
     const due = await called<ReadonlyMap<string, number>>(signal, askDue);
     const others = [...due].filter(([space, head]) => space !== first.space
-      && isInPattern(this.#run.options.spaces, space) && head > (this.#written.get(space) ?? 0));
-    if (others.length > SEARCHED_MAX) {
-      return {
-        entries: new Map(leaving.map(([{ name }, entries]) => [name, entries])),
-        refusal: new Refusal(first, undefined, 'deleted rows may have moved to a space that is still behind', CURE),
-      };
-    }
+      && isInPattern(this.#run.options.spaces, space) && head > (this.#written.get(space) ?? 0))
+      .map(([space]) => space);
     const spared = new Map<string, readonly Entry[]>();
     let refusal: Refusal | undefined;
     for (const [work, entries] of leaving) {
       const spelled = entries.map((entry) => ({ entry, keys: keysFor(entry) }));
-      for (const [space] of others) {
-        const found = await this.#keysIn(space, work.name, spelled.flatMap(({ keys }) => keys));
-        if (found.length === 0) continue;
+      const wanted = spelled.flatMap(({ keys }) => keys);
+      for (const [space, found] of await this.#search(others, work.name, wanted)) {
         const texts = new Set(found.map(keyText));
         const moved = spelled.filter(({ keys }) => keys.some((key) => texts.has(keyText(key))));
         spared.set(work.name, [...spared.get(work.name) ?? [], ...moved.map(({ entry }) => entry)]);
@@ -68,6 +65,18 @@ export class Moves {
       }
     }
     return refusal && { entries: spared, refusal };
+  }
+
+  /** Returns the spaces that have some of these keys, each with those keys. */
+  async #search(
+    spaces: readonly string[], table: string, keys: readonly Key[],
+  ): Promise<(readonly [string, Key[]])[]> {
+    const answers: (readonly [string, Key[]])[] = [];
+    for (let start = 0; start < spaces.length; start += SEARCHED_AT_ONCE) {
+      answers.push(...await Promise.all(spaces.slice(start, start + SEARCHED_AT_ONCE)
+        .map(async (space) => [space, await this.#keysIn(space, table, keys)] as const)));
+    }
+    return answers.filter(([, found]) => found.length > 0);
   }
 
   /** The numbers of commits mean something else in another history. */
