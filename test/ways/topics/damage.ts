@@ -103,6 +103,9 @@ export function damage(site: Site): void {
     await expectReported('commit-damaged', 'spaces_with_damaged_commits', space);
     expect(site.nodes.logs.join()).not.toContain('internal-error');
     expect(await backUp('mended')).toMatchObject({ code: 0, out: expect.stringMatching(/^Whole/u) as string });
+    // The other nodes still keep the dropped commits, and later tests compare whole backups.
+    await site.must('space', 'delete', space, '--yes', ...site.door());
+    await site.agree();
   }, 240_000);
 
   if (site.way.database !== undefined) {
