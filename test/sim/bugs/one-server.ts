@@ -319,6 +319,10 @@ const bugs: readonly ListedBug[] = [
     name: 'forgotten-by-its-author',
     what: 'updates from a file keep their ids although their author has used these for other updates',
     breaks: 'an update from a file is committed',
+    faults: {
+      restore: undefined, titleChars: 0, mutateEveryMs: 1_000,
+      programs: { count: 2, isCopied: true, offlineEveryMs: 3_000, files: { everyMs: 200, bundles: 0, people: 1 } },
+    },
     file: `${sdk}/features/export/rescued-space.ts`,
     find: '    adoptUnknown(updates, replica);\n    adoptUnknown(dropped, replica);\n',
     put: '    void dropped;\n',
