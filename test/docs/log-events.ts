@@ -58,7 +58,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'history-forgotten': 'An operator has erased everything that was deleted or overwritten in the space.',
   'space-migrated': 'The rows of the space were converted to this `version` of the app.',
   'update-failed': 'An update was rejected because of a mistake in the app. `unlogged` counts those since the last line that got none.',
-  'app-code-slow': "A call of the app's code has [kept the server from answering](server.md#slow-code) for a second or more. `ms` is the elapsed time, and `processorMs` the processor time. If the event loop stands still for 5 s outside such a call, the server writes `event-loop-stalled` to standard error.",
+  'app-code-slow': "A call of the app's code has [kept the server from answering](server.md#slow-code) for a second or more. `ms` is the elapsed time, and `processorMs` the processor time.",
   'app-code-stopped': "The server has [stopped code of the app](server.md#code-that-does-not-end), for this `user`, `space` and `name`. If it cannot, it writes `app-code-ends-process` to standard error, and ends.",
   'watchdog-failed': "The guard of the app's code lacks a thread or its file. `message` says what follows.",
   'spaces-unlocked': 'The rows of these `spaces` are free again in the database.',
