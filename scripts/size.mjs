@@ -41,6 +41,7 @@ const CASES = [
   ['what an app with jobs gives its page', from('{ coordination, enqueue, report }', '/backend'), 2.6],
   ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page'), 128.1],
   ['watch', from('*', '/watch'), 3.1],
+  ['ranked search', from('*', '/search'), 7],
   ['order', from('*', '/order'), 10.3],
   ['an undo stack', from('*', '/undo'), 1.7],
   ['shared text, without an editor', from('*', '/text'), 19.9],

@@ -25,6 +25,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/mirror': 'tables of your own PostgreSQL database',
   '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
   '@oxbow/sdk/watch': 'the rows that have changed',
+  '@oxbow/sdk/search': 'ranked full-text search',
   '@oxbow/sdk/order': 'lists that users reorder',
   '@oxbow/sdk/undo': 'an undo stack with redo',
   '@oxbow/sdk/text': 'text that several people edit',

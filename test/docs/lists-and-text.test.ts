@@ -1,6 +1,6 @@
 /**
- * Runs the files of the pages about lists, text and recipes as they are printed there. A comment
- * behind `console.log` is what that prints.
+ * Runs the files of the pages about lists, search, text and recipes as they are printed there. A
+ * comment behind `console.log` is what that prints.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = new Map(['lists', 'text', 'data-recipes', 'document-recipes'].flatMap((page) =>
+const files = new Map(['lists', 'search', 'text', 'data-recipes', 'document-recipes'].flatMap((page) =>
   [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```tsx?\n(\/\/ (\w+\.tsx?)\n[\s\S]*?)```/g)]
     .map(([, code = '', name = '']) => [name, code] as const)));
 let folder: string;
@@ -28,7 +28,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder });
 const run = (file: string) => node('--conditions=oxbow-source', '--import', 'tsx', file);
 
-test.each(isAtLength ? ['lists.ts', 'move.ts', 'changes.ts', 'write.ts'] : ['lists.ts'])('%s prints what its comments say', async (name) => {
+test.each(isAtLength ? ['lists.ts', 'move.ts', 'changes.ts', 'write.ts', 'ranking.ts'] : ['lists.ts', 'ranking.ts'])('%s prints what its comments say', async (name) => {
   const said = [...files.get(name)?.matchAll(/console\.log\(.*; +\/\/ (.*)/g) ?? []].map(([, line]) => `${line}\n`);
   expect(said.length).toBeGreaterThan(1);
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });

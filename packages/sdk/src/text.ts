@@ -10,6 +10,8 @@ export type { EditSchema, TextEdit } from './features/text/machine/edit.js';
 export { passagesOf } from './features/text/machine/passages.js';
 export type { EditConflict, Passage } from './features/text/machine/passages.js';
 export type { TextContent, TextRow } from './features/text/machine/rows.js';
+export { searchableTextOf } from './features/text/machine/searchable.js';
+export type { LabelOf } from './features/text/machine/searchable.js';
 export type { CursorOptions, TextCursor } from './features/text/cursors.js';
 export { openText } from './features/text/open-text.js';
 export type { OpenTextOptions, TextMutationName } from './features/text/open-text.js';

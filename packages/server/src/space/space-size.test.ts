@@ -1,4 +1,4 @@
-import { defineApp, table, Tables, words } from '@oxbow/sdk/model';
+import { defineApp, each, table, Tables, words } from '@oxbow/sdk/model';
 import { expect, test } from 'vitest';
 import { SpaceSize } from './space-size.js';
 
@@ -6,6 +6,8 @@ const app = defineApp({
   name: 'notes', version: 1, mutations: {},
   tables: {
     note: table<{ id: string; text: string }>()({ key: 'id', indexes: { by: [words('text')] } }),
+    card: table<{ id: string; tags: string[] }>()({ key: 'id', indexes: { by: [each('tags')] } }),
+    plain: table<{ id: string; text: string }>()({ key: 'id' }),
   },
 });
 
@@ -15,8 +17,12 @@ test('the entries of a multi-entry index count towards the size of a space', () 
   const bounds = { spaceBytesMax: 10_000, spaceFullBytes: 5_000 };
   const size = new SpaceSize(app, bounds, tables, []);
   const hundred = Array.from({ length: 100 }, (_, i) => `w${i}`);
-  expect(size.whyFull(note(hundred.join('')))).toBeUndefined();
-  expect(size.whyFull(note(hundred.join(' ')))).toBe('full');
+  const card = (tags: string[]) => [{ table: 'card', key: 'a', row: { id: 'a', tags } }];
+  expect(size.whyFull(card([hundred.join('')]))).toBeUndefined();
+  expect(size.whyFull(card(hundred))).toBe('full');
+  const long = note(hundred.join(' ').repeat(4));
+  expect(size.whyFull(long.map((effect) => ({ ...effect, table: 'plain' })))).toBeUndefined();
+  expect(size.whyFull(long)).toBe('full');
 
   for (const effects of [note('one two three'), note('four')]) {
     size.change(effects);

@@ -3,7 +3,7 @@
  * a space from disk must never get a higher number than the code that later changes its rows. It
  * gets a lower one if the app has multi-entry indexes, which the stores do not know.
  */
-import { placesOf } from '@oxbow/sdk/model';
+import { placeOf, placesOf } from '@oxbow/sdk/model';
 import type { Reader, Shapes, TableShape } from '@oxbow/sdk/model';
 import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
@@ -14,6 +14,11 @@ export const LEDGER_LINE_BYTES = 350;
 
 /** The memory for one entry of a multi-entry index, without the chars of its index key. */
 const ENTRY_BYTES = 100;
+/**
+ * The memory of an index of words for each char of text. English needs 0.6 bytes, but a text in
+ * which no word is repeated needs this much.
+ */
+const WORD_BYTES_PER_CHAR = 3;
 
 /** The share of `spaceBytesMax` that rows may take. The rest lets a full space be opened. */
 export const ROWS_SHARE = 0.8;
@@ -128,7 +133,15 @@ function bytesOf(shape: TableShape | undefined, key: KeyText, row: Row | null | 
   if (!row || shape === undefined) return bytes;
   for (const index of shape.indexes) {
     if (index.list === undefined) continue;
-    for (const place of placesOf(index, row, key)) bytes += ENTRY_BYTES + place.length;
+    const chars = index.list.charsOf?.(row);
+    if (chars === undefined) {
+      for (const place of placesOf(index, row, key)) bytes += ENTRY_BYTES + place.length;
+      continue;
+    }
+    // Splitting the texts would take longer than loading the row.
+    bytes += WORD_BYTES_PER_CHAR * chars;
+    // The index keeps its other fields once for each row.
+    if (index.fields.length > 0) bytes += 2 * placeOf(index, row, key).length;
   }
   return bytes;
 }

@@ -38,6 +38,9 @@ export const definitions = (): void => {
   table<Note>()({ key: 'id', indexes: { by: [each('title')] } });
   // @ts-expect-error: photos are not keys.
   table<Note>()({ key: 'id', indexes: { by: [each('photos')] } });
+  table<Note>()({ key: 'id', indexes: { by: [words({ title: 10 })], both: [words({ title: 10, tags: 1 })] } });
+  // @ts-expect-error: stars are not a text.
+  table<Note>()({ key: 'id', indexes: { by: [words({ title: 10, stars: 1 })] } });
   // @ts-expect-error: years are not texts.
   table<Note>()({ key: 'id', indexes: { by: [words('title', 'years')] } });
 };

@@ -1,10 +1,17 @@
 /**
  * `each()` and `words()` make an index a multi-entry index, in which one row has several entries.
- * They bring their own code, so a page whose app has no `words()` does not load the word splitter.
+ * They bring their own code, so a page whose app has no `words()` loads neither the word splitter
+ * nor the index of words.
  */
-import type { Row, Value } from '../../protocol/index.js';
+import { OxbowError } from '../../protocol/index.js';
+import type { Row } from '../../protocol/index.js';
 import type { ListPart } from '../rows/table-shape.js';
-import { formerWordsOf, wordsOf } from '../values/words.js';
+import * as modelLimits from '../values/limits.js';
+import { eachWord, formerWordsOf, wordsOf } from '../values/words.js';
+import { hasAllStarts } from '../words/block-hits.js';
+import type { WordShape } from '../words/block.js';
+import { charsOf, COUNT_MAX, eachText, type WordFields } from '../words/texts.js';
+import { WordIndex } from '../words/word-index.js';
 
 /** What `each()` returns. */
 export interface Each<F extends string> extends ListPart {
@@ -38,12 +45,52 @@ export function each<const F extends string>(field: F): Each<F> {
  * `indexes: { byWord: [words('title', 'notes')] }`, then `index('byWord').search('cafe lat')`. A
  * field holds a text or a list of texts.
  */
-export function words<const F extends string>(...fields: readonly [F, ...F[]]): Words<F> {
-  // A line break ends a word.
-  const entriesBy = (split: typeof wordsOf) => (row: Row): string[] => split(fields
-    .flatMap((field): Value => row[field]).filter((text) => typeof text === 'string').join('\n'));
-  return {
-    kind: 'words', fields, split: wordsOf,
-    entries: entriesBy(wordsOf), formerEntries: entriesBy(formerWordsOf),
+export function words<const F extends string>(...fields: readonly [F, ...F[]]): Words<F>;
+/**
+ * The same with a weight from 1 to 255 for each field, which only `ranked` uses. With `words({
+ * title: 10, body: 1 })`, a word in the title counts as much as ten in the body. Errors: `bad-app`.
+ */
+export function words<const F extends string>(weights: Readonly<Record<F, number>>): Words<F>;
+export function words(...given: readonly (string | Weights)[]): Words<string> {
+  const [first] = given;
+  const list: WordFields = given.length === 1 && typeof first === 'object' && first !== null
+    // reason: `defineApp` checks that all fields are strings.
+    ? weighted(first) : { fields: given as readonly string[] };
+  const entries = (row: Row): string[] => {
+    const all: string[] = [];
+    eachText(list, row, (text) => eachWord(text, (word) => all.push(word)));
+    return all;
   };
+  return {
+    ...list,
+    kind: 'words',
+    split: wordsOf,
+    entries,
+    entriesMax: modelLimits.wordsPerRowMax,
+    formerEntries(row) {
+      const texts: string[] = [];
+      eachText(list, row, (text) => texts.push(text));
+      return texts.flatMap(formerWordsOf);
+    },
+    // reason: this function is found only through the `list` of the shape.
+    newIndex: (shape, isTableEmpty) => new WordIndex(shape as WordShape, isTableEmpty),
+    filterOf: (head, starts) => hasAllStarts(head, starts, entries),
+    charsOf: (row) => charsOf(list, row),
+  };
+}
+
+type Weights = Readonly<Record<string, number>>;
+
+function weighted(byField: Weights): WordFields {
+  const weights = Object.values(byField);
+  const isValid = (weight: number): boolean =>
+    Number.isInteger(weight) && weight >= 1 && weight <= COUNT_MAX;
+  if (weights.length > 0 && weights.every(isValid) && !Array.isArray(byField)) {
+    return { fields: Object.keys(byField), weights };
+  }
+  throw new OxbowError(
+    'bad-app',
+    `words() takes names of fields, or a whole number from 1 to ${COUNT_MAX} for each field: ` +
+      'words({ title: 10, body: 1 }).',
+  );
 }

@@ -94,13 +94,21 @@ describe('a multi-entry index', () => {
   });
 
   it('accepts a row that has too many words only by the rules after version 0.3', () => {
-    const many = Array.from({ length: modelLimits.entriesPerRowMax + 1 }, (_, i) => `w${i}`);
+    const many = Array.from({ length: modelLimits.wordsPerRowMax + 1 }, (_, i) => `w${i}`);
     const { tx } = begin(tablesOf([]));
-    const pairs = many.flatMap((word, i) => (i % 2 === 0 ? `${word}፡${many[i + 1] ?? ''}` : []));
-    tx.note.put({ id: 1, site: 'a', tags: pairs });
+    const text = many.map((word, i) => word + (i % 11 === 0 ? ' ' : '፡')).join('');
+    tx.note.put({ id: 1, site: 'a', tags: text.split(' ') });
     expect(ids(tx.note.index('byWord').search('w77'))).toEqual([1]);
-    expect(() => tx.note.update(1, { tags: pairs.map((pair) => pair.replace('፡', ' ')) }))
-      .toThrow(/2001 entries in index 'byWord'/);
+    expect(() => tx.note.update(1, { tags: text.split(' ').map((tag) => tag.replaceAll('፡', ' ')) }))
+      .toThrow(/20001 entries in index 'byWord', at most 20000/);
+  });
+
+  it('finds a row by each of 20,000 different words, however often they are repeated', () => {
+    const tags = Array.from({ length: 1000 }, (_, tag) =>
+      Array.from({ length: 40 }, (_, i) => `w${(40 * tag + i) % modelLimits.wordsPerRowMax}`).join(' '));
+    const { tx } = begin(tablesOf([]));
+    tx.note.put({ id: 1, site: 'a', tags });
+    expect(ids(tx.note.index('byWord').search('w19999 w0'))).toEqual([1]);
   });
 
   it('refuses wrong definitions and searches', () => {
@@ -111,6 +119,10 @@ describe('a multi-entry index', () => {
     expect(define([each('a'), words('b')])).toThrow(/more than one each/);
     expect(define([each('')])).toThrow(failure('bad-app'));
     expect(define(each('a'))).toThrow(failure('bad-app'));
+    for (const weights of [{}, { a: 0 }, { a: 256 }, { a: 1.5 }, { a: NaN }, { a: '2' }, ['a'], [1]]) {
+      expect(() => Reflect.apply(words, undefined, [weights])).toThrow(failure('bad-app'));
+    }
+    expect(define([Reflect.apply(words, undefined, ['a', { b: 1 }])])).toThrow(failure('bad-app'));
     // @ts-expect-error: only an index with words() can be searched.
     expect(() => void note.index('byTag').search('red')).toThrow(failure('bad-query'));
     // @ts-expect-error: the site is missing.

@@ -14,7 +14,7 @@ export interface ScanBounds extends Range {
   /** The most rows to return. With `reverse`, these are the last rows of the range. */
   readonly limit: number;
   /** Only in a multi-entry index: the rows of the range to return. Default: all. */
-  readonly filter?: ((row: Row) => boolean) | undefined;
+  readonly filter?: ((hit: IndexHit) => boolean) | undefined;
 }
 
 /**
@@ -68,7 +68,7 @@ export class ScanRun implements RangeSource {
   next(): IndexHit | undefined {
     if (this.#left <= 0 || this.#exhausted) return undefined;
     let hit = this.#nextRow();
-    while (hit !== undefined && this.#bounds.filter?.(hit.row) === false) hit = this.#nextRow();
+    while (hit !== undefined && this.#bounds.filter?.(hit) === false) hit = this.#nextRow();
     this.#left -= 1;
     return hit;
   }

@@ -8,7 +8,7 @@ import { afterPrefix, prefixText, startBounds } from '../values/key.js';
 import { ScanRun } from './scan-run.js';
 import type { ScanBounds } from './scan-run.js';
 import type { TablePart } from './table-part.js';
-import type { IndexShape } from './table-shape.js';
+import type { IndexShape, ListPart } from './table-shape.js';
 
 const ALL: ScanBounds = { from: '', to: undefined, reverse: false, limit: Infinity };
 
@@ -19,7 +19,20 @@ export interface ScanIndex {
   readonly list?: IndexShape['list'];
 }
 
+/** What `search` was asked. `ranked` reads the index by itself, and needs this for it. */
+export interface Search {
+  readonly part: TablePart;
+  readonly index: ScanIndex;
+  readonly list: ListPart;
+  /** The values of the fields before `words()`. */
+  readonly head: readonly Value[];
+  /** The different words that were typed, the longest first. */
+  readonly words: readonly string[];
+}
+
 export class Scan implements Iterable<Row> {
+  /** Set only if this scan is a search that is not narrowed in any other way. */
+  declare searched?: Search;
   readonly #part: TablePart;
   readonly #index: ScanIndex;
   readonly #bounds: ScanBounds;
@@ -41,7 +54,8 @@ export class Scan implements Iterable<Row> {
   }
 
   search(...parts: readonly Value[]): Scan {
-    const { name, list } = this.#index;
+    const index = this.#index;
+    const { name, list } = index;
     const text = parts.at(-1);
     if (list?.split === undefined || parts.length !== list.at + 1 || typeof text !== 'string') {
       throw new OxbowError(
@@ -52,16 +66,13 @@ export class Scan implements Iterable<Row> {
     }
     const head = parts.slice(0, -1);
     // The longest word probably has the fewest rows, so it gives the range. The others filter it.
-    const [longest, ...others] = [...new Set(list.split(text))].sort((a, b) => b.length - a.length);
-    if (longest === undefined) return this.get(...head);
-    const scan = this.#narrow(...startBounds([...head, longest]));
-    if (others.length === 0) return scan;
-    const filter = (row: Row): boolean => {
-      const words = list.entries(row);
-      return others.every((start) =>
-        words.some((word) => typeof word === 'string' && word.startsWith(start)));
-    };
-    return this.#with({ ...scan.#bounds, filter });
+    const words = [...new Set(list.split(text))].sort((a, b) => b.length - a.length);
+    const [longest, ...others] = words;
+    const range = longest ? this.#narrow(...startBounds([...head, longest])) : this.get(...head);
+    const filter = others.length > 0 ? list.filterOf?.(head, others) : range.#bounds.filter;
+    const scan = this.#with({ ...range.#bounds, filter });
+    if (this.#bounds === ALL) scan.searched = { part: this.#part, index, list, head, words };
+    return scan;
   }
 
   between(low: readonly Value[], high: readonly Value[]): Scan {

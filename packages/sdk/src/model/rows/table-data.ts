@@ -9,7 +9,7 @@ import type { MapCursor, Sleeper } from './ordered-map.js';
 import { ALL, covers, Hits, PARTS_MAX, PRIMARY } from './reader.js';
 import type { IndexHit, Range } from './reader.js';
 import { placeOf, placesOf, placeWithin, samePlace } from './table-shape.js';
-import type { IndexShape } from './table-shape.js';
+import type { IndexShape, ListIndex } from './table-shape.js';
 
 interface IndexTree {
   readonly shape: IndexShape;
@@ -19,6 +19,8 @@ interface IndexTree {
    * start would double the time of the start, and many pages look only at one day, again and again.
    */
   parts: IndexPart[];
+  /** An index of words has this in place of `parts`. */
+  readonly words: ListIndex | undefined;
 }
 
 interface IndexPart {
@@ -39,8 +41,11 @@ export class TableData {
   }
 
   static empty(indexes: readonly IndexShape[]): TableData {
-    const trees = indexes.map((shape) =>
-      ({ shape, parts: [{ range: ALL, hits: new OrderedMap<IndexHit>() }] }));
+    const trees = indexes.map((shape) => {
+      const words = shape.list?.newIndex?.(shape, true);
+      const parts = words ? [] : [{ range: ALL, hits: new OrderedMap<IndexHit>() }];
+      return { shape, words, parts };
+    });
     return new TableData(new OrderedMap<Row>(), trees);
   }
 
@@ -65,7 +70,10 @@ export class TableData {
   /** `old` is the row that this key has before the call, if any. */
   delete(key: KeyText, old: Row | undefined): void {
     if (old === undefined) return;
-    for (const index of this.#indexes) takeHit(index, key, old);
+    for (const index of this.#indexes) {
+      index.words?.write(key, undefined, old);
+      takeHit(index, key, old);
+    }
     this.#rows.delete(key);
   }
 
@@ -91,7 +99,8 @@ export class TableData {
   }
 
   static #of(indexes: readonly IndexShape[], rows: OrderedMap<Row>): TableData {
-    return new TableData(rows, indexes.map((shape) => ({ shape, parts: [] })));
+    return new TableData(rows, indexes.map((shape) =>
+      ({ shape, words: shape.list?.newIndex?.(shape, false), parts: [] })));
   }
 
   /**
@@ -99,8 +108,10 @@ export class TableData {
    * changed.
    */
   clone(): TableData {
-    const indexes = this.#indexes.map(({ shape, parts }) =>
-      ({ shape, parts: parts.map(({ range, hits }) => ({ range, hits: hits.clone() })) }));
+    const indexes = this.#indexes.map(({ shape, words, parts }) => ({
+      shape, words: words?.clone(),
+      parts: parts.map(({ range, hits }) => ({ range, hits: hits.clone() })),
+    }));
     return new TableData(this.#rows.clone(), indexes);
   }
 
@@ -113,6 +124,7 @@ export class TableData {
     if (index === PRIMARY) return new RowHits(this.#rows.cursor(from, to, reverse));
     const tree = this.#indexes.find(({ shape }) => shape.name === index);
     if (tree === undefined) throw new OxbowError('bad-query', `There is no index '${index}'.`);
+    if (tree.words) return tree.words.scan(range, reverse, this.#rows);
     const part = tree.parts.find((one) => covers(one.range, range)) ?? this.#look(tree, range);
     return new PartHits(part.hits.cursor(from, to, reverse));
   }
@@ -157,7 +169,8 @@ function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): Index
 const byPlace = (a: IndexHit, b: IndexHit): number => (a.place < b.place ? -1 : 1);
 
 function moveHit(index: IndexTree, key: KeyText, old: Row | undefined, row: Row): void {
-  const { shape, parts } = index;
+  const { shape, words, parts } = index;
+  if (words) return words.write(key, row, old);
   if (old !== undefined && !samePlace(shape, old, row)) takeHit(index, key, old);
   for (const { range, hits } of parts) {
     if (shape.list) {

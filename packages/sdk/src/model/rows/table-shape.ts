@@ -6,8 +6,9 @@ import { OxbowError } from '../../protocol/index.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { afterPlace, fieldText, indexKey, keyText, mustBeKey } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
+import type { OrderedMap } from './ordered-map.js';
 import { isInRange, isOutside } from './reader.js';
-import type { Range } from './reader.js';
+import type { Hits, IndexHit, Range } from './reader.js';
 import type { AnySchema } from '../values/schema.js';
 
 /** The part of a multi-entry index that has several values for one row. */
@@ -20,6 +21,26 @@ export interface ListPart {
   readonly split?: (text: string) => string[];
   /** Only for words: the entries as version 0.3 has them. */
   readonly formerEntries?: (row: Row) => readonly Value[];
+  // An app that was bundled with version 0.4 or earlier has none of the following members.
+  /** How many different entries a row may have. Default: `entriesPerRowMax`. */
+  readonly entriesMax?: number | undefined;
+  /** Only for words: how often a word of each field counts in a ranking. */
+  readonly weights?: readonly number[] | undefined;
+  /** Only for words, which have a smaller index than a sorted map of all places. */
+  readonly newIndex?: ((shape: IndexShape, isTableEmpty: boolean) => ListIndex) | undefined;
+  /** Only for words: a test of whether each of `starts` begins a word of a hit's row. */
+  readonly filterOf?: (head: readonly Value[], starts: string[]) => (hit: IndexHit) => boolean;
+  /** Only for words: the size of the row's texts, from which its memory is estimated. */
+  readonly charsOf?: (row: Row) => number;
+}
+
+/** An index that a `ListPart` brings with it. */
+export interface ListIndex {
+  /** `row` is undefined if the row is deleted, and `old` if it is new. */
+  write(key: KeyText, row: Row | undefined, old: Row | undefined): void;
+  /** `rows` is the table, from which the index takes what it has not seen yet. */
+  scan(range: Range, reverse: boolean, rows: OrderedMap<Row>): Hits;
+  clone(): ListIndex;
 }
 
 export interface IndexShape {
@@ -69,13 +90,15 @@ export function placesOf(index: IndexShape, row: Row, key: KeyText): KeyText[] {
   if (list === undefined) return [placeOf(index, row, key)];
   const texts = new Set<KeyText>();
   for (const entry of list.entries(row)) {
-    if (texts.add(fieldText(entry)).size === modelLimits.entriesPerRowMax) break;
+    if (texts.add(fieldText(entry)).size === entriesMaxOf(list)) break;
   }
   if (texts.size === 0) texts.add(fieldText(null));
   const head = indexKey(fields.slice(0, list.at), row, '');
   const tail = afterPlace('') + indexKey(fields.slice(list.at), row, key);
   return Array.from(texts, (text) => head + text + tail);
 }
+
+const entriesMaxOf = (list: ListPart): number => list.entriesMax ?? modelLimits.entriesPerRowMax;
 
 /** The first part of the row's index key. Never fails. Not for a multi-entry index. */
 export const startOf = (index: IndexShape, row: Row): KeyText =>
@@ -112,15 +135,19 @@ export function checkIndexed(shape: TableShape, row: Row): void {
       if (value !== undefined && value !== null) mustBeKey(value);
     }
     if (list === undefined) continue;
-    const { size } = new Set(list.entries(row).map((entry) => keyText(entry ?? null)));
-    if (size <= modelLimits.entriesPerRowMax) continue;
+    const entries = list.entries(row);
+    const max = entriesMaxOf(list);
+    // Every word is a valid key, so only their number matters.
+    if (list.split && entries.length <= max) continue;
+    const { size } = new Set(entries.map((entry) => keyText(entry ?? null)));
+    if (size <= max) continue;
     // A row that version 0.3 accepts stays writable, although its text has more words now.
     const former = list.formerEntries?.(row);
     if (former !== undefined && new Set(former).size <= modelLimits.entriesPerRowMax) continue;
     throw new OxbowError(
       'bad-key',
-      `A row of '${shape.name}' has ${size} entries in index '${name}', at most ` +
-        `${modelLimits.entriesPerRowMax}. Split it into several rows.`,
+      `A row of '${shape.name}' has ${size} entries in index '${name}', at most ${max}. ` +
+        'Split it into several rows.',
     );
   }
 }

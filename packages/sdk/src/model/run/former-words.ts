@@ -1,8 +1,16 @@
 /**
- * A backend of version 0.3 splits some texts into other words than the server does. So the digest
- * of its search would never fit, and its `transact` would try again until it gives up. The server
- * keeps no index of those words, so it finds the rows of such a search by reading the whole table.
+ * An older backend has other entries in an index of words than the server has. So the digest of its
+ * search might never fit, and its `transact` would try again until it gives up. The work of a
+ * backend therefore names the version of its rules:
+ *
+ *     none (0.3)   splits some scripts into other words, and indexes the first 2,000 of a row
+ *     2    (0.4)   indexes the first 2,000 words of a row
+ *     3            indexes the first 20,000
+ *
+ * The server keeps no index for the former rules. The entries of version 2 are some of its own, but
+ * to find those of 0.3 it has to read the whole table.
  */
+import type { KeyText } from '../../protocol/index.js';
 import { ALL, PRIMARY } from '../rows/reader.js';
 import type { Reader } from '../rows/reader.js';
 import { TableData } from '../rows/table-data.js';
@@ -10,21 +18,31 @@ import { placeWithin } from '../rows/table-shape.js';
 import type { Shapes } from '../rows/table-shape.js';
 import type { Transaction } from '../rows/transaction.js';
 
-/** The rows that the transaction reads, with each index of words as version 0.3 has it. */
-export function inFormerWords({ shapes }: Shapes, transaction: Transaction): Reader {
+export const WORDS_VERSION = 3;
+
+/** The rows that the transaction reads, with each index of words as that version has it. */
+export function inFormerWords(
+  { shapes }: Shapes, transaction: Transaction, version: number | undefined,
+): Reader {
+  const isOldest = version === undefined;
   const { reader } = transaction;
   return {
     row: (table, key) => reader.row(table, key),
     scan(table, index, range, reverse) {
       const shape = shapes.get(table)?.indexes.find(({ name }) => name === index);
-      const entries = shape?.list?.formerEntries;
-      if (shape?.list === undefined || entries === undefined) {
+      const entries = isOldest ? shape?.list?.formerEntries : shape?.list?.entries;
+      if (shape?.list?.split === undefined || entries === undefined) {
         return reader.scan(table, index, range, reverse);
       }
-      transaction.readRange({ range: () => ({ table, index: PRIMARY, ...ALL }) });
-      const former = { ...shape, list: { ...shape.list, entries } };
+      const read = isOldest ? { table, index: PRIMARY, ...ALL } : { ...range, table, index };
+      if (isOldest) transaction.readRange({ range: () => read });
+      const list = { ...shape.list, entries, entriesMax: undefined, newIndex: undefined };
+      const former = { ...shape, list };
       const found = TableData.empty([former]);
-      for (const { key, row } of reader.scan(table, PRIMARY, ALL, false)) {
+      const met = new Set<KeyText>();
+      for (const { key, row } of reader.scan(table, read.index, read, false)) {
+        if (met.has(key)) continue;
+        met.add(key);
         if (placeWithin(former, range, row, key) !== undefined) found.put(key, row, undefined);
       }
       return found.scan(index, range, reverse);

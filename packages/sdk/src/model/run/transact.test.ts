@@ -87,6 +87,20 @@ describe('the work of one `transact` call', () => {
     expect(run(late)).toBe(ROWS_CHANGED);
   });
 
+  it('is judged by the first 2,000 words of a row only if it comes from version 0.4', () => {
+    const { apply, plan, run } = store();
+    const search = (id: string, words: number) => {
+      const planned = plan(id, (tx) => tx.in('north').item.index('byWord').search('pen').count());
+      return { ...planned, args: { ...planned.args, words } };
+    };
+    const [present, former, late] = [search('1', 3), search('2', 2), search('3', 2)];
+    const filler = Array.from({ length: 2000 }, (_, i) => `w${i}`).join(' ');
+    apply('north', { id: 'pen', shelf: `${filler} pen`, count: 1 });
+    expect([run(present), run(former)]).toEqual([ROWS_CHANGED, 'applied']);
+    apply('north', { id: 'ink', shelf: `pen ${filler}`, count: 1 });
+    expect(run(late)).toBe(ROWS_CHANGED);
+  });
+
   it('writes to all its spaces once, also if it is sent twice', () => {
     const { put, plan, run, count } = store();
     put('north', 'pen', 5);

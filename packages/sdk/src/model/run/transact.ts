@@ -23,7 +23,7 @@ import { keyValue } from '../values/key.js';
 import type { Part } from './execution.js';
 import { OtherSpaces } from './other-spaces.js';
 import type { SpacesTx } from './query.js';
-import { inFormerWords } from './former-words.js';
+import { inFormerWords, WORDS_VERSION } from './former-words.js';
 import type { Reader, RangeRead } from '../rows/reader.js';
 import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from '../define/rejection.js';
@@ -66,8 +66,8 @@ export interface Work {
   readonly id: string;
   /** The version of the app that runs on the backend. */
   readonly app: number;
-  /** The version of the rules that split texts into words. Version 0.3 sends none. */
-  readonly words?: 2;
+  /** The version of the rules for indexes of words (former-words.ts). */
+  readonly words?: number;
   readonly isDeclined: boolean;
   readonly spaces: readonly SpaceWork[];
 }
@@ -113,7 +113,7 @@ export function work<A extends AppDefinition, R>(
     ...others.result(false).parts ?? [],
   ]);
   const args: Work = {
-    id, app: app.version, words: 2, isDeclined,
+    id, app: app.version, words: WORDS_VERSION, isDeclined,
     spaces: Array.from(parts, ([space, part]) =>
       workIn(space, part, rows.get(space) ?? reader, isDeclined)),
   };
@@ -216,7 +216,8 @@ function misfitOf(
     for (const [table, key] of seen.keys) part.readKey(table, key);
     for (const range of seen.ranges) part.readRange({ range: () => range });
     if (digestOf(part.reader, seen, () => part.step()) === digest) return true;
-    return words === undefined && digestOf(inFormerWords(app, part), seen) === digest;
+    const isFormer = (words ?? 0) < WORDS_VERSION;
+    return isFormer && digestOf(inFormerWords(app, part, words), seen) === digest;
   });
   return isSame ? undefined : reject(ROWS_CHANGED);
 }

@@ -71,6 +71,56 @@ const RUN = new RegExp(
 
 /** The words of the text in their order, in lower case and without accents. */
 export function wordsOf(text: string): string[] {
+  const words: string[] = [];
+  eachWord(text, (word) => words.push(word));
+  return words;
+}
+
+/** After so many ASCII chars in a row, it pays to leave the rules again. */
+const ASCII_CHARS_MIN = 24;
+
+const isSmallOrDigit = (code: number): boolean =>
+  (code >= 0x61 && code <= 0x7a) || (code >= 0x30 && code <= 0x39);
+const isCapital = (code: number): boolean => code >= 0x41 && code <= 0x5a;
+
+/**
+ * Calls `take` with each word of the text. No rule looks beyond an ASCII separator, so only the
+ * stretches with other chars need the regular expressions, which are slow.
+ */
+export function eachWord(text: string, take: (word: string) => void): void {
+  const { length } = text;
+  for (let at = 0; at < length; at++) {
+    const from = at;
+    let hasCapital = false;
+    let code = 0;
+    for (; at < length; at++) {
+      code = text.charCodeAt(at);
+      if (isCapital(code)) hasCapital = true;
+      else if (!isSmallOrDigit(code)) break;
+    }
+    if (code >= 0x80) {
+      at = endOfStretch(text, at);
+      for (const word of wordsByRules(text.slice(from, at))) take(word);
+    } else if (at > from) {
+      const word = text.slice(from, Math.min(at, from + modelLimits.wordCharsMax));
+      take(hasCapital ? word.toLowerCase() : word);
+    }
+  }
+}
+
+/** The first ASCII separator that follows enough ASCII chars, or the end of the text. */
+function endOfStretch(text: string, from: number): number {
+  let asciiChars = 0;
+  for (let at = from; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    asciiChars = code < 0x80 ? asciiChars + 1 : 0;
+    if (asciiChars > ASCII_CHARS_MIN && !isSmallOrDigit(code) && !isCapital(code)) return at;
+  }
+  return text.length;
+}
+
+/** Gives the same words as `wordsOf`, without the shortcut for ASCII. */
+export function wordsByRules(text: string): string[] {
   if (!/[\u055a-\uffff]/.test(text)) return formerWordsOf(text);
   let plain = text.replace(VARIANTS, (char) => char.normalize('NFKD'))
     .replace(CASED, (char) => char.toLowerCase()).replace(WITHIN, '');

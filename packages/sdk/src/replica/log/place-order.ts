@@ -10,7 +10,9 @@
  * Writes must be cheap, and most written rows are never searched. So a write is only noted, and the
  * next scan adds it to the index. The index covers only ranges that were scanned.
  */
-import { ALL, covers, Hits, isOutside, PARTS_MAX, placesOf, startOf } from '../../model/index.js';
+import {
+  ALL, covers, Hits, isOutside, PARTS_MAX, placesOf, startOf, TableData,
+} from '../../model/index.js';
 import type { IndexHit, IndexShape, Range } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { RowTable } from './row-table.js';
@@ -56,6 +58,8 @@ export class PlaceOrder {
   #changesCount = 0;
   /** How many versions in `#spots` were not the newest of their row when they were added. */
   #olderCount = 0;
+  /** An index of words keeps the newest versions here instead of in `#spots`, which is larger. */
+  #newest: TableData | undefined;
 
   constructor(shape: IndexShape | undefined, rows: RowTable, isTop: boolean) {
     this.#shape = shape;
@@ -78,6 +82,19 @@ export class PlaceOrder {
    * row may change during the scan.
    */
   scan(range: Range, reverse: boolean, rank: number): Hits {
+    const shape = this.#shape;
+    if (this.#isTop && shape?.list?.newIndex) {
+      const changed = this.#newest ? this.#changes.map(({ of }) => of) : this.#rows.values();
+      const newest = (this.#newest ??= TableData.load([shape], []));
+      for (const { key, row } of changed) {
+        if (row) newest.put(key, row, newest.row(key));
+        else newest.delete(key, newest.row(key));
+      }
+      // This index has no outdated places, so the changes so far are no reason to drop it.
+      this.#changes = [];
+      this.#changesCount = 0;
+      return newest.scan(shape.name, range, reverse);
+    }
     for (const { of, row } of this.#changes) this.#list(of, row);
     this.#changes = [];
     if (!this.#parts.some((part) => covers(part, range))) this.#add(range);
@@ -89,7 +106,8 @@ export class PlaceOrder {
   }
 
   #add(range: Range): void {
-    const isPart = this.#parts.length < PARTS_MAX;
+    // A multi-entry index is always whole, because `#list` takes all places of a row anyway.
+    const isPart = !this.#shape?.list && this.#parts.length < PARTS_MAX;
     this.#parts = isPart ? [...this.#parts, range] : [ALL];
     // Create a new list, because an outer query may still be reading the old one.
     this.#spots = new SortedPlaces();
