@@ -374,6 +374,8 @@ describe('a report on another server', () => {
   it('says what to set if no past is kept, and refuses a report that the server lacks', async () => {
     const release = releases();
     const ann = await release(shop(1), {}, shop(1));
+    // A new server has no space yet.
+    await expect(runReport(ann, 'cents', { spaces: '*' })).rejects.toThrow('historyMs');
     await (await ann.open('shop')).mutate.put({ id: 'tea', cents: 1 }).until('committed');
     const failed = runReport(ann, 'cents', { spaces: '*' });
     await expect(failed).rejects.toMatchObject({ code: 'history-off' });

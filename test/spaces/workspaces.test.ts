@@ -101,7 +101,7 @@ test('while an invitation is open, a stranger reads nothing, and changes neither
   expect([eve.sees(), ann.sees().slice(1)]).toEqual([[['Trip'], [], []], [['ann admin'], ['cake']]]);
 });
 
-test('only managers change members, and never themselves', async () => {
+test('only managers change members, and `setRole` and `removeMember` never change their own author', async () => {
   const { ann, opened } = await founded();
   const bob = await opened('bob');
   await bob.accept(await ann.invite('member'));

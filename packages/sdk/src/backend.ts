@@ -1,5 +1,5 @@
 /**
- * What backend processes do around the data: locks, jobs, the change feed and reports.
+ * What backend processes do around the data: locks, jobs, the change feed, reports and erasure.
  * A page that imports only `coordination`, `enqueue` and the queries loads none of the rest.
  */
 export { coordination } from './features/backend/rows/coordination.js';
@@ -17,6 +17,12 @@ export type { Change, FeedCall, FeedOptions } from './features/backend/feed/feed
 export type {
   FeedChange, FeedCommit, FeedRow, FeedWrite,
 } from './features/backend/feed/change.js';
+export { deleteSpace, forgetHistory } from './features/backend/erasing/erase.js';
+export type { ServerAccess } from './features/backend/erasing/erase.js';
+export { eraseUser } from './features/backend/workspaces/erase-user.js';
+export type { EraseUserOptions } from './features/backend/workspaces/erase-user.js';
+export { maintainWorkspaces } from './features/backend/workspaces/maintain.js';
+export type { MaintainOptions } from './features/backend/workspaces/maintain.js';
 export { report } from './model/define/report.js';
 export type {
   ReportArgs, ReportContext, ReportName, ReportOptions, ReportValue,

@@ -1,9 +1,12 @@
 /** Workspaces with members, roles and invitation links: docs/workspaces.md. */
-export { acceptInvitation, createInvitation, foundWorkspace } from './features/workspaces/calls.js';
+export {
+  acceptInvitation, createInvitation, foundWorkspace, renameWorkspace,
+} from './features/workspaces/calls.js';
 export { defineWorkspaces } from './features/workspaces/machine/definition.js';
+export type { WorkspacesOptions } from './features/workspaces/machine/definition.js';
 export type {
-  MemberRow, WorkspaceRow, WorkspacesOptions,
-} from './features/workspaces/machine/definition.js';
+  FormerWorkspaceRow, MemberRow, WorkspaceRow,
+} from './features/workspaces/machine/tables.js';
 export { defineInvitations, invitationTable } from './features/workspaces/machine/invitations.js';
 export type {
   Guest, InvitationRow, InvitationsOptions,

@@ -6,6 +6,8 @@ export { createServer } from './host/create-server.js';
 export type { FilesOptions, OxbowServer, ServerOptions } from './host/server-options.js';
 export type { S3Options } from './drivers/files/s3-options.js';
 export type { EngineOptions } from './engine/postgres/operating/options.js';
+export { createDatabasePool } from './engine/postgres/sql/pool.js';
+export type { DatabaseClient, DatabasePool } from './engine/postgres/sql/pool.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';
 export type { Backend, BackendContext } from './drivers/tokens/backend-token.js';

@@ -126,8 +126,8 @@ const bugs: readonly CombinedBug[] = [
     features: ['workspaces'],
     faults: { servers: { wallJumpEveryMs: 0 } },
     file: invitations,
-    find: 'invitation.endsAt <= serverNow',
-    put: 'invitation.endsAt <= tx.now',
+    find: 'hasEnded(invitation, context)',
+    put: 'hasEnded(invitation, { ...context, serverNow: tx.now })',
   },
   {
     name: 'removed-manager-keeps-links',

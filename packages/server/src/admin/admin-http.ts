@@ -29,6 +29,8 @@ import { statusPage } from './status-page.js';
 export interface AdminOptions {
   /** The admin tokens. Without any, every request that needs one is refused. */
   tokens(): readonly string[];
+  /** The token of the app's backends. It opens only the route that erases spaces. */
+  readonly backendToken?: string | undefined;
   status(): unknown;
   doctor(): Promise<unknown>;
   /** Sends a backup of the state or its past. If it cannot send one, resolves with the reason. */
@@ -68,6 +70,7 @@ export interface FileOrders {
 }
 
 export const ADMIN_PATH = '/cluster';
+const ERASE_PATH = '/cluster/space/erase';
 const TOKEN_CHARS_MIN = 32;
 
 const ORDERS: Readonly<Record<string, Order['kind']>> = {
@@ -108,7 +111,9 @@ export function answerAdmin(
     page(response);
     return;
   }
-  const refusal = refuse(request, options.tokens());
+  const { backendToken } = options;
+  const isOpenToBackends = url.pathname === ERASE_PATH && backendToken !== undefined;
+  const refusal = refuse(request, [...options.tokens(), ...isOpenToBackends ? [backendToken] : []]);
   if (refusal !== undefined) {
     json(response, refusal.code === 'admin-disabled' ? 403 : 401, refusal);
     return;
@@ -127,6 +132,9 @@ export function answerAdmin(
       ([status, answer]) => json(response, status, answer),
       (error: unknown) => json(response, 500, failure(error)),
     );
+  } else if (url.pathname === ERASE_PATH) {
+    answerErase(request, response, url, options)
+      .catch((error: unknown) => json(response, 500, failure(error)));
   } else if (url.pathname === '/cluster/space/import') {
     answerImport(request, url.searchParams.get('name'), options.import).then(
       ([status, answer]) => json(response, status, answer),
@@ -206,6 +214,30 @@ function answerSpace(
       return json(response, 200, { ...details, leader: options.leaderOf(space) ?? null });
     }).catch((error: unknown) => json(response, 500, failure(error)));
   }
+}
+
+/**
+ * Deletes the space `?name=`, or with `&history` only its history, together with the files. The
+ * command `oxbow space delete` takes the same steps one by one, so that it can show its progress.
+ */
+async function answerErase(
+  { method }: IncomingMessage, response: ServerResponse, { searchParams }: URL,
+  options: AdminOptions,
+): Promise<void> {
+  const space = searchParams.get('name');
+  if (method !== 'POST') {
+    return json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST.' });
+  }
+  if (!isSpaceId(space)) {
+    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+  }
+  const kind = searchParams.has('history') ? 'forget-history' : 'delete-space';
+  // The rows of files go first, so that the history forgets them, too.
+  if (kind === 'forget-history') await options.files.collect(space);
+  const result = await new Promise<OrderResult>((done) =>
+    options.order({ kind, name: space }, done));
+  if (result.code === 'done') await options.files.sweep(space);
+  json(response, result.code === 'done' ? 200 : 409, result);
 }
 
 /** `piece` takes `?name=&id=&place=&piece=`. `collect` and `sweep` take the `name` of a space. */

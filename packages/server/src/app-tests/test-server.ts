@@ -1,4 +1,5 @@
 /** The real server on a temporary folder and a free port, and devices that are signed in to it. */
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +21,7 @@ export interface TestServerOptions<A extends AppDefinition>
 }
 
 export interface TestServer<A extends AppDefinition> extends Devices<A> {
-  /** With `backendToken`, for code that opens a replica of its own. */
+  /** With `backendToken`, for code that opens a replica of its own or deletes spaces. */
   readonly url: string;
   readonly backendToken: string;
   /**
@@ -51,8 +52,10 @@ export async function testServer<A extends AppDefinition>(
     throw new OxbowError('bad-argument', "Say what each user's token allows: testServer({ app, rights: (user) => ({ team: 'rw' }) }).");
   }
   const { app, limits = {}, logger = createLogger({ level: 'error' }) } = options;
+  const backendToken = randomUUID();
   const { node, url, data } = await listen({
-    app, limits, logger, auth: { authorize: (token) => authorized(options, token) },
+    app, limits, logger, adminToken: backendToken,
+    auth: { authorize: (token) => authorized(options, token === backendToken ? BACKEND : token) },
   });
   const replicas: Replica<A>[] = [];
   let closed: Promise<void> | undefined;
@@ -77,7 +80,7 @@ export async function testServer<A extends AppDefinition>(
 
   return {
     url,
-    backendToken: BACKEND,
+    backendToken,
     device: (user, given) => open(user, tokenOf(user), given),
     backend: () => open(BACKEND, BACKEND),
     settle: ({ timeoutMs = 10_000 } = {}) => settle(replicas, timeoutMs),

@@ -215,6 +215,7 @@ export class Group {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
       app, limits, guard, code, notesPartners: config.certifier?.isOfGroup,
       timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
+      history: config.history,
       neighbours: {
         actorOf: (space, evenHeld) => {
           const actor = !evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space);

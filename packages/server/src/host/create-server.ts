@@ -443,8 +443,9 @@ export class NodeServer implements OxbowServer {
   }
 
   #adminOptions(): AdminOptions {
-    const { secrets, adminToken } = this.#options;
+    const { secrets, adminToken, backendToken } = this.#options;
     return {
+      backendToken,
       tokens: () => secrets.adminTokens(adminToken === undefined) ??
         (this.#adminToken === undefined ? [] : [this.#adminToken]),
       status: () => this.#status(),

@@ -12,6 +12,8 @@ export interface HeadWatchesParts extends HeadWatchParts {
   readonly name: string;
   /** True if the app has `access`. */
   readonly hasRule: boolean;
+  /** See `HeadsNews.lacksPast`. */
+  readonly lacksPast?: boolean;
 }
 
 /** Each watch costs every leader some work for each commit. */
@@ -50,7 +52,7 @@ export class HeadWatches {
       const watch: HeadWatch = new HeadWatch(parts, {
         claims, ranges, asks: asks && this.#parts.hasRule,
         name: `${this.#parts.name} ${++this.#begun}`,
-        send: (answer) => send(id, answer),
+        send: (answer) => send(id, this.#parts.lacksPast ? { ...answer, lacksPast: true } : answer),
         ended: () => {
           own.delete(id);
           this.#all.delete(watch);

@@ -56,7 +56,8 @@ export interface ServerOptions {
   readonly auth: AuthOptions;
   /**
    * A secret of at least 32 characters for your own backends, beside `auth`. A client with this
-   * token is the user `backend`, with the right `all` to every space. Default: none.
+   * token is the user `backend`, with the right `all` to every space. The token also allows
+   * `deleteSpace` and `forgetHistory` of `@oxbow/sdk/backend`. Default: none.
    */
   readonly backendToken?: string;
   /**

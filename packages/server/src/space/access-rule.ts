@@ -8,7 +8,7 @@ import type { AppDefinition, Reader, ReadSet } from '@oxbow/sdk/model';
 import { errorMessage, isSpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { wasStopped, type AppCode } from './app-code.js';
-import type { Ask, Right } from './right.js';
+import type { Right } from './right.js';
 
 export const ACCESS_FAILED = 'access-failed';
 
@@ -69,10 +69,10 @@ export class AccessRule {
   }
 
   /** `rows`: those of the rule space. */
-  answer(rows: Reader, user: string, space: SpaceId): Answer {
+  answer(rows: Reader, user: string, space: SpaceId, mutation?: string): Answer {
     const { app, code } = this.#config;
     const ran = code.run({ what: 'access', space, user }, (dev) =>
-      observe(app, rows, (tx): unknown => app.access?.right(tx, user, space), dev));
+      observe(app, rows, (tx): unknown => app.access?.right(tx, user, space, mutation), dev));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
     }
@@ -108,7 +108,8 @@ export class Inquiry {
     this.#rowsOf = rowsOf;
   }
 
-  readonly ask: Ask = (user, space) => {
+  /** See `AccessRule.right` of the SDK for `mutation`. */
+  readonly ask = (user: string, space: SpaceId, mutation?: string): Right => {
     const ruleSpace = this.#rule.spaceOf(space);
     if (typeof ruleSpace !== 'string') return this.#failed(ruleSpace);
     const rows = this.#rowsOf(ruleSpace);
@@ -116,7 +117,7 @@ export class Inquiry {
       this.missing ??= ruleSpace;
       return 'none';
     }
-    const { right, reads } = this.#rule.answer(rows, user, space);
+    const { right, reads } = this.#rule.answer(rows, user, space, mutation);
     this.reads.push([ruleSpace, reads]);
     return typeof right === 'string' ? right : this.#failed(right);
   };

@@ -15,7 +15,7 @@ import { SPACE_DELETED } from './erasure.js';
 import type { Ledger } from './ledger.js';
 import type { Outcomes } from './outcomes.js';
 import type { Reissued } from './reissued.js';
-import { includesWrite } from './right.js';
+import { includesWrite, type Ask } from './right.js';
 import { serverContext, type Uptime } from './server-context.js';
 import type { SpaceSize } from './space-size.js';
 
@@ -49,6 +49,8 @@ export interface DeciderConfig<N> {
   readonly date?: (() => number) | undefined;
   /** See `GroupConfig.uptime`. */
   readonly uptime?: Uptime | undefined;
+  /** See `GroupConfig.history`. */
+  readonly history?: string | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours<N>;
   /** Undefined: the app has no `access`. `executed` is called after each commit. */
@@ -144,10 +146,11 @@ export class Decider<N extends Neighbour> {
     }
     const inquiry = new Inquiry(access.rule, (space) =>
       (space === this.#space ? this.#rows : this.#rowsOf(space, elsewhere)));
+    const askForGuest: Ask = (user, space) => inquiry.ask(user, space, update.name);
     const entitled: Author = {
       ...author,
       mayWrite: rightTo(this.#space, inquiry.ask) === 'rw',
-      rightTo: (space) => rightTo(space, inquiry.ask),
+      rightTo: (space) => rightTo(space, space === this.#space ? inquiry.ask : askForGuest),
     };
     let decision = this.#decideAs(update, entitled, now, elsewhere);
     const { missing, failure, reads } = inquiry;
@@ -212,6 +215,7 @@ export class Decider<N extends Neighbour> {
     const context = app.definitions.get(name)?.server && serverContext({
       space, serverNow: this.#parts.atOf(this.#config.date?.() ?? now),
       isBackend: hasAll?.(space) === true, uptime: this.#config.uptime?.(),
+      history: this.#config.history,
     }, author.payload);
     const definition = isTransact ? transactApp(app) : app;
     const run = (dev: boolean): Execution => execute(definition, this.#rows, {

@@ -9,12 +9,12 @@ export type Uptime = () => ServerContext['uptime'];
  * claims that are nested too deeply fail that rule instead of the server.
  */
 export function serverContext(
-  { space, serverNow, isBackend, uptime }: Omit<ServerContext, 'claims'>,
+  { space, serverNow, isBackend, uptime, history }: Omit<ServerContext, 'claims'>,
   payload: string | undefined,
 ): ServerContext {
   let claims: ServerContext['claims'];
   return {
-    space, serverNow, isBackend, uptime,
+    space, serverNow, isBackend, uptime, history,
     get claims() {
       if (payload === undefined) return undefined;
       // reason: the verifier has made this text from an object.

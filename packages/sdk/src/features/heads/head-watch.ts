@@ -51,6 +51,8 @@ export class HeadWatch {
   history = '';
   /** True once `heads` has all spaces of `history`. */
   isListed = false;
+  /** True if the server has said that it keeps no past for reports. */
+  lacksPast = false;
   /** Why no heads arrive now, as a code. `server-outdated` lasts until the server is updated. */
   obstacle: string | undefined;
   readonly #parts: HeadWatchParts;
@@ -156,6 +158,7 @@ export class HeadWatch {
     const reached = mark?.serial === this.#marks[0]?.serial ? this.#marks.shift() : undefined;
     this.#turn += 1;
     this.#asks = answer.asks;
+    this.lacksPast = answer.lacksPast === true;
     this.obstacle = answer.isListed ? undefined : 'not-listed';
     this.#ask();
     this.#awaitAnswer();

@@ -169,7 +169,7 @@ export function refusalOf(
 ): OxbowError | undefined {
   if (code === 'history-off') {
     return new OxbowError(
-      code, 'The server does not keep the past. Start it with `--history 30d`, and all nodes of a cluster alike.',
+      code, 'The server does not keep the past. Give `oxbow serve` the flag `--history 1h`, or `createServer` the option `limits: { historyMs: 3_600_000 }`. All nodes of a cluster need the same.',
     );
   }
   if (code === 'date-wrong') {
@@ -180,7 +180,7 @@ export function refusalOf(
   if (code !== 'history-missing' || since === undefined) return undefined;
   const from = new Date(Math.ceil(since / 1_000)).toISOString();
   return new OxbowError(
-    code, `The past of '${space}' is only known from ${from} on. Read a later moment, or keep more with \`--history\`.`,
+    code, `The past of '${space}' is only known from ${from} on. Read a later moment, or keep more with \`--history\` or \`limits.historyMs\`.`,
   );
 }
 

@@ -1,7 +1,8 @@
-/** The calls of a page that need a random value, which a mutation must not make itself. */
+/** The calls of a page that need more than one mutation, or a random value. */
 import { v4 as uuid } from 'uuid';
 import { OxbowError } from '../../protocol/index.js';
-import { invitationId, isJoinableId, workspaceId } from './machine/spaces.js';
+import { homeBatches } from './machine/homes.js';
+import { homeSpace, invitationId, isJoinableId, workspaceId } from './machine/spaces.js';
 
 /** A space of an app that has the mutation `Name`. `R` is its receipt. */
 interface SpaceWith<Name extends string, Args, R> {
@@ -29,6 +30,28 @@ export function createInvitation<Role, R>(
   const secret = uuid();
   const receipt = members.mutate.createInvitation({ id: invitationId(secret), role });
   return { code: `${members.id.slice(1, -1)}.${secret}`, receipt };
+}
+
+interface MemberList {
+  readonly member: { all(): readonly { readonly user: string }[] };
+}
+
+/** The open space `workspaceSpace(id)`. */
+type MembersSpace<R> = SpaceWith<'renameWorkspace', { name: string }, R> &
+  SpaceWith<'refreshHomes', { workspace: string; homes: string[] }, unknown> & {
+    query(fn: (tx: MemberList) => string[]): string[];
+  };
+
+/**
+ * Renames the workspace, and copies the name to the homes of the members whom this device knows.
+ * Only managers may do that. It works offline. Errors: `args-invalid`.
+ */
+export function renameWorkspace<R>(members: MembersSpace<R>, name: string): R {
+  const receipt = members.mutate.renameWorkspace({ name });
+  const workspace = members.id.slice(1, -1);
+  const allHomes = members.query((tx) => tx.member.all().map(({ user }) => homeSpace(user)));
+  for (const homes of homeBatches(allHomes)) members.mutate.refreshHomes({ workspace, homes });
+  return receipt;
 }
 
 /**

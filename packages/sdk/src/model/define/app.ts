@@ -93,7 +93,7 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   mustBeName(name, where);
   must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} is something else`);
   must(definition instanceof TableDefinition, `${where} is not made by table({…})`);
-  const { key, indexes, schema, migrate, writer } = definition;
+  const { key, indexes, schema, migrate, writer, rewind } = definition;
   mustBeField(key, `the key of ${where}`);
   mustBeRecord(indexes, `the indexes of ${where}`, modelLimits.indexesPerTableMax);
   if (schema !== undefined) mustBeSchema(schema, `the schema of ${where}`);
@@ -104,7 +104,7 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
     return [Number(to), step] as const;
   });
   return {
-    name, key, schema, writer, steps: new Map(steps),
+    name, key, schema, writer, rewind, steps: new Map(steps),
     indexes: Object.entries(indexes).map(([index, parts]) => indexOf(index, parts, where)),
   };
 }

@@ -41,6 +41,11 @@ export interface ServerContext extends MutationContext {
   readonly claims: Readonly<Record<string, unknown>> | undefined;
   /** The server's time in ms since 1970. `tx.now` is the author's. */
   readonly serverNow: number;
+  /**
+   * The id of the server's history. It changes whenever commits may have been lost, as after a
+   * restore from a backup.
+   */
+  readonly history?: string | undefined;
   /** True if the author's token has the right `all` to the home. */
   readonly isBackend: boolean;
   /**
@@ -104,8 +109,13 @@ export interface AccessRule<Tx = TxCore> {
   /**
    * A query on the space that `from` names. It must depend only on its arguments, because it runs
    * again only when a row changes that it has read. Undefined: the user has no right.
+   *
+   * If an update from another space uses `space` through `tx.in`, `mutation` is its name. So you
+   * can give a right for one mutation only.
    */
-  readonly right: (tx: Tx, user: string, space: string) => 'r' | 'w' | 'rw' | undefined;
+  readonly right: (
+    tx: Tx, user: string, space: string, mutation?: string,
+  ) => 'r' | 'w' | 'rw' | undefined;
 }
 
 export interface AppDefinition extends Shapes {

@@ -18,6 +18,7 @@ export class TableDefinition {
   readonly indexes: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema: AnySchema | undefined;
   readonly migrate: Steps;
+  readonly rewind: boolean | undefined;
   /** See `TableShape`. */
   readonly writer: string | undefined;
 
@@ -26,11 +27,20 @@ export class TableDefinition {
     this.key = options.key;
     this.indexes = options.indexes ?? {};
     this.schema = options.schema;
+    this.rewind = options.rewind;
     this.migrate = options.migrate ?? {};
   }
 }
 
-interface LooseOptions {
+interface RewindOption {
+  /**
+   * With `false`, `oxbow space rewind` leaves this table as it is. Use it for rows that must not
+   * come back, such as codes that work only once.
+   */
+  readonly rewind?: boolean;
+}
+
+interface LooseOptions extends RewindOption {
   readonly key: string;
   readonly indexes?: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema?: AnySchema;
@@ -63,7 +73,7 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
   const K extends KeyField<R>,
   const I extends IndexFields<R> = NoIndexes,
   M extends Steps = Steps,
->(options: {
+>(options: RewindOption & {
   readonly key: K;
   readonly indexes?: I;
   readonly migrate?: StepsTo<M, R>;
@@ -81,7 +91,7 @@ export function table<
   const K extends KeyField<RowOut<S>>,
   const I extends IndexFields<RowOut<S>> = NoIndexes,
   M extends Steps = Steps,
->(options: {
+>(options: RewindOption & {
   readonly schema: S;
   readonly key: K;
   readonly indexes?: I;
@@ -94,7 +104,7 @@ export function table<R extends object>(): CurriedTable<R>;
  * So the names and parts of indexes are checked when they are used (`bad-query`), not at compile
  * time, and the results of `migrate` are not checked.
  */
-export function table<R extends object>(options: {
+export function table<R extends object>(options: RewindOption & {
   readonly key: KeyField<R>;
   readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
   readonly migrate?: Steps;

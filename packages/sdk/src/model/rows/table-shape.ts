@@ -59,6 +59,8 @@ export interface TableShape {
   readonly schema: AnySchema | undefined;
   /** Only for a mirrored table: the one mutation that may write it. */
   readonly writer?: string | undefined;
+  /** False if `oxbow space rewind` must leave the table as it is. */
+  readonly rewind?: boolean | undefined;
   /**
    * The migrations of the table's rows (form.ts). The key is a version of the app. The function
    * turns a row of the version before it into a row of this version.

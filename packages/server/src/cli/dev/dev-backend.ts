@@ -15,7 +15,7 @@ import { WatchedFiles } from './watched-files.js';
 const STOP_MS_MAX = 3_000;
 
 export class DevBackend {
-  readonly token = randomUUID();
+  readonly token: string;
   readonly #file: string;
   readonly #terminal: Terminal;
   readonly #alias: Alias | undefined;
@@ -24,7 +24,8 @@ export class DevBackend {
   #running: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
   #reported: string | undefined;
 
-  constructor(file: string, terminal: Terminal, alias: Alias | undefined) {
+  constructor(file: string, terminal: Terminal, alias: Alias | undefined, token?: string) {
+    this.token = token ?? randomUUID();
     this.#file = file;
     this.#terminal = terminal;
     this.#alias = alias;

@@ -27,7 +27,8 @@ import { WatchedFiles } from './watched-files.js';
 
 /** The options of `createServer` that make sense for one server on a developer's machine. */
 export type DevServerOptions = Partial<Pick<
-  ServerOptions, 'auth' | 'origins' | 'logger' | 'peers' | 'limits' | 'adminToken' | 'auditLog'
+  ServerOptions,
+  'auth' | 'origins' | 'logger' | 'peers' | 'limits' | 'adminToken' | 'backendToken' | 'auditLog'
 >>;
 
 export interface DevSetting {
@@ -80,7 +81,8 @@ export class DevServer {
   constructor(setting: DevSetting) {
     const { options, terminal, backend, alias } = setting;
     this.#setting = setting;
-    this.#backend = backend === undefined ? undefined : new DevBackend(backend, terminal, alias);
+    this.#backend = backend === undefined
+      ? undefined : new DevBackend(backend, terminal, alias, options.backendToken);
     this.#options = {
       ...options, auth: authOf(setting), logger: options.logger ?? terminalLogger(terminal),
     };

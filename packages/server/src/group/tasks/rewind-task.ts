@@ -40,7 +40,9 @@ export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAns
       const past = yield* migrated(yield* pastRows(actor, atUs, tools), actor, tools);
       yield* tools.untilWritable(actor);
       // No update comes between these commits, because they are made in one turn.
-      const tables = [...tools.config.app.shapes.keys()].filter((name) => !COORDINATION.test(name));
+      const tables = [...tools.config.app.shapes.values()]
+        .filter(({ name, rewind }) => rewind !== false && !COORDINATION.test(name))
+        .map(({ name }) => name);
       const effects = difference(actor.rows, past, tables);
       if (!isTrial) {
         for (const piece of pieces(effects, tools.config.limits.liftCharsMax)) {
@@ -69,7 +71,7 @@ function* pastRows(
         : new OxbowError('server-busy', `The past of '${space}' cannot be read now. Try again.`);
     }
     if (found.kind === 'off') {
-      throw new OxbowError('history-off', 'The server keeps no past. Start it with --history. Until then only a backup helps.');
+      throw new OxbowError('history-off', 'The server keeps no past. Start it with --history, or with `limits.historyMs` of `createServer`. Until then only a backup helps.');
     }
     if (found.kind === 'missing') {
       throw new OxbowError('history-missing', `The server does not have '${space}' as it was then. Give a later moment, or use a backup.`);

@@ -73,6 +73,8 @@ export interface DeliveryParts {
   readonly handlers: FeedHandlers;
   readonly observer?: FeedObserver | undefined;
   readonly pattern: string;
+  /** Narrows `pattern`. Default: all spaces that fit it. */
+  readonly only?: ((space: SpaceId) => boolean) | undefined;
   readonly revision?: string | undefined;
   readonly atOnce: number;
   readonly timeoutMs: number;
@@ -192,9 +194,13 @@ export class Delivery {
 
   // What is due.
 
+  #isFollowed(space: SpaceId): boolean {
+    return !space.startsWith(FEEDS) && this.#parts.only?.(space) !== false;
+  }
+
   #isDue(space: SpaceId): boolean {
     const head = this.#watch.heads.get(space);
-    if (head === undefined || space.startsWith(FEEDS)) return false;
+    if (head === undefined || !this.#isFollowed(space)) return false;
     return head > this.#cursors.of(space) || this.#spoiled.has(space);
   }
 
@@ -281,7 +287,7 @@ export class Delivery {
     }
     // Otherwise the next holder could trust cursors of spaces that `onRestore` has removed.
     if (!cursors.isRoundSaved) return;
-    const names = [...this.#watch.heads.keys()].filter((space) => !space.startsWith(FEEDS));
+    const names = [...this.#watch.heads.keys()].filter((space) => this.#isFollowed(space));
     const goOn = (): void => {
       this.#isBeginning = false;
       this.#lookAtAll();

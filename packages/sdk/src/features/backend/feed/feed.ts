@@ -8,7 +8,9 @@ import { untilClosed } from '../backend-space.js';
 import { LEASE_MS, type Lease } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
 import type { FeedChange, FeedRow, FeedWrite } from './change.js';
-import { FEEDS, type Abort, type FeedHandlers, type FeedObserver } from './delivery.js';
+import {
+  FEEDS, type Abort, type DeliveryParts, type FeedHandlers, type FeedObserver,
+} from './delivery.js';
 import { Feeder } from './feeder.js';
 
 /** What the handler of a feed gets for the app `A`. */
@@ -70,9 +72,9 @@ export function feed<A extends AppDefinition>(
   return observedFeed(replica, options, handler, undefined);
 }
 
-/** `feed` with an observer, which is not public. */
+/** `feed` with an observer and a filter for spaces, which are not public. */
 export async function observedFeed<A extends AppDefinition>(
-  replica: Replica<A>, options: FeedOptions,
+  replica: Replica<A>, options: FeedOptions & Pick<DeliveryParts, 'only'>,
   handler: (change: Change<A>, call: FeedCall) => unknown, observer: FeedObserver | undefined,
 ): Promise<void> {
   mustBeOptions(options, USAGE);
@@ -99,7 +101,7 @@ export async function observedFeed<A extends AppDefinition>(
     await untilClosed<A, void>(own, (space, resolve, failed) => {
       const feeder = new Feeder({
         space, handlers, observer, pattern, atOnce, timeoutMs, leaseMs, label, failed,
-        revision: String(revision),
+        revision: String(revision), only: options.only,
         host: () => page.present,
       });
       stop = () => feeder.stop(resolve);

@@ -170,7 +170,10 @@ export class Reporter {
   }
 
   #onMark(round: Round, { atUs, held }: Mark): void {
-    const { heads, history } = this.#watch;
+    const { heads, history, lacksPast } = this.#watch;
+    // A task would find this out, too, but a new server has no space to send one to.
+    const refusal = lacksPast ? refusalOf('', { code: 'history-off' }) : undefined;
+    if (refusal !== undefined) return this.#finish(round, refusal);
     for (const space of this.#kept.keys()) {
       if (history !== this.#history || !heads.has(space)) this.#keep(space, undefined);
     }

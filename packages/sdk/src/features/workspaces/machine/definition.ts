@@ -3,29 +3,27 @@
  * that row gives them a right. So they call the mutation in their own home, and `access` gives
  * strangers the right `w` to the members' space while it is empty or has an invitation. The content
  * lies in other spaces, to which a stranger never has a right.
+ *
+ * Those who give up their right, by leaving or deleting, also call the mutation in their home. In
+ * the members' space they would never receive the commit.
  */
-import {
-  mutation, reject, table, type ReadTx, type Rejection, type Tx,
-} from '../../../model/index.js';
+import { mutation, reject, type ReadTx, type Rejection, type Tx } from '../../../model/index.js';
 import { fields, isName, isToken } from './fields.js';
-import { defineInvitations, invitationTable, mustBeHome } from './invitations.js';
-import { isRoleOf, mayChangeMember, memberRight, mustHaveManager, type Roles } from './roles.js';
+import { addToHome, HOMES_PER_UPDATE_MAX, removeFromHome } from './homes.js';
+import { defineInvitations, mustBeHome, revokeAllOf } from './invitations.js';
 import {
-  homeSpace, isWorkspaceId, membersSpaceOf, workspaceId, workspaceSpace,
+  isLastManager, isRoleOf, manages, mayChangeMember, memberRight, mustHaveManager, mustManage,
+  type Roles,
+} from './roles.js';
+import {
+  homeSpace, isHomeSpace, isJoinableId, isWorkspaceId, membersSpaceOf, workspaceId, workspaceOf,
+  workspaceSpace,
 } from './spaces.js';
+import { workspaceTables, type WorkspaceRow } from './tables.js';
 
-/** Stands in the members' space, and in the home of each member. */
-export interface WorkspaceRow {
-  readonly id: string;
-  readonly name: string;
-}
-
-export interface MemberRow<Role> {
-  readonly user: string;
-  /** Only for display: users choose it, and two may choose the same. */
-  readonly name: string;
-  readonly role: Role;
-}
+const ofWorkspace = fields<{ workspace: string }>({ workspace: isJoinableId });
+const areHomes = (homes: unknown): boolean =>
+  Array.isArray(homes) && homes.length <= HOMES_PER_UPDATE_MAX && homes.every(isHomeSpace);
 
 export interface WorkspacesOptions<Role extends string> {
   /** A founder gets the first role that has `manage`. */
@@ -48,11 +46,7 @@ export interface WorkspacesOptions<Role extends string> {
 export function defineWorkspaces<Role extends string>(options: WorkspacesOptions<Role>) {
   const { roles } = options;
   const founder = mustHaveManager(roles);
-  const tables = {
-    workspace: table<WorkspaceRow>()({ key: 'id' }),
-    member: table<MemberRow<Role>>()({ key: 'user' }),
-    invitation: invitationTable<Role>(),
-  };
+  const tables = workspaceTables<Role>();
   type Tables = typeof tables;
   const define = mutation<Tables>();
 
@@ -61,7 +55,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
     const members = tx.in(workspaceSpace(workspace.id)).member;
     const user = tx.user ?? '';
     if (!members.has(user)) members.put({ user, name, role });
-    tx.workspace.put(workspace);
+    addToHome(tx, workspace);
   }
 
   const invitations = defineInvitations({
@@ -69,6 +63,10 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
     join: (tx: Tx<Tables>, { workspace: id, name, role }) => {
       const workspace = tx.in(workspaceSpace(id)).workspace.get(id);
       return workspace === undefined ? reject('forbidden') : join(tx, workspace, name, role);
+    },
+    rejoin: (tx, id) => {
+      const workspace = tx.in(workspaceSpace(id)).workspace.get(id);
+      if (workspace !== undefined) addToHome(tx, workspace);
     },
   });
 
@@ -88,12 +86,27 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       },
     }),
     ...invitations.mutations,
+
+    // Managers call these in the members' space.
+
     setRole: define({
       args: fields<{ user: string; role: Role }>({ user: isToken, role: isRoleOf(roles) }),
       check: (tx, { user }) => mayChangeMember(roles, tx, user),
       apply: (tx, { user, role }) => {
         if (!tx.member.has(user)) return reject('no-such-member');
-        if (roles[role] !== 'manage') invitations.revokeAllOf(tx, user);
+        if (!manages(roles, role)) revokeAllOf(tx, user);
+        return tx.member.update(user, { role });
+      },
+    }),
+    stepDown: define({
+      args: fields<{ role: Role }>({
+        role: (role) => isRoleOf(roles)(role) && !manages(roles, role),
+      }),
+      check: (tx) => mustManage(roles, tx, tx.user),
+      apply: (tx, { role }) => {
+        const user = tx.user ?? '';
+        if (isLastManager(roles, tx.member.all(), user)) return reject('last-manager');
+        revokeAllOf(tx, user);
         return tx.member.update(user, { role });
       },
     }),
@@ -103,19 +116,97 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       check: (tx, { user }) => mayChangeMember(roles, tx, user),
       apply: (tx, { user }, { space }) => {
         tx.member.delete(user);
-        invitations.revokeAllOf(tx, user);
-        tx.in(homeSpace(user)).workspace.delete(space.slice(1, -1));
+        revokeAllOf(tx, user);
+        removeFromHome(tx.in(homeSpace(user)), space.slice(1, -1), 'removed');
+      },
+    }),
+    renameWorkspace: define({
+      args: fields<{ name: string }>({ name: isName }),
+      check: (tx) => mustManage(roles, tx, tx.user),
+      apply: (tx, { name }, { space }) => {
+        const id = space.slice(1, -1);
+        tx.workspace.put({ ...tx.workspace.get(id), id, name });
+      },
+    }),
+
+    // Users call these in their homes.
+
+    leaveWorkspace: define({
+      args: ofWorkspace,
+      spaces: ({ workspace }) => [workspaceSpace(workspace)],
+      check: mustBeHome,
+      apply: (tx, { workspace }): Rejection | void => {
+        const there = tx.in(workspaceSpace(workspace));
+        const user = tx.user ?? '';
+        if (there.member.has(user) && there.workspace.get(workspace)?.isDeleted !== true) {
+          if (isLastManager(roles, there.member.all(), user)) return reject('last-manager');
+          there.member.delete(user);
+          revokeAllOf(there, user);
+        }
+        return removeFromHome(tx, workspace, 'left');
+      },
+    }),
+    deleteWorkspace: define({
+      args: ofWorkspace,
+      spaces: ({ workspace }) => [workspaceSpace(workspace)],
+      check: mustBeHome,
+      apply: (tx, { workspace }) => removeFromHome(tx, workspace, 'left'),
+      // The device need not have the members' space, so the server decides.
+      server: {
+        authorize: (tx, { workspace }) =>
+          mustManage(roles, tx.in(workspaceSpace(workspace)), tx.user),
+        after: (tx, { workspace: id }) => {
+          // The members stay, so that the backend finds their homes.
+          const { workspace } = tx.in(workspaceSpace(id));
+          workspace.put({ id, name: workspace.get(id)?.name ?? '', isDeleted: true });
+        },
+      },
+    }),
+    dismissNotice: define({
+      args: ofWorkspace,
+      apply: (tx, { workspace: id }) => {
+        if (tx.formerWorkspace.has(id)) tx.formerWorkspace.put({ id });
+      },
+    }),
+
+    // `renameWorkspace()` and `maintainWorkspaces()` call this one.
+
+    refreshHomes: define({
+      args: fields<{ workspace: string; homes: string[] }>({
+        workspace: isJoinableId, homes: areHomes,
+      }),
+      spaces: ({ workspace, homes }) => [workspaceSpace(workspace), ...homes],
+      apply: (tx, { workspace: id, homes }) => {
+        const there = tx.in(workspaceSpace(id));
+        const workspace = there.workspace.get(id);
+        const membersHomes = new Set(there.member.all().map(({ user }) => homeSpace(user)));
+        for (const home of homes) {
+          if (workspace === undefined || workspace.isDeleted) removeFromHome(tx.in(home), id, 'deleted');
+          else if (membersHomes.has(home)) addToHome(tx.in(home), workspace);
+          else removeFromHome(tx.in(home), id, 'removed');
+        }
+      },
+      server: {
+        authorize: (tx, { workspace }, { isBackend }) =>
+          isBackend || tx.in(workspaceSpace(workspace)).member.has(tx.user ?? ''),
       },
     }),
   };
 
   const access = {
     from: membersSpaceOf,
-    right(tx: ReadTx<Tables>, user: string, space: string): 'r' | 'rw' | 'w' | undefined {
+    right(
+      tx: ReadTx<Tables>, user: string, space: string, mutationName?: string,
+    ): 'r' | 'rw' | 'w' | undefined {
+      const id = workspaceOf(membersSpaceOf(space)) ?? '';
+      const isMembersSpace = space === workspaceSpace(id);
+      // Viewers can leave, too, and so can those whose home lists a workspace by mistake.
+      if (isMembersSpace && mutationName === 'leaveWorkspace') return 'w';
+      const workspace = tx.workspace.get(id);
+      if (workspace?.isDeleted) return undefined;
       if (tx.member.has(user)) return memberRight(roles, tx, user);
-      const id = space.slice(1, -1);
-      if (!isWorkspaceId(id) || space !== workspaceSpace(id)) return undefined;
-      return tx.workspace.has(id) ? invitations.guestRight(tx, space) : 'w';
+      if (!isMembersSpace || !isWorkspaceId(id)) return undefined;
+      return workspace === undefined ? 'w' : invitations.guestRight(tx, space);
     },
   };
   return { roles, tables, mutations, access };

@@ -1,6 +1,7 @@
 /** Invitation links, for any app whose members' spaces have a table `member` with roles. */
 import {
-  mutation, reject, table, type MutationContext, type ReadTx, type Rejection, type Tx,
+  mutation, reject, table, type MutationContext, type ReadTx, type Rejection,
+  type ServerContext,
 } from '../../../model/index.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { fields, isName, isToken } from './fields.js';
@@ -16,6 +17,8 @@ export interface InvitationRow<Role> {
   readonly by: string | null;
   /** In ms since 1970, by the server's clock. */
   readonly endsAt: number;
+  /** The server's history in which it was made. Invitations of Oxbow 0.4 have none. */
+  readonly history?: string;
 }
 
 /** Somebody who has accepted a valid invitation, and is no member yet. */
@@ -34,13 +37,33 @@ export interface InvitationsOptions<Role extends string, AppTx> {
   readonly invitationDays?: number;
   /** Writes the member's rows. It runs on the server, and `tx` is that of the guest's home. */
   readonly join: (tx: AppTx, guest: Guest<Role>) => Rejection | void;
+  /** Runs instead of `join` if the guest is a member already. It can repair the guest's home. */
+  readonly rejoin?: (tx: AppTx, workspace: string) => void;
+}
+
+interface InvitationsTx {
+  readonly invitation: { all(): readonly InvitationRow<unknown>[]; delete(id: string): void };
 }
 
 const INVITATIONS_MAX = 100;
 const DAY_MS = 86_400_000;
 
-/** The app must call this table `invitation`. */
-export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id' });
+/**
+ * The app must call this table `invitation`. A rewind leaves it as it is, because used and revoked
+ * links must not work again.
+ */
+export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id', rewind: false });
+
+/** A restore ends all invitations, because nobody knows which were used after the backup. */
+function hasEnded(invitation: InvitationRow<unknown>, context: ServerContext): boolean {
+  const { serverNow, history } = context;
+  return invitation.endsAt <= serverNow || (invitation.history ?? history) !== history;
+}
+
+/** Call it when a user stops managing, who could otherwise come back with a link. */
+export function revokeAllOf(tx: InvitationsTx, user: string): void {
+  for (const { id, by } of tx.invitation.all()) if (by === user) tx.invitation.delete(id);
+}
 
 export const mustBeHome = (
   { user }: { readonly user: string | null }, _args: unknown, { space }: MutationContext,
@@ -54,7 +77,7 @@ const membersIn = (tx: object): MembersTx => tx as MembersTx;
  * that has tables of its own in place of those of `defineWorkspaces`. Errors: `bad-app`.
  */
 export function defineInvitations<Role extends string, AppTx>(
-  { roles, join, invitationDays = 7 }: InvitationsOptions<Role, AppTx>,
+  { roles, join, rejoin, invitationDays = 7 }: InvitationsOptions<Role, AppTx>,
 ) {
   mustHaveManager(roles);
   if (!(invitationDays > 0)) throw new OxbowError('bad-app', 'Give `invitationDays` above 0.');
@@ -67,10 +90,12 @@ export function defineInvitations<Role extends string, AppTx>(
       apply: (tx, { id, role }) =>
         tx.invitation.put({ id, role, by: tx.user, endsAt: tx.now + invitationDays * DAY_MS }),
       server: {
-        after: (tx, { id }, { serverNow }) => {
-          tx.invitation.update(id, { endsAt: serverNow + invitationDays * DAY_MS });
+        after: (tx, { id }, context) => {
+          const { serverNow, history } = context;
+          const endsAt = serverNow + invitationDays * DAY_MS;
+          tx.invitation.update(id, history === undefined ? { endsAt } : { endsAt, history });
           for (const old of tx.invitation.all()) {
-            if (old.endsAt <= serverNow) tx.invitation.delete(old.id);
+            if (hasEnded(old, context)) tx.invitation.delete(old.id);
           }
           return tx.invitation.scan().count() > INVITATIONS_MAX ? reject('too-many-invitations') : undefined;
         },
@@ -90,16 +115,19 @@ export function defineInvitations<Role extends string, AppTx>(
       // The guest's device cannot read the invitation, so only the server can decide.
       apply: () => undefined,
       server: {
-        after: (tx, { workspace, secret, memberName: name }, { serverNow }) => {
+        after: (tx, { workspace, secret, memberName: name }, context) => {
           const [there, user] = [tx.in(workspaceSpace(workspace)), tx.user ?? ''];
+          // reason: a transaction has all tables of the app.
+          const home = tx as AppTx;
           // A member who opens a link keeps the role, and leaves the link to its guest.
-          if (membersIn(there).member.get(user) !== undefined) return undefined;
+          if (membersIn(there).member.get(user) !== undefined) return rejoin?.(home, workspace);
           const invitation = there.invitation.get(invitationId(secret));
           // A stranger also gets `forbidden` if there is no invitation at all.
-          if (!invitation || invitation.endsAt <= serverNow) return reject('forbidden');
+          if (!invitation || hasEnded(invitation, context)) return reject('forbidden');
+          // A rewind may have taken the role from the manager who has made the link.
+          if (mustManage(roles, membersIn(there), invitation.by) !== true) return reject('forbidden');
           there.invitation.delete(invitation.id);
-          // reason: a transaction has all tables of the app.
-          return join(tx as AppTx, { workspace, user, name, role: invitation.role });
+          return join(home, { workspace, user, name, role: invitation.role });
         },
       },
     }),
@@ -110,8 +138,6 @@ export function defineInvitations<Role extends string, AppTx>(
     guestRight: (tx: Pick<ReadTx<Tables>, 'invitation'>, space: string): 'w' | undefined =>
       (space === membersSpaceOf(space) && !tx.invitation.scan().none() ? 'w' : undefined),
     /** Call it when a user stops managing, who could otherwise come back with a link. */
-    revokeAllOf(tx: Pick<Tx<Tables>, 'invitation'>, user: string): void {
-      for (const { id, by } of tx.invitation.all()) if (by === user) tx.invitation.delete(id);
-    },
+    revokeAllOf,
   };
 }

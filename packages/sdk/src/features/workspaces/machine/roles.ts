@@ -10,6 +10,17 @@ export interface MembersTx {
   readonly member: { get(user: string): { readonly role: string } | undefined };
 }
 
+export const manages = (roles: Roles, role: string | undefined): boolean =>
+  role !== undefined && Object.hasOwn(roles, role) && roles[role] === 'manage';
+
+/** True if the user manages, and nobody else among the members does. */
+export function isLastManager(
+  roles: Roles, members: readonly { readonly user: string; readonly role: string }[], user: string,
+): boolean {
+  const managers = members.filter(({ role }) => manages(roles, role));
+  return managers.length === 1 && managers[0]?.user === user;
+}
+
 function allowed(roles: Roles, tx: MembersTx, user: string | null): Roles[string] | undefined {
   const role = user === null ? undefined : tx.member.get(user)?.role;
   return role !== undefined && Object.hasOwn(roles, role) ? roles[role] : undefined;

@@ -7,10 +7,21 @@
  * | `{<id>}` | the workspace, its members and its invitations | its members |
  * | `{<id>}/<part>` | the rows of the app | its members |
  */
+import { isSpaceId } from '../../../protocol/index.js';
 import { sha256 } from '../../peers/machine/space/sha256.js';
 
-/** The space that only this user reads. */
-export const homeSpace = (user: string): string => `home/${user}`;
+/**
+ * The space that only this user reads. If the id cannot be part of a space's name, because it is
+ * long or has blanks or letters outside ASCII, the name contains its hash.
+ */
+export function homeSpace(user: string): string {
+  const plain = `home/${user}`;
+  // The server refuses ids with a `*`, so nobody can choose the hash of another id as their own.
+  return isSpaceId(plain) && !plain.includes('*') ? plain : `home/*${sha256(user)}`;
+}
+
+export const isHomeSpace = (space: unknown): boolean =>
+  isSpaceId(space) && space.startsWith('home/');
 
 /**
  * The space with the members of a workspace, or with `part` a space for its content. The braces
@@ -18,6 +29,10 @@ export const homeSpace = (user: string): string => `home/${user}`;
  */
 export const workspaceSpace = (id: string, part?: string): string =>
   (part === undefined ? `{${id}}` : `{${id}}/${part}`);
+
+/** Returns the id of the workspace if `space` has its members, and undefined for other spaces. */
+export const workspaceOf = (space: string): string | undefined =>
+  /^\{([\w-]{1,64})\}$/.exec(space)?.[1];
 
 /** The space whose rows say who may use `space`: `{a}` for `{a}/main`. */
 export const membersSpaceOf = (space: string): string => space.replace(/\/.*/, '');

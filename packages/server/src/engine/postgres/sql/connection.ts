@@ -154,6 +154,11 @@ export class Connection {
     return this.#ended === undefined;
   }
 
+  /** For programs that run their own statements (pool.ts). */
+  get client(): Client {
+    return this.#client;
+  }
+
   get isInTransaction(): boolean {
     return this.#client.getTransactionStatus() === 'T';
   }

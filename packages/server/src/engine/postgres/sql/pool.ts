@@ -1,0 +1,96 @@
+/**
+ * Connections for a program that keeps tables of its own in Oxbow's database. `pg.Pool` would read
+ * the same URL differently: it takes no TLS by default, gives `sslmode` other meanings, and knows
+ * only one host.
+ */
+import { Connection } from './connection.js';
+import { databaseError } from './failures.js';
+import { readDatabaseUrl } from './url.js';
+
+/** A client of `pg`, of which this type names what Kysely needs. */
+export interface DatabaseClient {
+  query<Row>(text: string, values?: readonly unknown[]): Promise<{
+    command: 'SELECT' | 'INSERT' | 'UPDATE' | 'DELETE' | 'MERGE'; rowCount: number; rows: Row[];
+  }>;
+  query<Cursor extends object>(cursor: Cursor): Cursor;
+  /** Gives the connection back to the pool. */
+  release(): void;
+}
+
+/** It fits the option `pool` of Kysely's `PostgresDialect`. */
+export interface DatabasePool {
+  /** Waits while all connections are in use. Errors: `database-…`. */
+  connect(): Promise<DatabaseClient>;
+  /** Closes the idle connections, and the others when they are released. */
+  end(): Promise<void>;
+}
+
+const CONNECTIONS_MAX = 4;
+const WAITING_MAX = 1_000;
+
+/**
+ * Makes a pool of up to four connections, which reach the database in the same way as `engine` of
+ * `createServer` does. It connects when it is first used. Errors: `database-url`.
+ *
+ * @example
+ * const dialect = new PostgresDialect({ pool: createDatabasePool(process.env.ENGINE) });
+ */
+export function createDatabasePool(text: string): DatabasePool {
+  const url = readDatabaseUrl(text);
+  const idle: Connection[] = [];
+  const waiting: (() => void)[] = [];
+  let freePlaces = CONNECTIONS_MAX;
+  let isEnded = false;
+
+  async function takePlace(): Promise<void> {
+    if (freePlaces > 0) freePlaces -= 1;
+    else if (waiting.length < WAITING_MAX) await new Promise<void>((go) => waiting.push(go));
+    else throw databaseError('database-busy', url, `${WAITING_MAX} requests wait for a connection`);
+  }
+
+  function givePlace(): void {
+    const next = waiting.shift();
+    if (next === undefined) freePlaces += 1;
+    else next();
+  }
+
+  async function openConnection(): Promise<Connection> {
+    if (isEnded) throw databaseError('database-away', url, 'the pool was closed');
+    let connection = idle.pop();
+    // A restart of the database has cut the idle connections.
+    while (connection?.isOpen === false) connection = idle.pop();
+    return connection ?? Connection.open(url);
+  }
+
+  function lend(connection: Connection): DatabaseClient {
+    let isReleased = false;
+    const { client } = connection;
+    return {
+      // reason: these are the overloads of `pg`, without a dependency on its types.
+      query: client.query.bind(client) as DatabaseClient['query'],
+      release() {
+        if (isReleased) return;
+        isReleased = true;
+        if (isEnded) void connection.close();
+        else idle.push(connection);
+        givePlace();
+      },
+    };
+  }
+
+  return {
+    async connect() {
+      await takePlace();
+      try {
+        return lend(await openConnection());
+      } catch (error) {
+        givePlace();
+        throw error;
+      }
+    },
+    async end() {
+      isEnded = true;
+      await Promise.all(idle.splice(0).map((connection) => connection.close()));
+    },
+  };
+}
