@@ -396,8 +396,13 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
 
   // ---- what the links and the transport ask
 
-  answered(refusal: OxbowError | undefined): void {
+  /** The app may have joined with another invitation meanwhile, and that one must stay. */
+  answered(shown: string | undefined, refusal: OxbowError | undefined): void {
     const { record } = this;
+    const asMember = (known: GroupRecord): GroupRecord => ({
+      ...known, isMember: true,
+      invitation: known.invitation === shown ? undefined : known.invitation,
+    });
     const reportFailure: Done<void> = (saved) => { if (!saved.ok) this.#fail(saved.error); };
     if (refusal === undefined) {
       // A member whose second invitation was refused is admitted all the same.
@@ -405,16 +410,17 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
       // The session pauses longer after each attempt in vain.
       this.#hurry();
       if (record?.isMember === true && record.invitation === undefined) return this.#keepUp();
-      return this.change((known) =>
-        known && { ...known, isMember: true, invitation: undefined },
-      reportFailure);
+      return this.change((known) => known && asMember(known), reportFailure);
     }
+    if (record?.invitation !== shown) return this.#keepUp();
     this.#fail(refusal);
     if (!isOfInvitation(refusal)) return;
     // A device that a primary has welcomed belongs to the group, even if it could not save that.
     const { identity } = this.#config.host.machine;
-    this.change((known) => (known && (known.isMember || identity.profile.isVerified)
-      ? { ...known, isMember: true, invitation: undefined } : undefined), reportFailure);
+    this.change((known) => {
+      if (known === undefined || known.invitation !== shown) return known;
+      return known.isMember || identity.profile.isVerified ? asMember(known) : undefined;
+    }, reportFailure);
   }
 
   get token(): string | undefined {

@@ -62,8 +62,8 @@ export interface GroupLinkOwner {
   readonly succession: LinkSuccession;
   readonly record: GroupRecord | undefined;
   readonly door: Door | undefined;
-  /** The primary has answered our `enter`. */
-  answered(refusal: OxbowError | undefined): void;
+  /** The primary has answered our `enter`, in which we showed this invitation. */
+  answered(invitation: string | undefined, refusal: OxbowError | undefined): void;
 }
 
 export interface GroupLinkOutputs {
@@ -90,6 +90,7 @@ export class GroupLink {
   #serving: Serving | undefined;
   #entered: Enter | undefined;
   #isAdmitted = false;
+  #isAnswered = false;
   #trouble: OxbowError | undefined;
   #copiedTold: number | undefined;
 
@@ -273,7 +274,10 @@ export class GroupLink {
     const serving = this.#serving;
     if (serving === undefined || !follows(record, serving.history)) return this.#leavePrimary();
     const { user, secret, invitation } = record;
-    if (this.#entered !== undefined && this.#entered.invitation === invitation) return;
+    // An answer does not name its invitation, so the next one is shown only after it.
+    const entered = this.#entered;
+    if (entered !== undefined && (entered.invitation === invitation || !this.#isAnswered)) return;
+    this.#isAnswered = false;
     this.#entered = { kind: 'enter', user, secret, invitation };
     this.say(this.#entered);
   }
@@ -288,7 +292,8 @@ export class GroupLink {
   #onAnswer(refusal: OxbowError | undefined): void {
     if (this.#serving === undefined || this.#entered === undefined) return;
     this.#isAdmitted = refusal === undefined;
-    this.#owner.answered(refusal);
+    this.#isAnswered = true;
+    this.#owner.answered(this.#entered.invitation, refusal);
   }
 
   #leavePrimary(): void {
