@@ -11,7 +11,10 @@ import type { Change, PersistOp } from '../primitives/outputs.js';
 import { otherUser, profileOp, type Profile } from '../disk/profile.js';
 
 export class Identity {
-  /** Records of a feature that must never be missing in a store that has the identity. */
+  /**
+   * Records of a feature that must never be missing in a store that has a verified identity. The
+   * list is empty while the feature has not read them.
+   */
   companions: (() => readonly PersistOp[]) | undefined;
   readonly #newId: () => string;
   readonly #userByApp: string | null | undefined;
@@ -78,7 +81,12 @@ export class Identity {
    * changes.
    */
   startOver(): void {
-    this.#become({ ...this.#profile, replica: this.#fresh() });
+    this.#moveToEmptyStore({ ...this.#profile, replica: this.#fresh() });
+  }
+
+  /** If the companions were lost with the old store, the user must be verified again. */
+  #moveToEmptyStore(profile: Profile): void {
+    this.#become(this.companions?.().length === 0 ? { ...profile, isVerified: false } : profile);
   }
 
   /**
@@ -86,8 +94,9 @@ export class Identity {
    * identity in the store. If there is none, ours will be written.
    */
   adopt(profile: Profile | undefined): void {
-    this.#isUnsaved = profile === undefined;
-    if (profile !== undefined) this.#profile = profile;
+    if (profile === undefined) return this.#moveToEmptyStore(this.#profile);
+    this.#isUnsaved = false;
+    this.#profile = profile;
   }
 
   /**
