@@ -17,6 +17,7 @@ import type { SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import { ANY_USER } from '../space/erasure.js';
 import { seatsOf, type StateSnapshot } from '../space/given-snapshot.js';
+import { sinceOnThisServer } from '../space/outcomes.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
 import { ifReadable } from '../space/stored-commits.js';
 import { withoutWorkIds } from '../space/work-ids.js';
@@ -286,7 +287,10 @@ export class SpaceFeed implements Holder {
     const ledger = state.ledger.lines(this.#replicasFor(author, theirHistory));
     const names = [...state.tables.names()]
       .filter((table) => table !== TRANSACTED_TABLE || this.#isOfGroup);
-    return baseOf(state, { history: this.#history, names, ledger }, author, this.#addressee);
+    const outcomesSince = theirHistory === this.#history
+      ? sinceOnThisServer(state.tables, state.outcomesSince) : state.outcomesSince;
+    const parts = { history: this.#history, names, ledger };
+    return baseOf({ ...state, outcomesSince }, parts, author, this.#addressee);
   }
 
   /** The replicas whose lines of the ledger the client gets with all rows. Undefined: all. */

@@ -50,6 +50,11 @@ const ROWS_MAX = 500;
 interface Coverage {
   readonly since: number;
   readonly through: number;
+  /**
+   * Set if `since` counts the commits of the group from which the space was imported. This is the
+   * number of the commit that ended the import.
+   */
+  readonly importCsn?: number;
 }
 
 interface Unseen {
@@ -130,7 +135,8 @@ export class Outcomes {
     if (settled !== undefined && settled.outcome.kind !== 'applied') {
       return settled.outcome.kind === 'rejected' ? 'refused' : 'stands';
     }
-    const wouldBeHere = id.replica === neededBy?.id.replica && this.since <= neededBy.context.csn;
+    const since = sinceOnThisServer(this.#tables, this.since);
+    const wouldBeHere = id.replica === neededBy?.id.replica && since <= neededBy.context.csn;
     return wouldBeHere ? 'stands' : 'unknown';
   }
 
@@ -227,7 +233,7 @@ export class Outcomes {
     }
     // One commit can have two rows, of which only the first was taken.
     const [next] = this.#unwritten;
-    this.#coverage = { since: this.since, through: next === undefined ? csn : next.csn - 1 };
+    this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
     this.#entries = 0;
     this.#chars = 0;
     return [...effects, coverageEffect(this.#coverage)];
@@ -267,6 +273,12 @@ export const coverageEffect = (coverage: Coverage): Effect =>
   ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
 
 function coverageIn(row: Row | undefined): Coverage | undefined {
-  const { since, through } = row ?? {};
-  return typeof since === 'number' && typeof through === 'number' ? { since, through } : undefined;
+  const { since, through, importCsn } = row ?? {};
+  if (typeof since !== 'number' || typeof through !== 'number') return undefined;
+  return { since, through, ...(typeof importCsn === 'number' && { importCsn }) };
+}
+
+/** What `since` is for a client that counts this server's commits, and not a former group's. */
+export function sinceOnThisServer(tables: Tables, since: number): number {
+  return Math.min(since, coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY))?.importCsn ?? since);
 }

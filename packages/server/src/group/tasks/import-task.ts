@@ -101,7 +101,9 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
     add(actor, [...lines, actor.commitImport(effects, now())]);
   } else if (step === 'end' && mark?.items === from) {
     const endCsn = actor.nextCsn;
-    const coverage = coverageEffect({ since: outcomesSince, through: endCsn });
+    const coverage = coverageEffect({
+      since: outcomesSince, through: endCsn, ...(outcomesSince > 0 && { importCsn: endCsn }),
+    });
     add(actor, [actor.commitImport([importEffect({ id, items: from, endCsn }), coverage], now())]);
   } else if (step !== 'check' && mark === undefined) {
     throw new OxbowError('space-deleted', `'${actor.space}' was deleted during the import.`);
