@@ -28,6 +28,11 @@ interface Line {
    * if an older version of the server wrote this line.
    */
   mark: Mark | undefined;
+  /**
+   * 0 if the replica is retired. Otherwise it is higher for one that has written later. Lines above
+   * `#sortedUpTo` wait in `#moved` for their new place among the active ones.
+   */
+  turn: number;
 }
 
 /** What the ledger notes of an update. */
@@ -52,6 +57,10 @@ export class Ledger {
   readonly #active: Lines = new Map();
   /** The same for each user. `null` stands for all users without a name. */
   readonly #activeByUser = new Map<string | null, Lines>();
+  /** Moving a line in both maps at each commit would cost 1 % of the server's time. */
+  readonly #moved: Entry[] = [];
+  #turn = 0;
+  #sortedUpTo = 0;
   readonly #bounds: LedgerBounds;
   /**
    * For each replica, the number of its last executed update, if that is not in the log of a
@@ -64,7 +73,7 @@ export class Ledger {
     this.#bounds = bounds;
     for (const line of stored) {
       const { replica, seq, user } = line;
-      this.#add(replica, { user, executed: seq, chosen: seq, mark: markOf(line) });
+      this.#add(replica, { user, executed: seq, chosen: seq, mark: markOf(line), turn: 0 });
     }
     for (const [replica, line] of newestOf(this.#lines, bounds)) this.#activate(replica, line);
   }
@@ -137,7 +146,8 @@ export class Ledger {
     invariant(seq === (line?.executed ?? 0) + 1, 'a replica\'s updates are executed in sequence');
     const mark = { seq, lamport, madeAt };
     if (line === undefined) {
-      this.#activate(replica, this.#add(replica, { user, executed: seq, chosen: 0, mark }));
+      const added = this.#add(replica, { user, executed: seq, chosen: 0, mark, turn: 0 });
+      this.#activate(replica, added);
     } else {
       line.executed = seq;
       line.mark = mark;
@@ -154,7 +164,7 @@ export class Ledger {
   skipTo({ replica, seq, user }: LedgerLine): boolean {
     const line = this.#lines.get(replica);
     const before = { executed: seq - 1, chosen: seq - 1 };
-    if (line === undefined) this.#add(replica, { ...before, user, mark: undefined });
+    if (line === undefined) this.#add(replica, { ...before, user, mark: undefined, turn: 0 });
     else if (line.executed >= seq || line.chosen < line.executed) return false;
     else Object.assign(line, before);
     return true;
@@ -182,19 +192,38 @@ export class Ledger {
   /** Makes this the replica that wrote last, and retires the oldest one if there are too many. */
   #activate(replica: ReplicaId, line: Line): void {
     if (replica === LIFTER) return;
+    if (line.turn > 0) {
+      if (line.turn <= this.#sortedUpTo) this.#moved.push([replica, line]);
+      line.turn = ++this.#turn;
+      return;
+    }
+    this.#sort();
+    line.turn = this.#sortedUpTo = ++this.#turn;
     let ofUser = this.#activeByUser.get(line.user);
     if (ofUser === undefined) this.#activeByUser.set(line.user, ofUser = new Map());
-    putLast(ofUser, replica, line);
-    putLast(this.#active, replica, line);
+    ofUser.set(replica, line);
+    this.#active.set(replica, line);
     if (ofUser.size > this.#bounds.replicasActiveMax) this.#retireFirstOf(ofUser);
     if (this.#active.size > this.#bounds.replicasPerSpaceMax) this.#retireFirstOf(this.#active);
+  }
+
+  /** Brings the active replicas into the order in which they wrote last. */
+  #sort(): void {
+    for (const [replica, line] of this.#moved.splice(0).sort(([, a], [, b]) => a.turn - b.turn)) {
+      putLast(this.#active, replica, line);
+      putLast(this.#activeByUser.get(line.user), replica, line);
+    }
+    this.#sortedUpTo = this.#turn;
   }
 
   #retireFirstOf([oldest]: Lines): void {
     if (oldest !== undefined) this.#retire(...oldest);
   }
 
-  #retire(replica: ReplicaId, { user }: Line): void {
+  #retire(replica: ReplicaId, line: Line): void {
+    const { user } = line;
+    this.#sort();
+    line.turn = 0;
     this.#active.delete(replica);
     const ofUser = this.#activeByUser.get(user);
     ofUser?.delete(replica);
@@ -214,6 +243,7 @@ export class Ledger {
   }
 
   active(): readonly ReplicaId[] {
+    this.#sort();
     return [LIFTER, ...this.#active.keys()];
   }
 
@@ -222,6 +252,7 @@ export class Ledger {
    * name get only the latter, because they may be many people.
    */
   listedTo(user: string | null): readonly ReplicaId[] {
+    this.#sort();
     const newest = [...this.#active.keys()].slice(-this.#bounds.replicasListedMax);
     const own = user === null ? undefined : this.#activeByUser.get(user);
     return [LIFTER, ...newest, ...own?.keys() ?? []];
@@ -265,9 +296,9 @@ export class LedgerCopy {
 
 type Entry = readonly [replica: ReplicaId, line: Line];
 
-function putLast(lines: Lines, replica: ReplicaId, line: Line): void {
-  lines.delete(replica);
-  lines.set(replica, line);
+function putLast(lines: Lines | undefined, replica: ReplicaId, line: Line): void {
+  lines?.delete(replica);
+  lines?.set(replica, line);
 }
 
 /**
