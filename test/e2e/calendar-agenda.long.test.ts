@@ -30,7 +30,7 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
 
     for (const person of [ann, ben]) await person.goOffline();
     await ben.at('agenda-text').press('Control+End');
-    await ben.page.keyboard.type(' We need testers.', { delay: 80 });
+    await ben.page.keyboard.type('We need testers.', { delay: 80 });
     await ben.waiting(1);
     await ben.page.reload();
     await ann.at('agenda-text').press('Control+End');
@@ -38,14 +38,14 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     await ann.goOnline();
     await ann.inSync();
     await ben.goOnline();
-    await ann.readsAgenda('h3 Goals', 'p Dates. We need testers.');
+    await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.');
     expect((await ben.isTold(2))[1]).toMatchObject({
       headline: 'Your words have lost their place in the agenda of “Launch”',
       text: 'Ann deleted the passage in which you wrote. Your words are still in the agenda.',
     });
     expect(await ben.at('notice-words').innerText()).toBe('We need testers.');
     await ben.at('notice-agenda').click();
-    await ben.readsAgenda('h3 Goals', 'p Dates. We need testers.');
+    await ben.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.');
     expect(await ben.barriers()).toEqual([]);
     await ben.at('notice-dismiss').click();
 
@@ -60,7 +60,7 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     expect(await ben.isTold(1)).toMatchObject([{ headline: 'Your words are not in the agenda of “Launch”' }]);
     await ann.page.getByLabel('Close the agenda').press('Control+z');
     await ben.at('notice-repeat').click();
-    await ann.readsAgenda('h3 Goals', 'p Dates. We need testers.', 'p Budget.');
+    await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.', 'p Budget.');
 
     await ann.at('open-search').click();
     await ann.at('search-field').fill('budget');

@@ -110,9 +110,14 @@ describe.concurrent('from the database to the devices', () => {
     await idle();
     await stop();
     context.expect(said('mirror-write-missed')).toBe('');
-    await secretly("update products set shop = '2'");
     start({ compareEveryMs: 500 });
-    await equal();
+    // The feed requests a comparison when it begins a round, and that one repairs without a report.
+    for (const shop of ['2', '1', '2', '1']) {
+      if (said('mirror-write-missed') !== '') break;
+      await secretly(`update products set shop = '${shop}'`);
+      await equal();
+      await idle();
+    }
     context.expect(said('mirror-write-missed')).toMatch(/row "1" of 'product' \(products\).*without a note/);
   });
 
