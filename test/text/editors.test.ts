@@ -139,6 +139,32 @@ describe('CodeMirror', () => {
     expect(anchors.map((anchor) => ann.text.positionOf(anchor))).toEqual([4, 7]);
   });
 
+  it.each([['deleted', ''], ['replaced', 'X']])('does not double %s words that a restored version has brought back', async (_, insert) => {
+    const [ann, bob] = await pair('one two three');
+    const [view, version] = [await bound(bob), bob.text.content()];
+    view.dispatch({ changes: { from: 4, to: 8, insert } });
+    bob.text.restore(version);
+    undo(view);
+    await settle(bob, ann);
+    expectAll([ann, bob], 'one two three');
+    expect(view.state.doc.toString()).toBe('one two three');
+  });
+
+  it('brings words back once if two people undo deletions that overlap', async () => {
+    const people = await pair('one two three four');
+    const views = [await bound(people[0]), await bound(people[1])] as const;
+    part(...people);
+    views[0].dispatch({ changes: { from: 0, to: 8 } });
+    views[1].dispatch({ changes: { from: 4, to: 14 } });
+    for (const view of views) {
+      await settle(...people);
+      undo(view);
+    }
+    await settle(...people.toReversed());
+    expectAll(people, 'one two three four');
+    expect(views.map(({ state }) => state.doc.toString())).toEqual(['one two three four', 'one two three four']);
+  });
+
   it('shows the text again if an edit fails, goes on, and is read-only for a reader', async () => {
     const [ann, bob] = await pair('one two');
     const view = await bound(bob);

@@ -21,8 +21,11 @@ const inYjs = (seed: number, isReversed: boolean): Promise<Played> =>
   played(yjsTeam(teamSizeOf(seed), isReversed), seed, isReversed)
     .catch((error: unknown) => ({ faults: [`crash: ${String(error)}`], story: [] }));
 
+/** Sessions with merges that few seeds have. */
+const RARE = [9_000_049, 9_100_100, 9_100_813];
+
 describe('a random session', () => {
-  it.each(seeds(Number(process.env.SESSIONS ?? runs(150))))('ends as its authors meant, in both orders (seed %i)', async (seed) => {
+  it.each([...seeds(Number(process.env.SESSIONS ?? runs(150))), ...RARE])('ends as its authors meant, in both orders (seed %i)', async (seed) => {
     for (const isReversed of [false, true]) {
       const { faults, story } = await played(await oxbowTeam(teamSizeOf(seed)), seed, isReversed);
       const [other = 'no fault'] = faults.length === 0 ? [] : (await inYjs(seed, isReversed)).faults;

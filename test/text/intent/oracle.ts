@@ -23,8 +23,6 @@ interface Char {
   /** The innermost node of each type around the character. Its own block is under `block`. */
   readonly boxes: Readonly<Record<string, Box | undefined>>;
   readonly marks: readonly string[];
-  /** The block before its own has no words. */
-  readonly followsEmpty: boolean;
 }
 
 type Chars = ReadonlyMap<string, Char>;
@@ -42,11 +40,9 @@ interface Round {
 
 function charsOf(doc: Node): Chars {
   const chars = new Map<string, Char>();
-  let [last, followsEmpty]: [Node | undefined, boolean] = [undefined, false];
   const visit = (node: Node, boxes: Char['boxes'], all: readonly Box[]): void => {
-    if (node.isTextblock) [last, followsEmpty] = [node, last?.content.size === 0];
     for (const char of node.text ?? '') {
-      chars.set(char, { boxes, followsEmpty, marks: node.marks.map((mark) => JSON.stringify(mark)) });
+      chars.set(char, { boxes, marks: node.marks.map((mark) => JSON.stringify(mark)) });
       for (const box of all) box.chars.push(char);
     }
     const box = { node, chars: [] };
@@ -102,7 +98,9 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       const wereTogether = (one: string): boolean => author.earlier.every((chars) => !chars.has(char) || !chars.has(one) || areTogether(chars, 'block', char, one));
       const isClear = neighbours.length > 0 && neighbours.every((one) => merged.has(one) && wereTogether(one))
         && (neighbours.length === 2 || !others.some(({ chars }) => hasSplitThere(chars, base, { left, right, own })));
-      if (isClear && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
+      const isJoinCrossed = left === undefined && right !== undefined && author.earlier.some((chars) => hasJoined(chars, base))
+        && others.some(({ chars }) => hasNewBlockBefore(chars, base, right));
+      if (isClear && !isJoinCrossed && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
 
       // The words of a block that others have deleted do not run into the words of another block.
       const known = new Set(neighbours.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));
@@ -112,6 +110,13 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       if (stranger !== undefined && !isJoined && !isOpenToJoins) yield `place: ${char} has joined the block of ${stranger}`;
     }
   }
+}
+
+/** True if the block before that of `char` ends with new words. */
+function hasNewBlockBefore(chars: Chars, base: Chars, char: string): boolean {
+  const all = [...chars.keys()];
+  const before = all[all.indexOf(chars.get(char)?.boxes['block']?.chars[0] ?? char) - 1];
+  return before !== undefined && !base.has(before);
 }
 
 /** True if words of `base` have come into another block than their own. */
@@ -165,10 +170,10 @@ function* attributes(round: Round): Generator<string> {
       const mayHaveMoved = ({ chars, hasRemoved }: Author): boolean =>
         hasRemoved && (valueIn(chars) !== valueIn(base) || chars.get(char)?.boxes[kind]?.chars[0] !== char);
       if (kind === 'block' && authors.some(mayHaveMoved)) continue;
-      // A node without words cannot be recognized, but an author can join this one to it.
-      const hasJoinedEmpty = ({ chars, hasRemoved }: Author): boolean =>
-        hasRemoved && chars.get(char)?.boxes[kind]?.node.firstChild?.textContent.includes(char) === false;
-      if (kind === 'task' && base.get(char)?.followsEmpty === true && authors.some(hasJoinedEmpty)) continue;
+      // A task that an author has joined to the one before is gone. If nobody else knew any words of
+      // that one, it looks like the same task here, except that the words have left its first block.
+      const isInFirstBlock = (chars: Chars): boolean => chars.get(char)?.boxes[kind]?.node.firstChild?.textContent.includes(char) === true;
+      if (kind === 'task' && authors.some(({ chars, hasRemoved }) => hasRemoved && !isInFirstBlock(chars))) continue;
       if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }

@@ -2,7 +2,7 @@
  * A random session of two or three people on one page. In each round they work near the same place
  * without seeing each other, and then sync. A seed gives the same choices with each library.
  */
-import type { Node } from 'prosemirror-model';
+import { Fragment, type Node } from 'prosemirror-model';
 import { TextSelection } from 'prosemirror-state';
 import { cellAround } from 'prosemirror-tables';
 import type { EditorView } from 'prosemirror-view';
@@ -110,9 +110,9 @@ function select(view: EditorView, random: Random, focus: number, isRange: boolea
 function* faultsOfState({ views, stored }: Team, doc: Node): Generator<string> {
   doc.check();
   if (!views.every(({ editable }) => editable)) yield 'state: an editor is read-only';
-  if (!views.every(({ state }) => state.doc.eq(doc))) yield 'state: the editors differ';
+  if (!views.every(({ state }) => areEqual(state.doc, doc))) yield 'state: the editors differ';
   const { doc: read = doc, rows = [], errors = [] } = stored?.() ?? {};
-  if (!read.eq(doc)) yield `state: the rows have ${JSON.stringify(sketch(read))}`;
+  if (!areEqual(read, doc)) yield `state: the rows have ${JSON.stringify(sketch(read))}`;
   for (const error of errors) yield `state: ${error instanceof Error ? error.stack : JSON.stringify(error)}`;
   for (const { parts, marks } of rows) {
     const text = parts.filter((part) => typeof part === 'string').join('');
@@ -126,4 +126,12 @@ export function sketch(node: Node): string {
   if (node.isText) return `${node.text}${node.marks.map(({ type, attrs }) => `~${type.name}${Object.values(attrs).join()}`).join('')}`;
   const attrs = Object.entries(node.attrs).filter(([name, value]) => value !== node.type.spec.attrs?.[name]?.default);
   return `${node.type.name.replace('table_', '')}${attrs.map(([, value]) => `:${value}`).join('')}(${node.children.map(sketch).join(' ')})`;
+}
+
+/** ProseMirror keeps overlapping marks of one type in the order in which they came, which means nothing. */
+const areEqual = (a: Node, b: Node): boolean => a.eq(b) || withSortedMarks(a).eq(withSortedMarks(b));
+
+function withSortedMarks(node: Node): Node {
+  const marks = node.marks.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)));
+  return (node.isText ? node : node.copy(Fragment.fromArray(node.children.map(withSortedMarks)))).mark(marks);
 }

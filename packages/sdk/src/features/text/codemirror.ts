@@ -85,7 +85,7 @@ export function codeMirrorText(text: SharedText): Extension {
       if (this.#isInStep && !this.isComposing()) this.#show([]);
     }
 
-    /** Returns false if the text has not taken the changes. */
+    /** Returns false unless the text has taken the changes as they are. */
     #write(transaction: Transaction): boolean {
       const changes: TextChange[] = [];
       transaction.changes.iterChanges((...[from, to, , , insert]) => {
@@ -94,7 +94,7 @@ export function codeMirrorText(text: SharedText): Extension {
       const isUndo = transaction.isUserEvent('undo') || transaction.isUserEvent('redo');
       try {
         text.replace(changes, { binding: this, isUndo });
-        return true;
+        return text.editor.shown.length === transaction.newDoc.length;
       } catch (error) {
         text.report(error);
         return false;

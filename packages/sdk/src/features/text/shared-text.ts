@@ -227,14 +227,21 @@ export class SharedText {
 
   /** Edits plain text. @internal */
   replace(changes: readonly TextChange[], author: Author = {}): void {
-    this.edit(() => {
-      let shift = 0;
+    const { editor } = this;
+    const write = (): void => {
+      const { length } = editor.shown;
       for (const { from, to, insert } of changes) {
+        const shift = editor.shown.length - length;
         const [at, piece] = [from + shift, insert.replaceAll('\r', '\n')];
-        this.editor.delete(at, to + shift);
-        if (piece !== '' && !this.editor.undelete(at, [{ piece }])) this.editor.insert(at, piece, INHERITED);
-        shift += insert.length - (to - from);
+        editor.delete(at, to + shift);
+        if (piece === '' || editor.undelete(at, [{ piece }]) || editor.undeleteRest(at, piece)) continue;
+        editor.insert(at, piece, INHERITED);
       }
+    };
+    this.edit(() => {
+      // An undo adds less than its editor expects if some of its words are back already.
+      if (author.isUndo === true) return editor.compared(write);
+      write();
       return { changes, touched: changes };
     }, author);
   }

@@ -115,7 +115,7 @@ function missingIn(rows: TextRows, op: Operation): CharId | undefined {
 function format(rows: TextRows, op: Format): void {
   const end = offsetOf(op.id) + op.count;
   eachRow(rows, op.id, op.count, (row, from, to) => {
-    const marks = changed(row.marks, op.marks);
+    const marks = changedMarks(row.marks, op.marks);
     if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
     const [left] = split(rows, row, to);
     const [, middle = left] = split(rows, left, from);
@@ -127,7 +127,7 @@ function format(rows: TextRows, op: Format): void {
       if (isMarker(between.parts[0])) break;
       const followed = Object.entries(op.marks)
         .filter(([name]) => sameValue(between.marks?.[name], row.marks?.[name]));
-      const own = changed(between.marks, Object.fromEntries(followed));
+      const own = changedMarks(between.marks, Object.fromEntries(followed));
       if (shownIn(between) > 0) rows.put(rowOf(between.id, between.parts, between.next, own));
     }
   });
@@ -148,7 +148,7 @@ function revive(rows: TextRows, { id, revive: content, marks, block }: Revive): 
       const [left] = split(rows, row, to);
       const [, middle = left] = split(rows, left, from);
       const part = typeof piece === 'string' ? piece.slice(from - start, to - start) : piece;
-      const own = isMarker(part) ? undefined : changed(undefined, marks);
+      const own = isMarker(part) ? undefined : changedMarks(undefined, marks);
       rows.put(rowOf(middle.id, [part], middle.next, own));
     });
   }
@@ -188,9 +188,9 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
  * that they get a new mark only inside of it. So a link does not grow beyond its last word.
  */
 function marksBehind(rows: TextRows, left: TextRow, { marks, wants }: Insert): Marks | undefined {
-  const inherited = changed(left.marks, marks);
+  const inherited = changedMarks(left.marks, marks);
   if (wants === undefined) return inherited;
-  if (shownIn(left) === 0) return changed(undefined, wants);
+  if (shownIn(left) === 0) return changedMarks(undefined, wants);
   const added = Object.keys(inherited ?? {}).filter((name) => !Object.hasOwn(wants, name));
   if (added.length === 0) return inherited;
   let right: Marks | undefined;
@@ -199,7 +199,7 @@ function marksBehind(rows: TextRows, left: TextRow, { marks, wants }: Insert): M
     if (shownIn(row) > 0) break;
   }
   const ended = added.filter((name) => !sameValue(right?.[name], inherited?.[name]));
-  return changed(inherited, Object.fromEntries(ended.map((name) => [name, null])));
+  return changedMarks(inherited, Object.fromEntries(ended.map((name) => [name, null])));
 }
 
 /** The row that ends with `after`. It is split off if that character lies within a row. */
@@ -236,7 +236,9 @@ function split(rows: TextRows, row: TextRow, offset: number): [left: TextRow, ri
 }
 
 /** Undefined if no mark is left. */
-function changed(marks: Marks | undefined, change: MarksChange | undefined): Marks | undefined {
+export function changedMarks(
+  marks: Marks | undefined, change: MarksChange | undefined,
+): Marks | undefined {
   if (change === undefined) return marks;
   const left = Object.entries({ ...marks, ...change })
     .filter((mark): mark is [string, Attrs] => mark[1] !== null);

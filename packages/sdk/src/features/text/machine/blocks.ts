@@ -114,12 +114,15 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
-  takeOpeningBack(rows, row, marker);
-  rows.put(rowOf(row.id, [marker], row.next, undefined));
+  const opener = takeOpeningBack(rows, row, marker);
+  // The block may have come to open more nodes than its author knew.
+  const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
+  const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
+  rows.put(rowOf(row.id, [revived], row.next, undefined));
 }
 
-/** Returns the ancestors that the heir has opened. It must still be the next block. */
-function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): readonly NodeSpec[] {
+/** Returns `marker` with the nodes that the heir has opened, if that is still the next block. */
+function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): BlockMarker {
   const { id, keep = 0 } = row.remains?.heir ?? {};
   for (const heir of id === undefined ? [] : rowsBehind(rows, row)) {
     const [next] = heir.parts;
@@ -127,9 +130,10 @@ function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): rea
     if (heir.id !== rows.prefix + id) break;
     if (next.keep >= keep || sharedTypes(marker, next) < keep) break;
     rows.put({ ...heir, parts: [{ ...next, keep }] });
-    return next.block.slice(0, keep);
+    const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
+    return { block, keep: Math.min(marker.keep, next.keep) };
   }
-  return [];
+  return marker;
 }
 
 /** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
@@ -138,9 +142,7 @@ export function reopenBlock(rows: TextRows, id: CharId): void {
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
   const { marker, isInPlace } = row.remains;
   if (!isInPlace) return rows.put({ ...row, parts: [marker] });
-  const opened = takeOpeningBack(rows, row, marker);
-  const block = [...opened, ...marker.block.slice(opened.length)];
-  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
+  rows.put(rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
 }
 
 /**

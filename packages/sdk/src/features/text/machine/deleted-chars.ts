@@ -3,6 +3,8 @@
  * them would leave all anchors behind, such as those of a comment. The rows keep nothing of deleted
  * characters, so this memory is the only way to recognize them.
  */
+import { changedMarks, marksChange } from './apply.js';
+import { mergeAtoms } from './blocks.js';
 import { bunchOf, idAt, isMarker, offsetOf, sizeOf } from './rows.js';
 import type { CharId, Marks, Piece, Run } from './rows.js';
 import type { Span } from './shown-text.js';
@@ -17,7 +19,10 @@ export interface Sides {
 }
 
 export interface Deleted {
+  /** As the editor has shown it. */
   readonly piece: Piece;
+  /** Set if the rows had more than the editor's schema could show. */
+  readonly hidden?: { readonly stored: Run; readonly shown: Run };
   /** A later edit has a higher number. */
   readonly turn: number;
   readonly sides: Sides;
@@ -34,6 +39,8 @@ export interface Found {
 export class DeletedChars {
   /** The oldest first. */
   readonly #chars = new Map<CharId, Deleted>();
+  /** The deletions that an undo of this editor has taken back. */
+  readonly #undone = new WeakSet<Deleted>();
   #turn = 0;
 
   /** The number of the present edit, or of the last one. */
@@ -67,6 +74,35 @@ export class DeletedChars {
     for (const id of [...this.#chars.keys()].slice(0, -CHARS_MAX / 2)) this.#chars.delete(id);
   }
 
+  /** The spans were just deleted by an editor that showed these runs, one for each character. */
+  noteShown(spans: readonly Span[], runs: readonly Run[]): void {
+    const shownRuns = runs.values();
+    for (const { node, offset, piece, marks } of spans) {
+      for (let at = 0; at < sizeOf(piece); at++) {
+        const id = idAt(bunchOf(node.id), offset + at);
+        const [deleted, shown] = [this.#chars.get(id), shownRuns.next().value];
+        if (deleted === undefined || shown === undefined) continue;
+        const stored = { piece: deleted.piece, marks };
+        this.#chars.set(id, { ...deleted, piece: shown.piece, hidden: { stored, shown } });
+      }
+    }
+  }
+
+  noteUndone(ids: Iterable<CharId>): void {
+    for (const id of ids) {
+      const deleted = this.#chars.get(id);
+      if (deleted !== undefined) this.#undone.add(deleted);
+    }
+  }
+
+  /** The edits that have deleted these characters, unless an undo has taken that back. */
+  turnsOf(ids: readonly CharId[]): Set<number> {
+    return new Set(ids.flatMap((id) => {
+      const deleted = this.#chars.get(id);
+      return deleted === undefined || this.#undone.has(deleted) ? [] : deleted.turn;
+    }));
+  }
+
   /**
    * The runs with the ids that they had. `ids` are all deleted characters of one place, and an undo
    * brings back those that went last before the present edit. Undefined if these had other content.
@@ -91,11 +127,24 @@ export class DeletedChars {
           id = wanted.next().value;
         }
         if (id === undefined) return undefined;
-        found.push({ id, piece, marks });
+        found.push(withHidden({ id, piece, marks }, this.#chars.get(id)));
       }
     }
     return joinRuns(found);
   }
+}
+
+/** Adds to a character that comes back what the editor could not show of it. */
+export function withHidden(char: Found, deleted: Deleted | undefined): Found {
+  if (deleted?.hidden === undefined) return char;
+  const { stored, shown } = deleted.hidden;
+  const [was, set, now] = [shown.piece, char.piece, stored.piece];
+  const areAtoms = typeof was === 'object' && typeof set === 'object' && typeof now === 'object';
+  return {
+    id: char.id,
+    piece: areAtoms ? mergeAtoms(was, set, now) : now,
+    marks: changedMarks(stored.marks, marksChange(shown.marks, char.marks)),
+  };
 }
 
 /** Joins letters that have consecutive ids and the same marks. */

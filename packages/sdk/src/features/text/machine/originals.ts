@@ -5,7 +5,7 @@
  * copies are exchanged for the originals, which exist only once.
  */
 import type { TextRange } from './changes.js';
-import { charOf, isAlike, joinRuns, type Deleted, type Found } from './deleted-chars.js';
+import { charOf, isAlike, joinRuns, withHidden, type Deleted, type Found } from './deleted-chars.js';
 import { bunchOf, idAt, isMarker, offsetOf, sizeOf } from './rows.js';
 import type { CharId, Piece, TextRow } from './rows.js';
 import type { ShownText } from './shown-text.js';
@@ -53,12 +53,13 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
   const blockCount = copies.length - letters.length;
   const hasBlocks = wanted.filter(({ deletion }) => isMarker(deletion.piece)).length >= blockCount;
   let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
-  const originals = wanted.flatMap(({ char, deletion: { piece } }): Found | [] => {
-    if (isMarker(piece)) return blocksLeft-- > 0 ? { id: char.id, piece } : [];
+  const originals = wanted.flatMap(({ char: { id }, deletion }): Found | [] => {
+    const { piece } = deletion;
+    if (isMarker(piece)) return blocksLeft-- > 0 ? withHidden({ id, piece }, deletion) : [];
     const copy = letters[next];
     if (copy?.piece === undefined || !isAlike(piece, copy.piece)) return [];
     next++;
-    return { id: char.id, piece: copy.piece, marks: copy.row.marks };
+    return withHidden({ id, piece: copy.piece, marks: copy.row.marks }, deletion);
   });
   if (next < letters.length) return undefined;
   const ranges = rangesOf(hasBlocks ? copies : letters);
@@ -90,6 +91,15 @@ function charsOf(shown: ShownText): Char[] {
     }
   }
   return chars;
+}
+
+/** The ids of all characters between two positions, and of those among them that are visible. */
+export function idsBetween(
+  shown: ShownText, { from, to }: TextRange,
+): { readonly all: CharId[]; readonly visible: CharId[] } {
+  const chars = charsOf(shown).filter(({ position }) => from <= position && position <= to);
+  const visible = chars.filter(({ piece, position }) => piece !== undefined && position < to);
+  return { all: chars.map(({ id }) => id), visible: visible.map(({ id }) => id) };
 }
 
 function rangesOf(chars: readonly Char[]): TextRange[] {

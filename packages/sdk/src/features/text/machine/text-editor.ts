@@ -9,9 +9,9 @@ import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
 import { changesBetween, type TextUpdate } from './changes.js';
-import { DeletedChars, type Sides } from './deleted-chars.js';
+import { DeletedChars, type Found, type Sides } from './deleted-chars.js';
 import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
-import type { Undo } from './originals.js';
+import { idsBetween, type Undo } from './originals.js';
 import type { RowNode } from './row-tree.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
@@ -176,11 +176,36 @@ export class TextEditor<R> {
     const ids = this.shown.deletedAt(at);
     const found = undo.turns.size === 0 ? this.#deleted.find(ids, runs)
       : this.#deleted.findAmong(ids.filter((id) => this.#deleted.deletedIn(undo.turns, id)), runs);
+    return this.#bringBack(found, undo.revived);
+  }
+
+  /**
+   * The same for words of a plain text that are back already, wholly or in part, because of another
+   * person's undo or a restored version. Only the missing ones are added.
+   */
+  undeleteRest(at: number, words: string): boolean {
+    if (this.#undo === undefined) return false;
+    const around = { from: at - words.length, to: at + words.length };
+    const { all, visible } = idsBetween(this.shown, around);
+    const turns = this.#deleted.turnsOf(visible);
+    const ids = all.filter((id) => this.#deleted.deletedIn(turns, id));
+    return this.#bringBack(this.#deleted.findAmong(ids, [{ piece: words }]), this.#undo.revived);
+  }
+
+  #bringBack(found: readonly Found[] | undefined, revived: Set<CharId>): boolean {
+    const ids = new Set<CharId>();
     for (const { id, piece, marks } of found ?? []) {
       this.revive(id, piece, marks);
-      addIds(undo.revived, id, piece);
+      addIds(ids, id, piece);
     }
+    for (const id of ids) revived.add(id);
+    this.#deleted.noteUndone(ids);
     return found !== undefined;
+  }
+
+  /** See `DeletedChars.noteShown`. */
+  noteShown(spans: readonly Span[], runs: readonly Run[]): void {
+    this.#deleted.noteShown(spans, runs);
   }
 
   /** Gives deleted characters of one bunch their content again. */
@@ -209,7 +234,7 @@ export class TextEditor<R> {
   insertBlock(at: number, marker: BlockMarker, shares: number): void {
     const [next] = this.shown.spans(at, at + 1);
     if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
-    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined, this.#lineUpTo(at, next));
+    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined, this.#lineUpTo(at));
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
@@ -358,14 +383,15 @@ export class TextEditor<R> {
     return first === undefined || isMarker(first.piece) ? undefined : { before: idOf(first) };
   }
 
-  /** Names the marker of the block, if that began with `next` until this editor typed there. */
-  #lineUpTo(at: number, next: Span): Pick<Insert, 'line'> {
+  /** Names the marker of the block, if this editor has typed all that stands before `at` in it. */
+  #lineUpTo(at: number): Pick<Insert, 'line'> {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     let isTypedInFront = false;
     for (let node = left?.node; node !== undefined; node = node.previous) {
       const [was] = node.row.parts;
       if (isMarker(was)) return isTypedInFront ? { line: { id: node.id, was } } : {};
-      isTypedInFront ||= this.#oldStarts.get(bunchOf(node.id)) === idOf(next);
+      const oldStart = this.#oldStarts.get(bunchOf(node.id));
+      isTypedInFront ||= oldStart !== undefined && (this.shown.positionOf(oldStart, 0) ?? 0) >= at;
     }
     return {};
   }

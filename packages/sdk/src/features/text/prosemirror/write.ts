@@ -7,10 +7,12 @@ import { mergeAtoms, sharedTypes } from '../machine/blocks.js';
 import type { TextChange, TextRange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
 import type { Exchange } from '../machine/originals.js';
-import { isHighSurrogate, isMarker, plainOf, type Atom, type BlockMarker } from '../machine/rows.js';
+import { isHighSurrogate, isMarker, plainOf } from '../machine/rows.js';
+import type { Atom, BlockMarker, NodeSpec } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
 import { build } from './build.js';
 import { pairByDiff } from './diff.js';
+import { readable } from './read.js';
 import {
   areAlike, countBefore, eachGap, followContent, isCell, isShownAs, pairBuilt, specOf, tokensOf,
   tokensOfSpans, TOP,
@@ -142,11 +144,15 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
     // Adding or deleting blocks may change the marker behind them, so it is read first.
     const stored = typeof is?.piece === 'string' ? undefined : atomAt(editor, at + start + to - from);
     const wanted = stored && typeof was?.piece === 'object' && typeof is?.piece === 'object'
-      ? mergeAtoms(was.piece, is.piece, stored) : stored;
+      ? mergeAtoms(was.piece, is.piece, withoutFormer(stored, was.piece, is.piece, schema))
+      : stored;
     if (from < to || start < end) {
       endFormat();
       const added = fresh.slice(start, end);
-      remove(editor, { from: at + start, to: at + start + to - from }, schema);
+      const range = { from: at + start, to: at + start + to - from };
+      const removed = editor.shown.spans(range.from, range.to);
+      remove(editor, range, schema);
+      if (!readable(removed, schema).isKnown) editor.noteShown(removed, old.slice(from, to));
       if (isRepair && start < end) mendKeep(editor, at + start);
       insert(editor, at + start, added, isMarker(wanted) ? wanted.keep : 0);
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
@@ -161,6 +167,21 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
   });
   endFormat();
   return { changes, touched: [{ from: at, to: at + old.length }] };
+}
+
+/**
+ * After a merge, a block may have an attribute of its former type, which editors do not show. It
+ * must not appear when the user gives the block that type again.
+ */
+function withoutFormer(stored: Atom, was: Atom, is: Atom, schema: Schema): Atom {
+  if (!isMarker(stored) || !isMarker(was) || !isMarker(is)) return stored;
+  const [own, old, now] = [stored, was, is].map(({ block }) => block.at(-1));
+  if (own?.attrs === undefined || old?.type === now?.type) return stored;
+  const has = (node: NodeSpec | undefined, name: string): boolean =>
+    Object.hasOwn(schema.nodes[node?.type ?? '']?.spec.attrs ?? {}, name);
+  const attrs = Object.entries(own.attrs).filter(([name]) => has(old, name) || !has(now, name));
+  const node = { type: own.type, ...(attrs.length > 0 && { attrs: Object.fromEntries(attrs) }) };
+  return { ...stored, block: [...stored.block.slice(0, -1), node] };
 }
 
 /**
