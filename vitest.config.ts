@@ -44,7 +44,7 @@ const SHARING_FOLDERS = [
   'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src', 'packages/examples/inspections/src',
   ...[
     'backends', 'bench', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
-    'released', 'reports', 'spaces', 'text',
+    'queries', 'released', 'reports', 'spaces', 'text',
   ].map((name) => `test/${name}`),
 ];
 const NEEDS_OWN_PROCESS = new RegExp([

@@ -27,6 +27,8 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/watch': 'the rows that have changed',
   '@oxbow/sdk/search': 'ranked full-text search',
   '@oxbow/sdk/order': 'lists that users reorder',
+  '@oxbow/sdk/queries': 'queries that also read spaces that are not open',
+  '@oxbow/sdk/queries/react': 'a React hook for such a query',
   '@oxbow/sdk/undo': 'an undo stack with redo',
   '@oxbow/sdk/text': 'text that several people edit',
   '@oxbow/sdk/text/react': 'a React hook that opens such a text',

@@ -63,7 +63,7 @@ const bugs: readonly ListedBug[] = [
     breaks: 'a mark comes after all earlier heads',
     faults: { ...BUSY, mutateEveryMs: 1_000, servers: { ...BUSY.servers, eraseEveryMs: 1_000 } },
     file: `${server}/group/group.ts`,
-    find: '    this.heads.changedInStore(space);\n',
+    find: '    this.#changedInStore(space);\n',
     put: '',
   },
   {

@@ -7,7 +7,8 @@ import type { Session } from './links/session.js';
 import type { Extension, ReplicaMachine } from './machine.js';
 import type { LinkId } from './primitives/outputs.js';
 
-export type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'syncLinks' | 'out'>;
+export type Machine =
+  Pick<ReplicaMachine, 'extensions' | 'sessions' | 'syncLinks' | 'out' | 'now'>;
 
 /** Why there is no answer. */
 export interface Unanswered {
@@ -18,6 +19,8 @@ export interface QuestionKind<Answer> {
   readonly answeredBy: FrameKind;
   readonly decode: (frame: string) => readonly [id: number, answer: Answer];
   readonly isKnownTo: (session: Session) => boolean;
+  /** True if flow control counts the answers. */
+  readonly isCounted?: boolean;
 }
 
 const NOT_CONNECTED = { code: 'not-connected' };
@@ -70,7 +73,11 @@ export class OpenQuestions<Answer> implements Extension {
   }
 
   #onAnswer(link: LinkId, text: string): boolean {
-    if (this.#machine.sessions.byLink(link) === undefined) return false;
+    const { sessions, syncLinks, now } = this.#machine;
+    const session = sessions.byLink(link);
+    if (session === undefined) return false;
+    const ack = this.#kind.isCounted && syncLinks.get(link)?.window.onReceived(text.length, now);
+    if (ack) session.send(ack);
     const [id, answer] = this.#kind.decode(text);
     const question = this.#open.get(id);
     if (question?.link === link) question.answered(answer);

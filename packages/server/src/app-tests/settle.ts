@@ -1,7 +1,8 @@
 /**
  * Waits until devices agree with their server. An empty queue does not prove that: a commit may be
  * on its way to a reader, and so may the news that a right has begun or ended. So each device also
- * makes a linearizable read of each open space, until a round has changed nothing.
+ * makes a linearizable read of each open space, and asks its live queries anew, until a round has
+ * changed nothing.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } from '@oxbow/sdk';
@@ -11,13 +12,28 @@ const POLL_MS = 2;
 
 /** The part of the SDK's `Inspection` that tells which spaces are in memory. */
 interface Host {
-  readonly machine: { readonly spaces: ReadonlyMap<string, unknown> };
+  readonly machine: {
+    readonly spaces: ReadonlyMap<string, unknown>;
+    readonly extensions: readonly { readonly liveQueries?: readonly LiveQuery[] }[];
+  };
   facts(space: string): Pick<SpaceHealth, 'csn' | 'pending' | 'stalled'> | undefined;
+}
+
+/** The part of the SDK's `LiveInsides` that tells whether a named query has its answers. */
+interface LiveQuery {
+  readonly name: string;
+  readonly parts: readonly {
+    readonly space: string; readonly isAwaited: boolean; readonly stall?: Stall;
+  }[];
+  askAgain(): void;
 }
 
 const hostOf = (replica: object): Host =>
   // reason: api/inspection.ts of the SDK defines this symbol, and what a replica has under it.
   (Reflect.get(replica, Symbol.for('@oxbow/sdk inspection')) as { host: Host }).host;
+
+const queriesOf = (replica: object): LiveQuery[] =>
+  hostOf(replica).machine.extensions.flatMap(({ liveQueries = [] }) => liveQueries);
 
 const lacksRight = (stall: Stall | undefined): boolean =>
   stall?.code === 'forbidden' || stall?.code === 'access-ended';
@@ -55,6 +71,12 @@ function describe<A extends AppDefinition>(replica: Replica<A>): string[] {
     const reason = stalled === undefined ? '' : `, ${stalled.code}: ${stalled.message}`;
     return `${replica.user} in '${name}': ${csn} commits, ${pending} updates wait${reason}`;
   });
+  for (const { name, parts } of queriesOf(replica)) {
+    for (const { space, isAwaited, stall } of parts) {
+      const reason = stall === undefined ? '' : `, ${stall.code}: ${stall.message}`;
+      lines.push(`${replica.user} in '${space}': the query '${name}' ${isAwaited ? 'waits' : 'is answered'}${reason}`);
+    }
+  }
   const files = replica.health.files?.unsynced ?? 0;
   return files === 0 ? lines : [...lines, `${replica.user}: ${files} files wait`];
 }
@@ -70,6 +92,9 @@ async function catchUp<A extends AppDefinition>(
       space.close();
     }
   }));
+  for (const query of queriesOf(replica)) query.askAgain();
+  const isAwaited = ({ parts }: LiveQuery): boolean => parts.some((part) => part.isAwaited);
+  while (queriesOf(replica).some(isAwaited)) await sleep(POLL_MS, undefined, { signal });
 }
 
 async function catchUpIn<A extends AppDefinition>(

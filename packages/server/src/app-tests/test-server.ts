@@ -26,8 +26,9 @@ export interface TestServer<A extends AppDefinition> extends Devices<A> {
   readonly backendToken: string;
   /**
    * Waits until all devices that are online agree with the server: their updates are committed,
-   * their files are uploaded, and their open spaces have all commits. Updates for which the user
-   * has no right keep waiting. Rejects with `not-settled` after `timeoutMs` (default 10,000).
+   * their files are uploaded, and their open spaces and live queries have all commits. Updates for
+   * which the user has no right keep waiting. Rejects with `not-settled` after `timeoutMs` (default
+   * 10,000).
    */
   settle(options?: { readonly timeoutMs?: number }): Promise<void>;
   /** Checks the user's rights again. Call it after the answer of `rights` has changed. */

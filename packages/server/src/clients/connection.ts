@@ -7,13 +7,14 @@
  * An invalid frame, or a bug that it triggers, closes this connection with an error code and
  * disturbs no other client.
  */
-import { kindOf, type FrameKind } from '@oxbow/sdk/internal';
+import { kindOf, QUERIES, type FrameKind } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
   encodeListAnswer, encodeMessage, limits as protocolLimits, negotiateVersion,
 } from '@oxbow/sdk/protocol';
 import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
+import { queryNames } from '@oxbow/sdk/several-spaces';
 import type { Certifier } from './certifier.js';
 import type { NodeLimits } from './limits.js';
 import { Listing } from './listing.js';
@@ -459,6 +460,7 @@ function featuresOf({ app, outputs }: ConnectionParts): readonly string[] {
   const features: string[] = [];
   if (app.presence !== undefined) features.push('presence');
   if (outputs.watchHeads !== undefined) features.push('heads');
+  if (queryNames(app).length > 0) features.push(QUERIES);
   return features;
 }
 

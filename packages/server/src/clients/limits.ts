@@ -165,8 +165,19 @@ export interface NodeLimits {
   readonly appCodeMs: number;
   /** How long one turn migrates rows. It migrates at least one. */
   readonly migrationMsPerTurn: number;
-  /** The same for the `map` of a report in one space, which fails with `report-too-slow`. */
+  /**
+   * The same as `appCodeMs` for the `map` of a report in one space, and for a named query. They
+   * fail with `report-too-slow` and `query-too-slow`.
+   */
   readonly reportMapMs: number;
+  /**
+   * The memory that open queries may take. A pair of a query and a space takes a kilobyte plus its
+   * arguments, what it has read and its last answer. Above the limit, the user who takes the most
+   * gets `too-many-queries`. The default depends on how much memory the process has.
+   */
+  readonly queriesBytesMax: number;
+  /** A space that a query has read stays in memory for this long, unless memory is short. */
+  readonly queriedIdleMs: number;
   /**
    * The size of what the server sends to clients in one turn. Rows count even if the client turns
    * out to have them already.
@@ -252,6 +263,8 @@ export const nodeLimits: NodeLimits = {
   appCodeMs: 700,
   migrationMsPerTurn: 50,
   reportMapMs: 500,
+  queriesBytesMax: 300 * MI,
+  queriedIdleMs: 60 * 60_000,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,
   slotsInFlightMax: 128,
@@ -370,6 +383,7 @@ export function resolveNodeLimits(
   const limits = {
     ...nodeLimits, ...room,
     keptCharsInAllMax: Math.max(nodeLimits.keptCharsMax, Math.floor(keptCharsInAllMax)),
+    queriesBytesMax: Math.floor(room.spacesBytesMax / 8),
     ...given,
   };
   checkNodeLimits(limits);

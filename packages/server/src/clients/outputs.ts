@@ -65,6 +65,7 @@ export type Counter =
   | 'updates_refused'
   | 'barriers_answered'
   | 'report_tasks'
+  | 'query_runs'
   | 'app_code_stops'
   | 'kept_writes'
   | 'kept_refusals'

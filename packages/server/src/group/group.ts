@@ -25,7 +25,7 @@
 import { Guard } from '@oxbow/sdk/guard';
 import { isLinkUrl } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
-import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
+import { queryNames, ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
 import { PARTS_FORMAT } from '../log/log-format.js';
 import { STOPPING, type Refused } from '../clients/refused.js';
@@ -53,7 +53,9 @@ import { Migrations } from './spaces/migrations.js';
 import { PastReads, type PastReadsParts } from './reads/past-reads.js';
 import { Pipeline } from './spaces/pipeline.js';
 import { Predecessors } from './predecessors.js';
+import { GroupQueries } from './queries/group-queries.js';
 import { ReportTasks } from './tasks/report-tasks.js';
+import { TaskQueue } from './tasks/task-queue.js';
 import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './rights/right-watches.js';
@@ -135,6 +137,8 @@ export class Group {
   readonly past: PastReads;
   readonly presence: PresenceTables;
   readonly reports: ReportTasks;
+  /** Undefined if the app has no named queries. */
+  readonly queries: GroupQueries | undefined;
   readonly heads: HeadChanges;
   /** Both are undefined if the app has no `access`. */
   readonly accessRule: AccessRule | undefined;
@@ -211,7 +215,9 @@ export class Group {
     });
     this.accessRule = rule;
     const migrations = new Migrations(node, this);
+    const hasQueries = queryNames(app).length > 0;
     this.spaces = new SpaceDirectory(node, {
+      changing: hasQueries ? (...change) => this.queries?.reads.changing(...change) : undefined,
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
       app, limits, guard, code, notesPartners: config.certifier?.isOfGroup,
       timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
@@ -230,9 +236,13 @@ export class Group {
       votedEffects: (space) => this.#transactions?.votedEffects(space),
       tellWhenFree: (space) => this.tellWhenFree(space),
     });
-    this.reports = new ReportTasks({
-      node, code, spaces: this.spaces, past: this.past, watches: this.watches,
-    });
+    const queue = new TaskQueue(node);
+    const tasks = {
+      node, code, queue, spaces: this.spaces, past: this.past, watches: this.watches,
+    };
+    this.reports = new ReportTasks(tasks);
+    this.queries = hasQueries
+      ? new GroupQueries({ ...tasks, barriers: this.barriers, reports: this.reports }) : undefined;
     this.files = new FileTasks(node, this);
     this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.#transactions = config.hasSpace && new GroupTransactions({
@@ -245,12 +255,12 @@ export class Group {
         this.add(actor, []);
         this.#spaceChosen({ space: actor.space, entries: [entry] });
       },
-      takenBack: (space) => this.heads.changedInStore(space),
+      takenBack: (space) => this.#changedInStore(space),
     });
     this.#parts = [
       this.files, this.barriers, this.watches, this.#predecessors, this.past,
-      this.presence, this.reports, this.heads, this.#pipeline, this.spaces, this.#mapWriter,
-      this.#transactions, migrations,
+      this.presence, this.queries, queue, this.reports, this.heads, this.#pipeline, this.spaces,
+      this.#mapWriter, this.#transactions, migrations,
     ].filter((part) => part !== undefined);
   }
 
@@ -416,6 +426,7 @@ export class Group {
     tally.add('entries_committed', count);
     if (sinceMs === undefined) {
       if (batches.length > 0) this.heads.forget();
+      for (const { space } of batches) this.queries?.reads.changedInStore(space);
       // Another server has made these commits. Call `isOutdated` for every space, because it also
       // marks the spaces that are being read from disk.
       const outdated = batches.filter(({ space }) => this.spaces.isOutdated(space));
@@ -585,6 +596,7 @@ export class Group {
    */
   giveSpaces(done: () => void): void {
     this.heads.forget();
+    this.queries?.giveSpaces();
     this.#givers.push(done);
   }
 
@@ -759,9 +771,14 @@ export class Group {
     this.#erasures = this.#erasures.filter((asked) => asked !== done);
     outputs.log('info', what === 'space' ? 'space-deleted' : 'history-forgotten', { space, slot });
     this.past.erased(space);
-    this.heads.changedInStore(space);
+    this.#changedInStore(space);
     this.spaces.resume(space);
     if (done !== undefined) outputs.erased(done.tag, slot);
+  }
+
+  #changedInStore(space: SpaceId): void {
+    this.queries?.reads.changedInStore(space);
+    this.heads.changedInStore(space);
   }
 
   /**

@@ -29,6 +29,7 @@ import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import type { PastReader } from './reads/past-reads.js';
 import { ClientPresence } from './presence.js';
+import { ClientQueries } from './queries/client-queries.js';
 import { RightWatch } from './rights/right-watches.js';
 import { SpaceFeed } from './space-feed.js';
 import { WaitingUpdates } from './waiting-updates.js';
@@ -78,6 +79,8 @@ export class ServedClient implements ClientHandler, PastReader {
   #pastsWaiting = 0;
   /** Undefined until the client runs a report. */
   #tasks: ClientTasks | undefined;
+  /** Undefined until the client asks a named query. */
+  #queries: ClientQueries | undefined;
   /**
    * How often events have happened that a client can cause without end. Only the first one is
    * logged at once.
@@ -143,8 +146,19 @@ export class ServedClient implements ClientHandler, PastReader {
       return this.#onPeerFrame(frame, this.#certified);
     }
     if (kind === 'presence' && this.#node.config.app.presence) return this.#onPresence(frame);
+    if (kind === 'query' || kind === 'unquery') return this.#onQueryFrame(frame, kind);
     const message = this.#connection.decode(frame);
     if (message !== undefined) this.#onMessage(message, frame.length);
+  }
+
+  #onQueryFrame(frame: string, kind: 'query' | 'unquery'): void {
+    const { queries } = this.#group;
+    if (queries === undefined) return this.#connection.unexpected(kind);
+    this.#queries ??= new ClientQueries(queries, {
+      connection: this.#connection, window: this.#exchanges.window,
+      note: (event, fields) => this.#note(event, fields),
+    }, this.#claims);
+    this.#queries.onFrame(frame, kind);
   }
 
   /** A frame for a space that is not open is dropped. The client repeats it after `opened`. */
@@ -255,7 +269,8 @@ export class ServedClient implements ClientHandler, PastReader {
         this.#tasks ??= new ClientTasks(this.#connection, this.#group.reports);
         return this.#tasks.begin(message, this.#claims);
       case 'ack':
-        return this.#exchanges.onMessage(message, chars, this.#node.turn.elapsedMs);
+        this.#exchanges.onMessage(message, chars, this.#node.turn.elapsedMs);
+        return this.#queries?.maybeResume();
       case 'fail':
         if (message.space === undefined) return this.#connection.onMessage(message);
         return this.#onSpaceMessage({ ...message, space: message.space }, chars);
@@ -495,6 +510,7 @@ export class ServedClient implements ClientHandler, PastReader {
     const before = this.#claims;
     this.#claims = claims;
     this.#tasks?.claimsChanged();
+    this.#queries?.changeClaims(claims);
     const named = new Set([...this.#spaces, ...this.#watches.keys(), ...this.#denied ?? []]);
     for (const space of named) {
       const isSame = rightTo(space, before) === rightTo(space, claims) &&
@@ -668,6 +684,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#certified?.end();
     this.#presence?.end();
     this.#tasks?.end();
+    this.#queries?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
     for (const watch of this.#watches.values()) watch.end();
     for (const [event, count] of this.#noted ?? []) {

@@ -94,6 +94,9 @@ export interface ActorConfig extends DeciderConfig<SpaceActor> {
   readonly timestamp?: () => number | undefined;
   /** True in a group without a server: the rows say which commits of other spaces they go with. */
   readonly notesPartners?: boolean | undefined;
+  /** Called before a commit changes the rows. Set only if the app has named queries. */
+  readonly changing?:
+    ((space: SpaceId, effects: readonly Effect[], rows: Reader) => void) | undefined;
   /** Called when `bytes`, `fullness` or `keptChars` may have changed. */
   readonly changed?: ((space: SpaceId) => void) | undefined;
 }
@@ -257,6 +260,7 @@ export class SpaceActor {
   #executed(done: Executed, update: Stamped, user: string | null): Executed {
     const { entry } = done;
     this.snapshots.changing(update.id.replica);
+    this.#config.changing?.(this.space, entry.effects, this.#tables);
     this.#size.change(entry.effects);
     this.files.change(entry.effects);
     this.#tables.apply(entry.effects);

@@ -1,17 +1,17 @@
 /**
  * The one door through which a group runs code of the app: schemas, checks, rules, `access`,
- * migrations and reports. Such code may never end, so the host can stop it. It only reads and
- * collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
+ * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
+ * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
 import type { Guard } from '@oxbow/sdk/model';
 import type { SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 
 /** Names a run for the log, and for the next process if this one has to end. */
 export interface AppCall {
-  readonly what: 'mutation' | 'access' | 'migration' | 'report' | 'import';
+  readonly what: 'mutation' | 'access' | 'migration' | 'report' | 'query' | 'import';
   readonly space: SpaceId;
   readonly user?: string | null;
-  /** Of the mutation, the report or the table. */
+  /** Of the mutation, the report, the query or the table. */
   readonly name?: string;
   readonly id?: UpdateId;
 }

@@ -16,9 +16,20 @@ export function serverContext(
   return {
     space, serverNow, isBackend, uptime, history,
     get claims() {
-      if (payload === undefined) return undefined;
-      // reason: the verifier has made this text from an object.
-      return (claims ??= freezeValue(JSON.parse(payload) as Record<string, unknown>));
+      return (claims ??= claimsOf(payload));
     },
   };
+}
+
+/** The same for the rule of a query. */
+export const claimsIn = (payload: string | undefined): Pick<ServerContext, 'claims'> => ({
+  get claims() {
+    return claimsOf(payload);
+  },
+});
+
+function claimsOf(payload: string | undefined): ServerContext['claims'] {
+  if (payload === undefined) return undefined;
+  // reason: the verifier has made this text from an object.
+  return freezeValue(JSON.parse(payload) as Record<string, unknown>);
 }

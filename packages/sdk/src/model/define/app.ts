@@ -5,7 +5,7 @@
  */
 import { isReserved, OxbowError } from '../../protocol/index.js';
 import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
-import type { AnyTables, App, MutationOf, ReadTx, ReportOf } from './inference.js';
+import type { AnyTables, App, MutationOf, QueryOf, ReadTx, ReportOf } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
@@ -13,6 +13,7 @@ import type { IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
 import { RESERVED, txClass } from '../rows/tx.js';
 
 type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
+type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
 
 /**
  * Declares an app. `name` and `version` (a whole number from 1) are sent to every peer. Errors:
@@ -30,6 +31,7 @@ type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
 export function defineApp<
   const T extends AnyTables, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
+  Q = unknown,
 >(options: {
   readonly name: string;
   readonly version: number;
@@ -44,7 +46,11 @@ export function defineApp<
   readonly presence?: P;
   /** Queries over many spaces, for `runReport` and `liveReport`. */
   readonly reports?: Reports<T, R>;
-}): App<T, M> & { readonly presence: P; readonly reports: Reports<T, R> } {
+  /** Queries that also read spaces that are not open, for `openQuery` and `fetchQuery`. */
+  readonly queries?: Queries<T, Q>;
+}): App<T, M> & {
+  readonly presence: P; readonly reports: Reports<T, R>; readonly queries: Queries<T, Q>;
+} {
   must(typeof options === 'object' && options !== null, 'defineApp takes an object');
   const { name, version, tables, mutations } = options;
   mustBeName(name, 'the app');
@@ -74,18 +80,25 @@ export function defineApp<
   if (presence !== undefined) mustBeSchema(presence, 'presence');
   // reason: without the option, R has no keys.
   const reports = options.reports ?? {} as Reports<T, R>;
-  for (const [report, given] of Object.entries(reports)) {
-    mustBeName(report, `report '${report}'`);
-    must(typeof given === 'function', `report '${report}' is not made by report({…})`);
-  }
+  // reason: the same holds for Q.
+  const queries = options.queries ?? {} as Queries<T, Q>;
+  mustBeMadeBy('report', reports);
+  mustBeMadeBy('query', queries);
   return Object.freeze({
-    access, presence, reports,
+    access, presence, reports, queries,
     name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
     files,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.
     schemas: schemas as M,
   });
+}
+
+function mustBeMadeBy(maker: string, byName: object): void {
+  for (const [name, given] of Object.entries(byName)) {
+    mustBeName(name, `${maker} '${name}'`);
+    must(typeof given === 'function', `${maker} '${name}' is not made by ${maker}({…})`);
+  }
 }
 
 function shapeOf(name: string, definition: unknown, version: number): TableShape {

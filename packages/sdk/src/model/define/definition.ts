@@ -123,6 +123,8 @@ export interface AppDefinition extends Shapes {
   readonly presence?: AnySchema | undefined;
   /** By name, as `report()` returns them. */
   readonly reports?: object;
+  /** By name, as `query()` returns them. */
+  readonly queries?: object;
   readonly name: string;
   readonly version: number;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;

@@ -322,6 +322,9 @@ export type MutationOf<T, S, Names = string> = (name?: Names) => MutationOptions
  */
 export type ReportOf<T, X> = () => { readonly tables?: T; readonly types?: X };
 
+/** A named query as `query()` returns it. `X` has the schema and the type of the result. */
+export type QueryOf<T, X> = () => { readonly tables?: T; readonly queryTypes?: X };
+
 /** What `defineApp` returns. `T`: the tables. `M`: the schemas of the arguments, by mutation. */
 export interface App<T = unknown, M = unknown> extends AppDefinition {
   readonly tables: T;

@@ -64,6 +64,11 @@ export class LinkExchanges {
     return this.#flow.totals;
   }
 
+  /** For large frames that belong to no exchange, but share the window. */
+  get window(): LinkFlow {
+    return this.#flow;
+  }
+
   get spaces(): IterableIterator<SpaceId> {
     return this.#exchanges.keys();
   }

@@ -29,6 +29,7 @@ const PRESENCE = { of: 'space', feature: 'presence' } as const;
 /** A welcome announces this feature by `lists`. */
 const LISTS = { of: 'link', feature: 'lists' } as const;
 const HEADS = { of: 'link', feature: 'heads' } as const;
+const QUERY = { of: 'space', feature: 'queries' } as const;
 const KEEP = { of: 'link', feature: 'keep' } as const;
 
 export const FRAMES = {
@@ -46,6 +47,8 @@ export const FRAMES = {
   // ../presence/frames.ts, listing.ts, heads.ts, keep.ts
   'presence': PRESENCE, 'others': PRESENCE, 'list': LISTS, 'listed': LISTS,
   'watch': HEADS, 'heads': HEADS, 'keep': KEEP, 'keep-find': KEEP, 'kept': KEEP,
+  // queries.ts
+  'query': QUERY, 'unquery': QUERY, 'answer': { ...QUERY, isCounted: true },
 } as const satisfies Readonly<Record<string, FrameRule>>;
 
 export type FrameKind = keyof typeof FRAMES;

@@ -78,10 +78,10 @@ export const decodePairs = (pairs: EncodedValue): readonly (readonly [string, Va
   }));
 
 const decoded = <T>({ json, meta }: EncodedValue, read: (value: Value) => T): T =>
-  parsed(json, 'a value of a report', TASK_RESULT_CHARS_MAX, (plain) =>
+  parsed(json, 'a value of a report or query', TASK_RESULT_CHARS_MAX, (plain) =>
     read(decodeValue(plain, meta === undefined ? undefined : JSON.parse(meta), 'value')));
 
-function encodedIn(value: unknown, charsMax: number): EncodedValue {
+export function encodedIn(value: unknown, charsMax: number): EncodedValue {
   const { json, meta } = fieldsOf(value, 'value');
   return {
     json: text(json, 'json', charsMax),

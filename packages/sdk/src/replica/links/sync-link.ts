@@ -203,6 +203,11 @@ export class SyncLink {
     return this.#exchanges.flow;
   }
 
+  /** See `LinkExchanges.window`. */
+  get window(): LinkExchanges['window'] {
+    return this.#exchanges.window;
+  }
+
   /** When to call `tick`. */
   get deadlineMs(): number {
     let next = Math.min(

@@ -20,7 +20,8 @@ export interface ForwardedTotals {
 
 /** Frames of one forwarded connection that were sent to the client one after the other. */
 interface Told {
-  readonly forwarded: ForwardedTotals;
+  /** Undefined: the router itself has sent them. */
+  readonly forwarded: ForwardedTotals | undefined;
   chars: number;
 }
 
@@ -59,9 +60,9 @@ export class ForwardedFlow {
     this.tookUpTo(forwarded, forwarded.given);
   }
 
-  told(forwarded: ForwardedTotals, chars: number): void {
+  told(forwarded: ForwardedTotals | undefined, chars: number): void {
     const last = this.#told.at(-1);
-    if (last?.forwarded === forwarded) last.chars += chars;
+    if (last !== undefined && last.forwarded === forwarded) last.chars += chars;
     else this.#told.push({ forwarded, chars });
   }
 
@@ -77,11 +78,12 @@ export class ForwardedFlow {
       if (left <= 0) break;
       const chars = Math.min(left, told.chars);
       told.chars -= chars;
-      told.forwarded.acked += chars;
       this.#acked += chars;
       left -= chars;
-      changed.add(told.forwarded);
       if (told.chars === 0) done += 1;
+      if (told.forwarded === undefined) continue;
+      told.forwarded.acked += chars;
+      changed.add(told.forwarded);
     }
     this.#told.splice(0, done);
     return changed;

@@ -26,6 +26,7 @@ import type { Turn } from '../turn.js';
 import { headOf } from './frame-head.js';
 import type { RouterOutputs, ForwardedId } from './outputs.js';
 import { ForwardedFlow, type ForwardedTotals } from './forwarded-flow.js';
+import { RoutedQueries } from './routed-queries.js';
 
 /** What a client needs of the router. */
 export interface RouterParts {
@@ -49,6 +50,8 @@ interface Route {
   forwarded: ForwardedTotals | undefined;
   /** What this leader has announced. It must get no frame of another feature. */
   features: readonly string[];
+  /** False until this leader has sent its welcome. */
+  isWelcomed: boolean;
   /** Spaces that the client has opened at this leader. */
   readonly spaces: Set<SpaceId>;
   /** Spaces that the client must open again. */
@@ -89,6 +92,8 @@ export class RoutedClient implements ClientHandler {
   readonly #routes = new Map<number, Route>();
   readonly #flow = new ForwardedFlow();
   #toldTaken = 0;
+  /** Undefined until the client asks a named query. */
+  #queries: RoutedQueries | undefined;
   /** The client's proofs that it holds its keys (`certify`). Each leader needs them. */
   readonly #proofs: string[] = [];
   /** It doubles each time, so a client that does not move gets little advice. */
@@ -110,6 +115,8 @@ export class RoutedClient implements ClientHandler {
       const { kind, space } = headOf(frame, known);
       const { feature } = ruleOf(kind);
       if (kind === 'certify') return this.#onProof(frame);
+      if (kind === 'query') return this.#routedQueries().onQuery(frame, this.#parts.groupOf);
+      if (kind === 'unquery') return this.#routedQueries().onUnquery(frame);
       if (space !== undefined && feature !== undefined) return this.#toFeature(kind, space, frame);
       if (space !== undefined) return this.#toGroup(kind, space, frame);
       if (isOfPeers) return this.connection.unexpected(kind);
@@ -136,6 +143,21 @@ export class RoutedClient implements ClientHandler {
     if (route !== undefined && kind === 'signed-updates') route.updates += 1;
     const isKnown = route?.features.includes(ruleOf(kind).feature ?? '') === true;
     this.#forward(kind, frame, isKnown ? route.forwarded : undefined);
+  }
+
+  #routedQueries(): RoutedQueries {
+    return this.#queries ??= new RoutedQueries({
+      reach: (group) => {
+        const route = this.#routeOf(group);
+        this.#maybeConnect(route);
+        return route.forwarded && (route.isWelcomed ? route.features : 'awaited');
+      },
+      toLeader: (group, frame) => this.#forward('query', frame, this.#routes.get(group)?.forwarded),
+      toClient: (frame) => {
+        this.#flow.told(undefined, frame.length);
+        this.connection.send(frame);
+      },
+    });
   }
 
   #askToCertify({ forwarded, features }: Route, proofs: readonly string[]): void {
@@ -210,6 +232,7 @@ export class RoutedClient implements ClientHandler {
     route.spaces.delete(space);
     route.lost.delete(space);
     if (route.spaces.size + route.lost.size > 0) return;
+    if (this.#queries?.has(route.group) === true) return;
     this.#routes.delete(route.group);
     if (route.forwarded === undefined) return;
     this.#parts.outputs.endForwarded(route.forwarded.id);
@@ -224,7 +247,7 @@ export class RoutedClient implements ClientHandler {
     if (known !== undefined) return known;
     const route: Route = {
       group, forwarded: undefined, spaces: new Set(), lost: new Set(),
-      barriers: new Map(), lostMs: 0, retryMs: 0, updates: 0, features: [],
+      barriers: new Map(), lostMs: 0, retryMs: 0, updates: 0, features: [], isWelcomed: false,
     };
     this.#routes.set(group, route);
     return route;
@@ -240,6 +263,7 @@ export class RoutedClient implements ClientHandler {
     const id = this.#parts.newForwarded(this, route.group);
     route.forwarded = { id, given: 0, taken: 0, acked: 0 };
     route.features = [];
+    route.isWelcomed = false;
     // These fields are for this node, which has checked the token. All others travel.
     const { token: _token, unreachable: _unreachable, renewal: _renewal, ...bare } = hello;
     this.#parts.outputs.forward(id, route.group, bare, claims);
@@ -255,7 +279,9 @@ export class RoutedClient implements ClientHandler {
         const welcome = decodeMessage(frame);
         if (welcome.kind !== 'welcome') return;
         route.features = [...welcome.features ?? [], ...welcome.keys ? ['peers'] : []];
+        route.isWelcomed = true;
         this.#askToCertify(route, this.#proofs);
+        this.#queries?.onWelcome(group);
         return this.#onLeader(route);
       }
       case 'ack': {
@@ -266,6 +292,9 @@ export class RoutedClient implements ClientHandler {
       case 'ping':
       case 'pong':
         return;
+      case 'answer':
+        this.#queries?.onAnswer(frame);
+        break;
       case 'barrier-at':
       case 'barrier-failed': {
         const answer = decodeMessage(frame);
@@ -331,6 +360,7 @@ export class RoutedClient implements ClientHandler {
       this.#send({ kind: 'barrier-failed', space, id, code: 'not-leader' });
     }
     route.barriers.clear();
+    this.#queries?.lost(route.group);
   }
 
   #lose(route: Route, spaces: Iterable<SpaceId>): void {

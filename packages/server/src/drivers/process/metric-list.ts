@@ -130,6 +130,7 @@ const CLIENTS = {
   frames_sent_total: counter('Frames sent'),
   barriers_answered_total: counter('Linearizable reads that were confirmed to clients'),
   report_tasks_total: counter('Spaces on which the map of a report has run'),
+  query_runs_total: counter('Runs of a named query in one space'),
   user_quota_used_ratio: gauge(
     'The part of the hourly quota that the busiest user has used', ({ node }) => node.userQuotaUsed),
 };

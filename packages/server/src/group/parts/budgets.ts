@@ -8,6 +8,7 @@ import { UserQuotas } from '../../clients/user-quotas.js';
 import { DamageList } from './damage-list.js';
 import { FailureLog } from './failure-log.js';
 import { PresenceRoom } from './presence-room.js';
+import { QueryRoom } from './query-room.js';
 import { UserTime } from './user-time.js';
 
 /** The spaces that one group has in memory. */
@@ -26,6 +27,7 @@ const SHORT_MS = 1_000;
 
 export class NodeBudgets {
   readonly quotas: UserQuotas;
+  readonly queries: QueryRoom;
   readonly time = new UserTime();
   readonly failures = new FailureLog();
   readonly damage = new DamageList();
@@ -42,6 +44,7 @@ export class NodeBudgets {
 
   constructor(limits: NodeLimits) {
     this.quotas = new UserQuotas(limits);
+    this.queries = new QueryRoom(limits.queriesBytesMax);
   }
 
   /** Call this once for each group. */

@@ -229,6 +229,13 @@ export class RightWatch implements Guest {
     return isInDoubt;
   }
 
+  /** Like `isInDoubt`, but for any change of the right. A query tells `w` from `none`. */
+  mayBeChanging(): boolean {
+    const mayBe = this.#waiting.length > 0 || this.#isVotedOn();
+    this.#wasInDoubt ||= mayBe;
+    return mayBe;
+  }
+
   /** If this is true, `spaceChanged` is called when the transaction is decided. */
   #isVotedOn(): boolean {
     const ruleSpace = this.#ruleSpace;

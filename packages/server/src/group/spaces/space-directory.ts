@@ -67,6 +67,8 @@ interface OpenSpace {
   countsFor: Guest | undefined;
   /** True while the space is being migrated. None of its guests has got it yet. */
   isPreparing: boolean;
+  /** When a query last read the space, in `Turn.elapsedMs`. */
+  queriedMs?: number;
 }
 
 /** Why an open space is not served now. Its clients try again. */
@@ -205,6 +207,12 @@ export class SpaceDirectory {
     this.#maybeEndImport(space, held);
   }
 
+  /** Searches are rare in a small team, and each would otherwise find the space on disk. */
+  keepForQueries(space: SpaceId): void {
+    const held = this.#spaces.get(space);
+    if (held?.kind === 'open') held.queriedMs = this.#node.turn.elapsedMs;
+  }
+
   /**
    * Prepares an open space, and gives it to the guests that wait for it. If that fails, sends all
    * guests away. `newcomers` have not got the space yet.
@@ -279,10 +287,13 @@ export class SpaceDirectory {
   }
 
   #dropLongIdle(): void {
-    const { turn, config: { limits: { idleMs } } } = this.#node;
+    const { turn, config: { limits: { idleMs, queriedIdleMs } } } = this.#node;
     for (const [space, sinceMs] of this.#idle) {
       if (turn.elapsedMs - sinceMs < idleMs) return;
-      this.#maybeDrop(space);
+      const held = this.#spaces.get(space);
+      const queriedMs = held?.kind === 'open' ? held.queriedMs : undefined;
+      if (turn.elapsedMs - (queriedMs ?? -Infinity) >= queriedIdleMs) this.#maybeDrop(space);
+      else if (this.#idle.delete(space)) this.#rest(space);
     }
   }
 

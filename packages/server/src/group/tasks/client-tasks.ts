@@ -1,7 +1,9 @@
 /** Takes the tasks of reports from one connection, and sends their answers. */
 import {
-  encodeMessage, readReportTask, TASKS_PER_LINK_MAX, type Barrier,
+  decodeTaskArgs, encodeMessage, OxbowError, readReportTask, TASKS_PER_LINK_MAX, type Barrier,
+  type ReportTask,
 } from '@oxbow/sdk/protocol';
+import { mapSpace, reportOf } from '@oxbow/sdk/several-spaces';
 import type { ClientConnection } from '../../clients/connection.js';
 import type { Claims } from '../../clients/outputs.js';
 import type { GroupOutputs } from '../parts/outputs.js';
@@ -26,8 +28,16 @@ export class ClientTasks {
       return this.#connection.refuse({ code: 'bad-message', message: 'Cannot read the task of a report.' });
     }
     if (this.#open.size >= TASKS_PER_LINK_MAX) return this.#send(barrier, { code: 'too-many-reads' });
+    const refusal = this.#refusalOf(asked);
+    if (refusal !== undefined) return this.#send(barrier, refusal);
+    const { app } = this.#tasks.parts.node.config;
+    const { report, args, at: atUs } = asked;
     const task: Task = new Task(this.#tasks, {
-      space, claims, task: asked,
+      space, claims, atUs,
+      job: {
+        what: 'report', name: report,
+        run: (rows, dev) => mapSpace(app, rows, { report, space, dev, args: decodeTaskArgs(args) }),
+      },
       answered: (answer) => {
         this.#open.delete(task);
         this.#send(barrier, answer);
@@ -36,6 +46,21 @@ export class ClientTasks {
     });
     this.#open.add(task);
     task.start();
+  }
+
+  #refusalOf({ appVersion, report }: ReportTask): TaskAnswer | undefined {
+    const { app } = this.#tasks.parts.node.config;
+    if (appVersion !== app.version) {
+      const past = `The server runs version ${app.version} of the app, and this is version ${appVersion}. A report needs the same version on both sides. Update this program.`;
+      return { code: 'app-outdated', past };
+    }
+    try {
+      reportOf(app, report);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      return { code: error.code, past: error.message };
+    }
   }
 
   /** Each other task of the report might block the server for as long. */

@@ -1,6 +1,6 @@
 /**
  * Carries out the tasks of reports (docs/internals/reports.md). A task runs `map` on the rows that
- * one space had at a past moment:
+ * one space had at a past moment, and a named query about the past does the same:
  *
  * 1. The client must have the right to read. If the app's `access` gives it, it is watched until
  *    the answer is sent.
@@ -8,39 +8,47 @@
  * 3. It waits until no commit of that moment can still come (past-reads.ts).
  * 4. If the space has no later commit, the rows in memory are those of the moment. Otherwise the
  *    task reads them from the database, page by page.
- * 5. It runs `map`. That blocks the server, so each turn runs only one, and for a limited time.
- *    The user who has had the least time goes first (user-time.ts).
+ * 5. It runs `map`, when it has its turn (task-queue.ts) and for a limited time.
  *
  * The leader keeps nothing of a task after its answer. If it fails, the client asks the next one.
  */
 import { FORM_TABLE, formRowOf, type Reader } from '@oxbow/sdk/model';
 import {
-  decodeTaskArgs, limits as protocolLimits, OxbowError, type PageRow, type ReportTask,
-  type SpaceId, type TaskResult,
+  limits as protocolLimits, OxbowError, type PageRow, type SpaceId, type TaskResult,
 } from '@oxbow/sdk/protocol';
-import { inPresentForm, mapSpace, reportOf } from '@oxbow/sdk/several-spaces';
+import { inPresentForm } from '@oxbow/sdk/several-spaces';
+import type { NodeLimits } from '../../clients/limits.js';
 import type { Claims } from '../../clients/outputs.js';
-import { asks, isMap, rightTo } from '../../clients/rights.js';
 import { ACCESS_FAILED } from '../../space/access-rule.js';
 import type { SpaceActor } from '../../space/actor.js';
-import type { AppCode } from '../../space/app-code.js';
+import type { AppCode, Stopped } from '../../space/app-code.js';
 import { IndexedRows, tablesWithoutIndexes } from '../../space/indexed-rows.js';
 import { includesRead } from '../../space/right.js';
 import type { PastFound } from '../../space/state-store.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
-import { uptimeMs, type GroupContext } from '../parts/config.js';
+import type { GroupContext } from '../parts/config.js';
 import type { PastReader, PastReads } from '../reads/past-reads.js';
-import { RightWatch, type RightWatches } from '../rights/right-watches.js';
+import type { RightWatches } from '../rights/right-watches.js';
 import type { SpaceDirectory } from '../spaces/space-directory.js';
+import type { QueuedTask, TaskQueue } from './task-queue.js';
+import { TaskRight } from './task-right.js';
 
 export type TaskAnswer =
   | { readonly result: TaskResult }
   /** `past`: see protocol/wire/report-task.ts, and `BarrierFailed`. */
   | { readonly code: string; readonly past?: string | number | undefined };
 
+/** The code of the app that a task runs. */
+export interface Job {
+  readonly what: 'report' | 'query';
+  readonly name: string;
+  readonly run: (rows: Reader, dev: boolean) => TaskResult['pairs'];
+}
+
 export interface TaskCall {
   readonly space: SpaceId;
-  readonly task: ReportTask;
+  readonly atUs: number;
+  readonly job: Job;
   readonly claims: Claims;
   /** Called once, unless the task is cancelled. */
   readonly answered: (answer: TaskAnswer) => void;
@@ -52,19 +60,17 @@ export interface ReportTasksParts {
   readonly spaces: Pick<SpaceDirectory, 'want' | 'leave'>;
   readonly past: Pick<PastReads, 'ask'>;
   readonly watches: RightWatches | undefined;
+  readonly queue: TaskQueue;
 }
 
 /** How many tasks may hold rows of the past. */
 const READING_MAX = 2;
 /** These rows do not count as those of open spaces, so a task gets a part of a space's room. */
 const READ_SHARE = 1 / 8;
-const RESTED_MS = 10;
 
 /** The tasks of one group. */
 export class ReportTasks {
   readonly parts: ReportTasksParts;
-  /** Tasks that wait for their turn, in order. */
-  readonly #due = new Set<Task>();
   /** Tasks that wait until they may read the past, in order, and how to begin. */
   readonly #toRead = new Map<Task, () => void>();
   readonly #reading = new Set<Task>();
@@ -77,24 +83,11 @@ export class ReportTasks {
 
   /** True if another turn is needed. */
   get isDue(): boolean {
-    return this.#next() !== undefined ||
-      (this.#reading.size < READING_MAX && this.#toRead.size > 0);
+    return this.#reading.size < READING_MAX && this.#toRead.size > 0;
   }
 
-  /** When to look again whether a user has rested, as a time of day. */
-  get dueMs(): number {
-    return this.#due.size > 0 ? this.parts.node.turn.now + RESTED_MS : Infinity;
-  }
-
-  /** Call this at the end of each turn, after `PastReads.told`. */
+  /** Call this at the end of each turn, after `TaskQueue.told`. */
   told(): void {
-    const { config, budgets: { time } } = this.parts.node;
-    const next = this.#next();
-    if (next !== undefined && this.#due.delete(next)) {
-      const fromMs = uptimeMs(config);
-      next.takeTurn();
-      time.spend(next.user, fromMs, uptimeMs(config));
-    }
     while (this.#reading.size < READING_MAX && this.#toRead.size > 0) {
       const readers = [...this.#reading].map(({ user }) => user);
       const waiting = [...this.#toRead];
@@ -107,22 +100,8 @@ export class ReportTasks {
     }
   }
 
-  /** The first task of the user who has had the least time, unless that user must rest. */
-  #next(): Task | undefined {
-    if (this.#due.size === 0) return undefined;
-    const { config, budgets: { time } } = this.parts.node;
-    const nowMs = uptimeMs(config);
-    let [best, leastMs]: [Task | undefined, number] = [undefined, Infinity];
-    for (const task of this.#due) {
-      const aheadMs = time.aheadMs(task.user, nowMs);
-      if (aheadMs === 0) return task;
-      if (aheadMs < leastMs) [best, leastMs] = [task, aheadMs];
-    }
-    return best && !time.mustRest(best.user, nowMs) ? best : undefined;
-  }
-
   awaitTurn(task: Task): void {
-    this.#due.add(task);
+    this.parts.queue.add(task);
   }
 
   awaitReading(task: Task, read: () => void): void {
@@ -130,7 +109,7 @@ export class ReportTasks {
   }
 
   ended(task: Task): void {
-    this.#due.delete(task);
+    this.parts.queue.delete(task);
     this.#toRead.delete(task);
     this.#reading.delete(task);
   }
@@ -154,10 +133,10 @@ export class ReportTasks {
   }
 }
 
-export class Task implements PastReader {
+export class Task implements PastReader, QueuedTask {
   readonly #tasks: ReportTasks;
   readonly #call: TaskCall;
-  #watch: RightWatch | undefined;
+  #right: TaskRight | undefined;
   #isWanted = false;
   #actor: SpaceActor | undefined;
   /** Begins to read the past. Undefined before the moment is settled, and once it has begun. */
@@ -178,31 +157,21 @@ export class Task implements PastReader {
   }
 
   get report(): string {
-    return this.#call.task.report;
+    return this.#call.job.name;
   }
 
   // 1. The right.
 
   start(): void {
-    const { node: { config }, watches } = this.#tasks.parts;
-    const { space, claims, task } = this.#call;
-    const { user } = claims;
-    if (task.appVersion !== config.app.version) {
-      return this.fail('app-outdated', `The server runs version ${config.app.version} of the app, and this is version ${task.appVersion}. A report needs the same version on both sides. Update this program.`);
-    }
-    if (this.#failing(() => reportOf(config.app, task.report)) === undefined) return;
-    if (isMap(space, config)) return this.fail('forbidden');
-    if (includesRead(rightTo(space, claims))) return this.#open();
-    if (watches === undefined || user === null || !asks(space, claims)) return this.fail('forbidden');
-    const watch: RightWatch = new RightWatch(watches, space, {
-      user, given: 'none',
-      rightChanged: () => (includesRead(watch.right) ? this.#open() : this.fail('forbidden')),
+    const { space } = this.#call;
+    const right: TaskRight = new TaskRight(this.#tasks.parts, this.#call, {
+      rightChanged: () => (includesRead(right.value) ? this.#open() : this.fail('forbidden')),
       doubtEnded: () => undefined,
       failed: (code, message, isPassing) =>
         this.spaceRefused(space, code, message, isPassing && code !== ACCESS_FAILED),
     });
-    this.#watch = watch;
-    watch.start();
+    this.#right = right;
+    right.start();
   }
 
   // 2. The space.
@@ -229,15 +198,15 @@ export class Task implements PastReader {
   // 3. and 4. The rows of the moment.
 
   #ask(after: string | undefined, settled?: (read: () => void) => void): void {
-    const { space, task } = this.#call;
-    this.#tasks.parts.past.ask({ reader: this, space, id: 0, atUs: task.at, after, settled });
+    const { space, atUs } = this.#call;
+    this.#tasks.parts.past.ask({ reader: this, space, id: 0, atUs, after, settled });
   }
 
   takeTurn(): void {
     const [actor, read] = [this.#actor, this.#read];
     if (actor === undefined) return;
     const { app, limits } = this.#tasks.parts.node.config;
-    const isUnchanged = this.#tasks.isUnchangedSince(actor, this.#call.task.at);
+    const isUnchanged = this.#tasks.isUnchangedSince(actor, this.#call.atUs);
     const csn = isUnchanged ? actor.chosenCsn : undefined;
     if (read === undefined) {
       const past = { rows: tablesWithoutIndexes(), form: formRowOf(actor.rows) };
@@ -268,7 +237,7 @@ export class Task implements PastReader {
       this.#pastBytes += rowBytes(row);
     }
     if (this.#pastBytes > limits.spaceBytesMax * READ_SHARE) {
-      return this.fail('report-too-large', `The rows that '${space}' had at that moment take too much of the server's memory. Cut the space into smaller ones, or give the server more memory.`);
+      return this.fail(`${this.#call.job.what}-too-large`, `The rows that '${space}' had at that moment take too much of the server's memory. Cut the space into smaller ones, or give the server more memory.`);
     }
     if (found.next === undefined) this.#tasks.awaitTurn(this);
     else this.#ask(found.next);
@@ -293,19 +262,18 @@ export class Task implements PastReader {
   /** `rowsOf` runs within the time limit, too, because migrations are code of the app. */
   #map(rowsOf: () => Reader, csn: number | undefined): void {
     const { code, node: { config, tally } } = this.#tasks.parts;
-    const { app, history, limits: { reportMapMs } } = config;
-    const { space, task: { report, args } } = this.#call;
-    if (this.#watch?.isInDoubt() === true) return this.fail('store-busy');
-    const run = (dev: boolean): TaskResult['pairs'] =>
-      mapSpace(app, rowsOf(), { report, space, dev, args: decodeTaskArgs(args) });
-    const call = { what: 'report', space, user: this.user, name: report } as const;
-    const ran = this.#failing(() => code.attempt(call, run, reportMapMs));
+    const { history, limits } = config;
+    const { space, job: { what, name, run } } = this.#call;
+    if (this.#right?.watch?.isInDoubt() === true) return this.fail('store-busy');
+    const call = { what, space, user: this.user, name };
+    const ran = this.#failing(() =>
+      code.attempt(call, (dev) => run(rowsOf(), dev), limits.reportMapMs));
     if (ran?.kind === 'indexing') return this.#tasks.awaitTurn(this);
-    tally.add('report_tasks');
+    tally.add(what === 'report' ? 'report_tasks' : 'query_runs');
     if (ran?.kind === 'done') this.#answer({ result: { pairs: ran.result, history, csn } });
     else if (ran !== undefined) {
-      const when = ran.why === 'time' ? `after ${reportMapMs} ms` : 'for taking too much memory';
-      this.fail('report-too-slow', `The report '${report}' was stopped ${when} in '${space}'. Look for an endless loop, or narrow it by an index.`);
+      const why = tooSlow(call, ran, limits);
+      this.fail(why.code, why.message);
     }
   }
 
@@ -338,9 +306,20 @@ export class Task implements PastReader {
     this.#pastRows.clear();
     this.#past = undefined;
     this.#tasks.ended(this);
-    this.#watch?.end();
+    this.#right?.watch?.end();
     this.#tasks.parts.spaces.leave(this.#call.space, this);
   }
+}
+
+export function tooSlow(
+  { what, name, space }: Omit<Job, 'run'> & { readonly space: SpaceId }, { why }: Stopped,
+  { reportMapMs }: NodeLimits,
+): { readonly code: string; readonly message: string } {
+  const when = why === 'time' ? `after ${reportMapMs} ms` : 'for taking too much memory';
+  return {
+    code: `${what}-too-slow`,
+    message: `The ${what} '${name}' was stopped ${when} in '${space}'. Look for an endless loop, or narrow it by an index.`,
+  };
 }
 
 /** Stores order keys by their bytes. */

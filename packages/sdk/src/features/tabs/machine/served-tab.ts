@@ -7,14 +7,19 @@ import type { AppDefinition } from '../../../model/index.js';
 import {
   OxbowError, seatId, type Barrier, type Holder, type SpaceId, type UpdateId,
 } from '../../../protocol/index.js';
+import { kindNamedIn } from '../../../protocol/wire/frames.js';
 import {
   decodeHeadsQuestion, encodeHeadsAnswer, isHeadsQuestion, type HeadsAnswer, type HeadsQuestion,
 } from '../../../protocol/wire/heads.js';
 import {
   decodeListQuestion, encodeListAnswer, isListQuestion,
 } from '../../../protocol/wire/listing.js';
+import {
+  decodeQuery, decodeUnquery, encodeAnswer, type QueryAnswer, type QueryQuestion,
+} from '../../../protocol/wire/queries.js';
 import { isReportTask } from '../../../protocol/wire/report-task.js';
 import { askForNames } from '../../../replica/list-questions.js';
+import { askQuery } from '../../../replica/query-lines.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -64,6 +69,8 @@ export class ServedTab<A extends AppDefinition> {
   readonly #config: ServedConfig<A>;
   /** The other tab's watches of heads, by its ids, with their last questions. */
   readonly #watches = new Map<number, readonly [WatchLine, HeadsQuestion]>();
+  /** The other tab's named queries, by its ids. Each function ends one. */
+  readonly #queries = new Map<number, () => void>();
   readonly #told = new Map<SpaceId, Told>();
   /** The latest text of messages that are sent only when they change. */
   readonly #said = new Map<string, string>();
@@ -110,6 +117,7 @@ export class ServedTab<A extends AppDefinition> {
   gone(): void {
     for (const stop of this.reads.keys()) stop();
     for (const [line, question] of this.#watches.values()) line.end(question);
+    for (const stop of this.#queries.values()) stop();
   }
 
   /**
@@ -117,8 +125,11 @@ export class ServedTab<A extends AppDefinition> {
    * no such question.
    */
   passOn(frame: string): boolean {
+    const kind = kindNamedIn(frame);
     try {
       if (isHeadsQuestion(frame)) this.#watch(...decodeHeadsQuestion(frame));
+      else if (kind === 'query') this.#query(...decodeQuery(frame));
+      else if (kind === 'unquery') this.#unquery(decodeUnquery(frame));
       else if (isListQuestion(frame)) {
         const [id, question] = decodeListQuestion(frame);
         const { machine } = this.#config;
@@ -140,6 +151,25 @@ export class ServedTab<A extends AppDefinition> {
     if ('code' in line) return answered(line);
     this.#watches.set(id, [line, question]);
     line.ask(question);
+  }
+
+  #query(id: number, question: QueryQuestion): void {
+    const { machine } = this.#config;
+    const answered = (answer: QueryAnswer): void => {
+      if (answer.ends === true) this.#queries.delete(id);
+      const frame = encodeAnswer(id, question.space, answer);
+      this.peer?.window.onSent(frame.length, machine.now);
+      this.#send(frame);
+    };
+    if (this.#queries.has(id)) return;
+    const asked = askQuery(machine, question, answered);
+    if (typeof asked === 'function') this.#queries.set(id, asked);
+    else answered({ ...asked, ends: true });
+  }
+
+  #unquery(id: number): void {
+    this.#queries.get(id)?.();
+    this.#queries.delete(id);
   }
 
   #send(frame: string): void {

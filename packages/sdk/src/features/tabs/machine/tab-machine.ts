@@ -18,6 +18,7 @@ import {
 } from '../../../protocol/index.js';
 import { tabTickMs } from '../../../protocol/data/limits.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
+import { QUERIES } from '../../../protocol/wire/queries.js';
 import { isReportTask } from '../../../protocol/wire/report-task.js';
 import { diskOf, fromDisk, toDisk } from './bring-together.js';
 import { readConflict, readUndo } from '../../../replica/outcomes/conflict-text.js';
@@ -291,7 +292,10 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       }
       const guest = new Guest({
         link, app: app.name, now, out,
-        features: this.#machine.extensions.flatMap(({ feature }) => feature ?? []),
+        features: [
+          ...this.#machine.extensions.flatMap(({ feature }) => feature ?? []),
+          ...Object.keys(app.queries ?? {}).length > 0 ? [QUERIES] : [],
+        ],
         owner: {
           get user() {
             return identity.user;

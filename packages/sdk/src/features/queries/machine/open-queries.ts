@@ -1,0 +1,86 @@
+/**
+ * The named queries of one replica that are live, or wait for their answers. The core does not
+ * import this file: it joins a machine when it is first used.
+ */
+import type { Value } from '../../../protocol/index.js';
+import type { EncodedValue } from '../../../protocol/data/value.js';
+import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
+import { Backoff } from '../../../replica/primitives/backoff.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
+import type { QueryTurn } from './server-line.js';
+
+export interface OpenQuery {
+  /** When the query needs its next turn at the latest. */
+  readonly dueMs: number;
+  endTurn(turn: QueryTurn): void;
+  /** Only a live query has these. */
+  readonly live?: LiveInsides;
+}
+
+/** What the inspector and the tests of apps see of a live query. */
+export interface LiveInsides {
+  readonly name: string;
+  readonly args: EncodedValue;
+  readonly parts: readonly PartFacts[];
+  /** Asks the server anew, so that each part is awaited until it is up to date. */
+  askAgain(): void;
+}
+
+export interface PartFacts {
+  readonly space: string;
+  readonly source: 'device' | 'server';
+  /** The last commit that the result has included. */
+  readonly csn: number;
+  readonly result: { readonly value: Value } | undefined;
+  readonly isCurrent: boolean;
+  /** True until the source has given a result or a refusal. */
+  readonly isAwaited: boolean;
+  readonly stall: Stall | undefined;
+}
+
+const PAUSES = { baseMs: 100, maxMs: 5_000 };
+
+export class OpenQueries implements Extension {
+  readonly machine: ReplicaMachine;
+  readonly all = new Set<OpenQuery>();
+
+  static of(machine: ReplicaMachine): OpenQueries {
+    return machine.extensions.find((one) => one instanceof OpenQueries) ?? new OpenQueries(machine);
+  }
+
+  private constructor(machine: ReplicaMachine) {
+    this.machine = machine;
+    machine.extensions.push(this);
+  }
+
+  /** The inspector and `@oxbow/server/testing` find this extension by the name of this field. */
+  get liveQueries(): readonly LiveInsides[] {
+    return [...this.all].flatMap(({ live }) => live ?? []);
+  }
+
+  /** The returned function removes the query again. */
+  add(query: OpenQuery): () => void {
+    this.all.add(query);
+    this.machine.endTurnSoon();
+    return () => void this.all.delete(query);
+  }
+
+  newBackoff(): Backoff {
+    return new Backoff(PAUSES, this.machine.sessions.config.random);
+  }
+
+  get deadlineMs(): number {
+    let next = Infinity;
+    for (const { dueMs } of this.all) next = Math.min(next, dueMs);
+    return next;
+  }
+
+  endTurn(): void {
+    if (this.all.size === 0) return;
+    const { machine } = this;
+    // The link to the leader tab stays when that tab finds another server, so that counts, too.
+    const isLive = machine.links.some(({ state }) => state === 'live');
+    const turn = { machine, links: isLive ? [...machine.syncLinks.keys()].join() : '' };
+    for (const query of [...this.all]) if (this.all.has(query)) query.endTurn(turn);
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The result of a live query in one space. It comes from the device while the space is open and
+ * loaded, and from the server otherwise. When the source changes, the old result stays until the
+ * new source has reached its commit, so that no committed row goes back in time.
+ */
+import { freezeValue, sameResult } from '../../../model/index.js';
+import { OxbowError, type SpaceId, type Value } from '../../../protocol/index.js';
+import type { EncodedValue } from '../../../protocol/data/value.js';
+import {
+  decodeQueryValue, type QueryAnswer, type QueryRefusal,
+} from '../../../protocol/wire/queries.js';
+import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+import { DeviceSource } from './device-source.js';
+import type { OpenQueries, PartFacts } from './open-queries.js';
+import { ServerLine, type QueryTurn } from './server-line.js';
+
+/** What the parts of one query share. */
+export interface PartOwner {
+  readonly name: string;
+  readonly args: EncodedValue;
+  /** Something that the app can see has changed. */
+  changed(): void;
+  /** The query has a mistake, which the app's developer should hear of. */
+  failed(why: Stall): void;
+}
+
+/** These obstacles are part of each change of leader, link or token, and are not worth showing. */
+const ROUTINE: ReadonlySet<string> = new Set(['not-connected', 'not-leader', 'token-expired']);
+const ACCESS_ENDED = { code: 'access-ended', message: 'Your right to this result has ended.' };
+
+export class QueryPart implements PartFacts {
+  readonly space: SpaceId;
+  /** Undefined: there is no result to show. */
+  result: { readonly value: Value } | undefined;
+  /** False while the result is an old one, or there is none. */
+  isCurrent = false;
+  stall: Stall | undefined;
+  /** True if asking again would not help. */
+  isRefused = false;
+  isAwaited = true;
+  readonly #owner: PartOwner;
+  #device: DeviceSource | undefined;
+  #line: ServerLine | undefined;
+  /** The newest commit that a result has included. */
+  #seen = { history: '', csn: 0 };
+  #hadResult = false;
+
+  constructor(space: SpaceId, owner: PartOwner) {
+    this.space = space;
+    this.#owner = owner;
+  }
+
+  get source(): 'device' | 'server' {
+    return this.#device === undefined ? 'server' : 'device';
+  }
+
+  get csn(): number {
+    return this.#seen.csn;
+  }
+
+  get dueMs(): number {
+    return this.#line?.dueMs ?? Infinity;
+  }
+
+  /** Chooses the source. Only at the end of a turn, when `turn` is given, is the server asked. */
+  look(queries: OpenQueries, turn?: QueryTurn): void {
+    const { machine } = queries;
+    const open = machine.spaces.get(this.space);
+    const isHere = open !== undefined && !open.isDetached &&
+      (open.replica.isLoaded || machine.sessions.all.length === 0);
+    const replica = isHere ? open.replica : undefined;
+    const device = this.#device;
+    if (device !== undefined && (device.replica !== replica || device.user !== machine.user)) {
+      this.#leaveDevice();
+    }
+    if (this.#device === undefined && replica !== undefined && this.#mayTakeOver(replica)) {
+      this.#line?.end();
+      this.#line = undefined;
+      const { name, args } = this.#owner;
+      this.#device = new DeviceSource(replica, {
+        name, args: decodeQueryValue(args), space: this.space, user: machine.user,
+      });
+    }
+    if (this.#device !== undefined) return this.#readDevice(this.#device);
+    if (turn === undefined) return;
+    const { name, args } = this.#owner;
+    this.#line ??= new ServerLine(
+      { space: this.space, name, args, isLive: true }, queries.newBackoff(),
+      (answer) => this.#onAnswer(answer, machine.dev));
+    this.#line.look(turn);
+  }
+
+  #mayTakeOver(replica: SpaceReplica): boolean {
+    const { history, csn } = this.#seen;
+    if (this.result === undefined || csn === 0) return true;
+    const own = replica.summary();
+    // After a restore the numbers say nothing. A server that answers knows the present history.
+    if (own.history !== history && own.history !== '') return !this.isCurrent;
+    // A user who writes offline must see those writes, even on older rows.
+    return own.csn >= csn || (!this.isCurrent && replica.unsettledCount > 0);
+  }
+
+  #readDevice(device: DeviceSource): void {
+    const read = device.read();
+    const { replica: { csn, insides: { state: { history } } } } = device;
+    this.#seen = { history, csn };
+    if (read instanceof OxbowError) this.#refuse(read);
+    else this.#show(read.value);
+  }
+
+  #leaveDevice(): void {
+    // The rows are dropped when the right ends, and the result goes with them.
+    if (this.#device?.replica.isLoaded === false) this.result = undefined;
+    this.#device?.end();
+    this.#device = undefined;
+    this.#wait(undefined);
+    this.#owner.changed();
+  }
+
+  #onAnswer(answer: QueryAnswer, dev: boolean): void {
+    if ('code' in answer) return this.#onRefusal(answer);
+    const { history, csn } = answer;
+    // Networks may repeat frames.
+    if (history === this.#seen.history && csn < this.#seen.csn) return;
+    const value = decodeQueryValue(answer.value);
+    this.#seen = { history, csn };
+    this.#show(dev ? freezeValue(value) : value);
+  }
+
+  #onRefusal({ code, message, isPassing }: QueryRefusal): void {
+    if (isPassing === true) return this.#wait(ROUTINE.has(code) ? undefined : { code, message });
+    const stall = { code, message };
+    this.#refuse(lacksRight(stall) && this.#hadResult ? ACCESS_ENDED : stall);
+  }
+
+  #show(value: Value): void {
+    this.isAwaited = false;
+    const isSame = this.result !== undefined && sameResult(this.result.value, value);
+    if (isSame && this.isCurrent) return;
+    if (!isSame) this.result = { value };
+    this.#hadResult = this.isCurrent = true;
+    this.isRefused = false;
+    this.stall = undefined;
+    this.#owner.changed();
+  }
+
+  /** The last result stays, and so does the last refusal. */
+  #wait(stall: Stall | undefined): void {
+    this.isAwaited = stall?.code !== 'too-many-queries';
+    if (this.isRefused || (!this.isCurrent && stall?.code === this.stall?.code)) return;
+    this.isCurrent = false;
+    this.stall = stall;
+    this.#owner.changed();
+  }
+
+  #refuse(stall: Stall): void {
+    this.isAwaited = false;
+    if (this.isRefused && stall.message === this.stall?.message) return;
+    this.result = undefined;
+    this.isCurrent = false;
+    this.isRefused = true;
+    this.stall = stall;
+    this.#owner.changed();
+    if (!lacksRight(stall)) this.#owner.failed(stall);
+  }
+
+  /** The first answer to a new question includes every commit up to then. */
+  askAgain(): void {
+    if (this.#line === undefined) return;
+    this.#line.end();
+    this.#line = undefined;
+    this.isAwaited = true;
+  }
+
+  /** Gives up both sources. The result stays for the next `look`. */
+  rest(): void {
+    if (this.#device !== undefined) this.#leaveDevice();
+    this.#line?.end();
+    this.#line = undefined;
+    this.#wait(undefined);
+  }
+}

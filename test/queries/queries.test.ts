@@ -1,0 +1,294 @@
+/** Named queries, with real devices and a real server. test/ways has the other kinds of server. */
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { defineApp, memory, openReplica, tabs, type OxbowError, type Replica } from '@oxbow/sdk';
+import { server } from '@oxbow/sdk/node';
+import { fetchQuery, openQuery, query, type OpenedQuery } from '@oxbow/sdk/queries';
+import { testServer, type TestServerOptions } from '@oxbow/server/testing';
+import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { createLogger } from '../../packages/server/src/drivers/process/log.js';
+import { app, tables, type Ticket } from './desk-app.js';
+
+const [MAY, JUNE] = ['{desk}/may', '{desk}/june'];
+const spaces = [JUNE, MAY];
+const WAIT = { timeout: 10_000, interval: 10 };
+const failing = (code: string): unknown => expect.objectContaining({ code });
+
+async function desk(options: Partial<TestServerOptions<typeof app>> = {}) {
+  const site = await testServer({
+    app, rights: () => ({ '{desk}*': 'ask' }), logger: createLogger({ level: 'error', write: () => undefined }), ...options,
+  });
+  onTestFinished(site.close);
+  const boss = await site.backend();
+  const put = async (space: string, id: string, more: Partial<Ticket> = {}) => {
+    const receipt = (await boss.open(space)).mutate.put({ id, by: 'cat', title: `printer ${id}`, ...more });
+    await receipt.until('committed');
+    return receipt;
+  };
+  const give = async (id: string, right?: 'r' | 'w' | 'rw') =>
+    (await boss.open('{desk}')).mutate.person({ id, ...(right && { right }) }).until('committed');
+  await Promise.all([give('ann', 'rw'), give('cat', 'w'), put(MAY, 'm1'), put(JUNE, 'j1', { by: 'dan' })]);
+  const reports: OxbowError[] = [];
+  const device = (user: string) => site.device(user, { onReport: (error) => reports.push(error) });
+  return { site, boss, put, give, device, reports, ann: await device('ann') };
+}
+
+const shows = <V>(live: OpenedQuery<V>, state: object) => expect.poll(() => live.get(), WAIT).toMatchObject(state);
+
+function historyOf<V>(live: OpenedQuery<V>): (V | undefined)[] {
+  const values = [live.get().value];
+  live.subscribe(() => live.get().value === values.at(-1) || values.push(live.get().value));
+  return values;
+}
+
+describe('fetchQuery', () => {
+  it('combines the committed rows of spaces that it does not open', async () => {
+    const { ann, put } = await desk();
+    const due = new Date(5);
+    await put(MAY, 'm2', { title: 'scanner', due });
+    const found = await fetchQuery(ann, 'search', { spaces: [...spaces, MAY, '{desk}/never'], args: { text: 'prin' } });
+    expectTypeOf(found.value).toEqualTypeOf<string[] | undefined>();
+    expect(found).toEqual({ value: ['j1', 'm1'], parts: new Map([[JUNE, ['j1']], [MAY, ['m1']], ['{desk}/never', []]]) });
+    expect((await fetchQuery(ann, 'count', { spaces })).value).toBe(3);
+    expect((await fetchQuery(ann, 'ticket', { spaces, args: 'm2' })).value).toMatchObject({ due });
+    expect(await fetchQuery(ann, 'count', { spaces: [] })).toEqual({ value: undefined, parts: new Map() });
+    expect(await ann.stored()).toEqual([]);
+  });
+
+  it('asks more spaces than a link may have queries', async () => {
+    const { ann } = await desk();
+    const many = Array.from({ length: 1_100 }, (_, at) => `{desk}/${at}`);
+    expect((await fetchQuery(ann, 'count', { spaces: [...many, MAY] })).value).toBe(1);
+  });
+
+  it('reads the past of a server that keeps it, but only for readers', async () => {
+    const { ann, put, device } = await desk({ limits: { historyMs: 60_000 } });
+    const at = (await put(MAY, 'm2')).timestamp ?? 0;
+    await put(MAY, 'm3');
+    expect((await fetchQuery(ann, 'count', { spaces, at })).value).toBe(3);
+    await expect(fetchQuery(await device('cat'), 'mine', { spaces, at })).rejects.toEqual(failing('forbidden'));
+    await expect(fetchQuery((await desk()).ann, 'count', { spaces, at })).rejects.toEqual(failing('history-off'));
+  });
+
+  it('rejects each mistake with its code', async () => {
+    const { ann } = await desk({ limits: { reportMapMs: 100 } });
+    const codeOf = (name: string, options: object) =>
+      fetchQuery(ann, name as 'count', { spaces, ...options }).then(() => 'none', ({ code }: OxbowError) => code);
+    expect(await Promise.all([
+      codeOf('toString', {}), codeOf('search', { args: { text: 5 } }), codeOf('ticket', { args: 'x'.repeat(20_000) }),
+      codeOf('count', { spaces: 'a' }), codeOf('count', { spaces: ['a b'] }), codeOf('count', { timeoutMs: NaN }),
+      codeOf('count', { spaces: [MAY, 'other'] }), codeOf('countWithoutReduce', {}),
+      ...['throws', 'promise', 'function', 'large', 'loop'].map((args) => codeOf('mistake', { args })),
+    ])).toEqual([
+      'query-unknown', 'args-invalid', 'args-invalid', 'bad-argument', 'bad-space', 'bad-argument', 'forbidden',
+      'query-failed', 'query-failed', 'query-failed', 'query-failed', 'query-too-large', 'query-too-slow',
+    ]);
+    ann.goOffline();
+    expect(await codeOf('count', { timeoutMs: 20 })).toBe('query-unavailable');
+  });
+
+  it('waits for a connection, and ends with its replica', async () => {
+    const { ann } = await desk();
+    ann.goOffline();
+    const fetched = fetchQuery(ann, 'count', { spaces });
+    ann.goOnline();
+    expect((await fetched).value).toBe(2);
+    ann.goOffline();
+    const late = expect(fetchQuery(ann, 'count', { spaces })).rejects.toEqual(failing('replica-closed'));
+    await ann.close();
+    await late;
+  });
+});
+
+describe('a live query', () => {
+  it('follows the commits of closed spaces, and keeps its last answers offline', async () => {
+    const { ann, put, site } = await desk();
+    const live = openQuery(ann, 'search', { spaces, args: { text: 'printer' } });
+    expect(live.get()).toMatchObject({ value: undefined, missing: spaces, loading: true });
+    await site.settle();
+    expect(live.get()).toMatchObject({ value: ['j1', 'm1'], missing: [], loading: false, error: undefined });
+    await put(MAY, 'm1', { title: 'scanner' });
+    await site.settle();
+    expect(live.get().value).toEqual(['j1']);
+
+    ann.goOffline();
+    await put(MAY, 'm2');
+    await shows(live, { value: ['j1'], missing: spaces, loading: false, error: undefined });
+    ann.goOnline();
+    await shows(live, { value: ['j1', 'm2'], missing: [] });
+    live.close();
+    expect(() => live.get()).toThrow(failing('live-closed'));
+  });
+
+  it('shows the waiting updates of an open space at once, and goes on when the space is closed', async () => {
+    const { ann, put } = await desk();
+    const live = openQuery(ann, 'search', { spaces, args: { text: 'printer' } });
+    const may = await ann.open(MAY);
+    await may.read(() => undefined);
+    await shows(live, { missing: [] });
+    const values = historyOf(live);
+    ann.goOffline();
+    const receipt = may.mutate.put({ id: 'm2', by: 'ann', title: 'printer' });
+    expect(live.get().value).toEqual(['j1', 'm1', 'm2']);
+    await shows(live, { missing: [JUNE] });
+    ann.goOnline();
+    await receipt.until('committed');
+    may.close();
+    await put(MAY, 'm3');
+    await shows(live, { value: ['j1', 'm1', 'm2', 'm3'], missing: [] });
+    expect(values).toEqual([['j1', 'm1'], ['j1', 'm1', 'm2'], ['j1', 'm1', 'm2', 'm3']]);
+  });
+
+  it('does not go back to the older rows of a space that opens, unless the user writes there offline', async () => {
+    const { site, put } = await desk();
+    const storage = memory();
+    const before = await site.device('ann', { storage });
+    await (await before.open(MAY)).read(() => undefined);
+    await before.close();
+    await put(MAY, 'm2');
+    const ann = await site.device('ann', { storage });
+    const live = openQuery(ann, 'search', { spaces: [MAY], args: { text: '' } });
+    await shows(live, { value: expect.objectContaining({ length: 2 }) });
+    ann.goOffline();
+    const may = await ann.open(MAY);
+    await shows(live, { value: ['m1', 'm2'], missing: [MAY] });
+    may.mutate.put({ id: 'm3', by: 'ann', title: 'printer m3' });
+    expect(live.get()).toMatchObject({ value: ['m1', 'm3'], missing: [] });
+    ann.goOnline();
+    await shows(live, { value: ['m1', 'm2', 'm3'] });
+  });
+
+  it('follows a live list, and keeps the parts of the spaces that stay', async () => {
+    const { ann, give } = await desk();
+    const root = await ann.open('{desk}');
+    const names = root.live((tx) => (tx.person.has('eve') ? spaces : [MAY]));
+    const live = openQuery(ann, 'search', { spaces: names, args: { text: 'printer' } });
+    await shows(live, { value: ['m1'] });
+    const [part, values] = [live.get().parts.get(MAY), historyOf(live)];
+    await give('eve', 'r');
+    await shows(live, { value: ['j1', 'm1'] });
+    expect(live.get().parts.get(MAY)).toBe(part);
+    expect(values).toHaveLength(2);
+  });
+
+  it('reports a mistake once, and names it alike on the device and on the server', async () => {
+    const { ann, reports } = await desk();
+    await (await ann.open(MAY)).read(() => undefined);
+    const live = openQuery(ann, 'mistake', { spaces, args: 'function' });
+    await shows(live, { value: undefined, missing: spaces, loading: false, error: failing('query-failed') });
+    expect(spaces.map((space) => live.get().stalled(space)?.message.replace(space, ''))).toEqual(
+      spaces.map(() => expect.stringContaining("has failed in '': Cannot store or send a function")));
+    expect(reports).toEqual([failing('query-failed')]);
+    expect(() => openQuery(ann, 'search', { spaces, args: { text: 'x'.repeat(21) } })).toThrow(failing('args-invalid'));
+  });
+
+  it('is refused beyond the limit of a link, and gets its turn when another one closes', async () => {
+    const { ann } = await desk();
+    const large = openQuery(ann, 'count', { spaces: Array.from({ length: 1_024 }, (_, at) => `{desk}/${at}`) });
+    const late = openQuery(ann, 'count', { spaces });
+    await shows(late, { loading: false, error: failing('too-many-queries') });
+    large.close();
+    await shows(late, { value: 2, error: undefined });
+  });
+
+  it('gets results that are larger than the window of the link', async () => {
+    const { ann, put } = await desk();
+    const months = Array.from({ length: 12 }, (_, at) => `{desk}/${at}`);
+    await Promise.all(months.map((month) => put(month, 'long', { by: 'x'.repeat(200), title: '.'.repeat(200_000) })));
+    await shows(openQuery(ann, 'ticket', { spaces: months, args: 'long' }), { missing: [] });
+  });
+
+  it('works in a tab that does not lead, also after the leader has gone', async () => {
+    const { site, put } = await desk();
+    const [browser, storage] = [new MemoryTabs(), memory()];
+    const tab = async (): Promise<Replica<typeof app>> => {
+      const sync = [server(site.url, { token: 'user:ann' }), tabs({ driver: browser.tab(systemClock.soon) })];
+      const replica = await openReplica({ app, storage, sync, user: 'ann' });
+      onTestFinished(() => replica.close());
+      return replica;
+    };
+    const [leading, other] = [await tab(), await tab()];
+    const live = openQuery(other, 'count', { spaces });
+    await shows(live, { value: 2, missing: [] });
+    expect((await fetchQuery(other, 'count', { spaces })).value).toBe(2);
+    leading.goOffline();
+    await shows(live, { value: 2, missing: spaces, loading: false });
+    await put(MAY, 'm2');
+    leading.goOnline();
+    await shows(live, { value: 3, missing: [] });
+    await leading.close();
+    await put(MAY, 'm3');
+    await shows(live, { value: 4, missing: [] });
+  });
+});
+
+describe('the rights of a query', () => {
+  it.each([false, true])('end and begin while it is live (the space is open: %s)', async (isOpen) => {
+    const { ann, give, put } = await desk();
+    if (isOpen) await (await ann.open(MAY)).read(() => undefined);
+    const live = openQuery(ann, 'count', { spaces: [MAY] });
+    await shows(live, { value: 1 });
+    const values = historyOf(live);
+    await give('ann');
+    await put(MAY, 'm2');
+    await shows(live, { value: undefined, parts: new Map(), missing: [MAY], loading: false, error: failing('access-ended') });
+    await put(MAY, 'm3');
+    await give('ann', 'r');
+    await shows(live, { value: 3, error: undefined });
+    expect(values).toEqual([1, undefined, 3]);
+  });
+
+  it('follow a new token', async () => {
+    let rights: Record<string, 'r'> = { [MAY]: 'r' };
+    const { ann, site } = await desk({ rights: () => rights });
+    const live = openQuery(ann, 'count', { spaces });
+    await site.settle();
+    expect([live.get().value, live.get().stalled(JUNE)]).toEqual([1, failing('forbidden')]);
+    rights = { [JUNE]: 'r' };
+    await site.reauthorize('ann');
+    await site.settle();
+    expect([[...live.get().parts.keys()], live.get().stalled(MAY)]).toEqual([[JUNE], failing('access-ended')]);
+  });
+
+  it('let a user with the right w see only what server.authorize allows', async () => {
+    const { device, give, put } = await desk({ claims: (user) => ({ role: user }) });
+    await give('auditor', 'w');
+    const [cat, eve, auditor] = await Promise.all([device('cat'), device('eve'), device('auditor')]);
+    expect((await fetchQuery(cat, 'mine', { spaces })).value).toEqual(['m1']);
+    expect((await fetchQuery(auditor, 'ticket', { spaces, args: 'j1' })).value).toMatchObject({ by: 'dan' });
+    for (const refused of [
+      () => fetchQuery(cat, 'count', { spaces }), () => fetchQuery(eve, 'mine', { spaces }),
+      () => fetchQuery(cat, 'ticket', { spaces: [JUNE], args: 'j1' }),
+    ]) await expect(refused()).rejects.toEqual(failing('forbidden'));
+    await expect(fetchQuery(cat, 'mistake', { spaces, args: 'throws' }))
+      .rejects.toMatchObject({ code: 'query-failed', message: expect.not.stringContaining('secret') });
+
+    const live = openQuery(cat, 'ticket', { spaces: [MAY], args: 'm1' });
+    await shows(live, { value: { by: 'cat' } });
+    const values = historyOf(live);
+    await put(MAY, 'm1', { by: 'dan' });
+    await shows(live, { value: undefined, error: failing('access-ended') });
+    await put(MAY, 'm1', { title: 'back' });
+    await shows(live, { value: { title: 'back' } });
+    await give('cat');
+    await shows(live, { value: undefined, error: failing('access-ended') });
+    expect(values.map((ticket) => ticket?.by)).toEqual(['cat', undefined, 'cat', undefined]);
+  });
+});
+
+it('a page that is one version behind gets the answers of the newer app', async () => {
+  const newer = defineApp({
+    name: 'desk', version: 2, tables, mutations: {}, queries: { count: query({ run: () => 'newer' }) },
+  });
+  const site = await testServer({ app: newer as unknown as typeof app, rights: () => ({ '*': 'r' }) });
+  onTestFinished(site.close);
+  const ann = await site.device('ann', { app, onReport: () => undefined });
+  await shows(openQuery(ann, 'count', { spaces: [MAY] }), { value: 'newer' });
+  await shows(openQuery(ann, 'mine', { spaces: [MAY] }), { loading: false, error: failing('query-unknown') });
+});
+
+it('a server without queries is called outdated', async () => {
+  const { site } = await desk({ app: { ...app, queries: {} as typeof app.queries } });
+  const ann = await site.device('ann', { app });
+  await expect(fetchQuery(ann, 'count', { spaces })).rejects.toEqual(failing('server-outdated'));
+});
