@@ -141,9 +141,9 @@ export async function openReplica<A extends AppDefinition>(
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
   // Load these parts in advance. If that fails, the page is offline, which needs no report: a call
   // that needs a part reports the error, and the next page that has a network makes the check.
-  const stopChecks = offlinePart('the checks').then(({ reportStalls, checkClosedSpaces }) => {
+  const stopChecks = offlinePart('the checks').then(({ reportStalls, tendStoredSpaces }) => {
     reportStalls(page, clock, { onReport, dev, app });
-    return page.ask(checkClosedSpaces);
+    return page.ask(tendStoredSpaces);
   }, () => undefined);
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);

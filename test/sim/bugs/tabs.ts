@@ -179,8 +179,8 @@ const bugs: readonly ListedBug[] = [
     what: 'updates of a space that no tab opens again are never sent',
     breaks: 'everything settles once the faults are over',
     file: `${sdk}/features/tabs/tab-host.ts`,
-    find: 'this.openUnsettled(() => this.#startedWith(succeeded(undefined)));',
-    put: 'this.#startedWith(succeeded(undefined));',
+    find: 'this.openUnsettled(() => {',
+    put: '((counted: () => void) => counted())(() => {',
   },
 ];
 

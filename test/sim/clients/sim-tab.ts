@@ -13,6 +13,7 @@ import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
+import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import type { Customer } from '../checks/service.js';
@@ -199,6 +200,8 @@ export class SimTab implements Viewer, Customer {
     const { members, features } = this.#parts.setting.swarm;
     if (members !== undefined) this.#across = new AcrossView(this.name, this.#host);
     if ((members ?? features) !== undefined) checkClosedSpaces(this.#host);
+    const host = this.#host;
+    host.forgetForOther = (space, done) => forget(host, space, done);
   }
 
   #newHost(config: HostConfig<typeof app>): ReplicaHost<typeof app> {

@@ -54,6 +54,7 @@ export interface SpacesPage {
 export interface StoredSpaces {
   stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void;
   forget<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
+  discard<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
 }
 
 /** A space that is open for the time of one call. */

@@ -54,6 +54,7 @@ export interface HealthSource {
   };
   /** Counts the own updates that only this replica has, and those that are not even on its disk. */
   unshared(): Unshared;
+  conflicts?(): number | undefined;
   files?(): FilesHealth | undefined;
   links(): readonly LinkHealth[];
   onChange(fn: () => void): () => void;
@@ -82,8 +83,8 @@ export class ReplicaHealth {
   /**
    * How many own updates would be lost if the browser deleted the store, because nobody else is
    * known to have them. Includes all spaces, even those that were not opened since the start; such
-   * a space counts as one update. With `tabs()`, only one tab uses the store. In the other tabs,
-   * only the spaces that are open there count.
+   * a space counts as one update until it has been read. With `tabs()`, it counts the updates of
+   * all tabs.
    */
   get unsynced(): number {
     return this.#source.unshared().unsynced;
@@ -100,6 +101,14 @@ export class ReplicaHealth {
   protected atRisk({ unsynced, unsaved }: Unshared): number {
     // Updates that are saved only in memory are lost with the page.
     return this.#source.storage().kind === 'memory' ? unsynced : unsaved;
+  }
+
+  /**
+   * How many conflicts the user has not acknowledged yet. For a replica, this includes closed
+   * spaces and all tabs, and is undefined for a moment after the start.
+   */
+  get conflicts(): number | undefined {
+    return this.#source.conflicts?.();
   }
 
   /**

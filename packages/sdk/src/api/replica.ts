@@ -3,7 +3,7 @@ import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/in
 import type { Clock } from '../drivers/clock.js';
 import { isSpaceId, OxbowError, type ReplicaId, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
-import type { SpaceFacts } from '../replica/health.js';
+import type { SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing, type PastOptions, type Waiting } from '../host/closing.js';
 import { Across, type AcrossFeature, type LiveNames } from './across.js';
@@ -179,11 +179,34 @@ export class Replica<A extends AppDefinition> {
    * Errors: `space-open` while any tab has it open, `space-unsynced` while updates, conflicts
    * or files wait in it, `store-failed`, `part-unavailable`, and those of `open`.
    */
-  async forget(name: string): Promise<void> {
+  forget(name: string): Promise<void> {
+    return this.#delete('forget', name);
+  }
+
+  /**
+   * The spaces that have conflicts or stalled work, open or not, ordered by name. The list is the
+   * same in every tab, and `health.subscribe` tells you when it changes. It is undefined for a
+   * moment after the start, while the store is read.
+   */
+  get unfinished(): readonly UnfinishedSpace[] | undefined {
+    return this.#parts.page.present.unfinished;
+  }
+
+  /**
+   * Gives up the user's work in a space that the server refuses for lack of a right: deletes its
+   * waiting updates, unsent files and conflicts, in all tabs. The space may be open or closed.
+   * Errors: `space-not-lost` if updates or files wait that the server has not refused,
+   * `leader-tab-silent`, `store-failed`, `part-unavailable`, and those of `open`.
+   */
+  discard(name: string): Promise<void> {
+    return this.#delete('discard', name);
+  }
+
+  async #delete(how: 'forget' | 'discard', name: string): Promise<void> {
     if (!isSpaceId(name)) throw badSpace(name);
-    const { forget } = await this.#parts.features.storedSpaces();
+    const feature = await this.#parts.features.storedSpaces();
     this.#closing.check();
-    return promised((done) => forget(this.#parts.page.present, name, done));
+    return promised((done) => feature[how](this.#parts.page.present, name, done));
   }
 
   /**
@@ -430,6 +453,7 @@ export class Replica<A extends AppDefinition> {
     const health = new SpaceHealth({
       ...this.#source, now: () => clock.now(), facts: () => page.present.facts(id) ?? CLOSED,
       files: () => page.present.files?.health(id),
+      conflicts: () => page.present.machine.space(id)?.conflicts().length,
     });
     const whenCurrent = (ready: () => void): (() => void) => {
       mustReplica();
@@ -456,6 +480,7 @@ export class Replica<A extends AppDefinition> {
     return {
       storage: () => page.present.storage,
       unshared: () => page.present.unshared,
+      conflicts: () => this.unfinished?.reduce((sum, { conflicts }) => sum + conflicts, 0),
       files: () => page.present.files?.health(),
       links: () => page.present.machine.links,
       onChange: (fn) => page.ask(({ machine }) => machine.onHealthChange(fn)),

@@ -11,7 +11,7 @@ import type { OxbowError} from '../protocol/index.js';
 import { invariant, isSpaceId, ROWS_FIRST, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../replica/primitives/outputs.js';
-import type { FilesHealth, SpaceFacts } from '../replica/health.js';
+import type { FilesHealth, SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import { ReplicaMachine, type MachineConfig } from '../replica/machine.js';
 import type { Profile } from '../replica/disk/profile.js';
 import type { SpaceReplica } from '../replica/space/space.js';
@@ -37,6 +37,14 @@ export interface Evicted {
  */
 export type Use = 'app' | 'call';
 
+/** What other features need of the machine for files. */
+export interface HostFiles {
+  health(space?: SpaceId): FilesHealth | undefined;
+  /** Deletes the files of an open space that the server does not have. */
+  discard(space: SpaceId): void;
+  stop(): void;
+}
+
 /** `asleep`: the user has left the page. If the page comes back, another host replaces this one. */
 type Phase = 'new' | 'starting' | 'running' | 'asleep' | 'closing' | 'closed';
 
@@ -61,7 +69,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    */
   deletion: Store['deletion'];
   /** Set if the app has `files` (features/files/). */
-  files: { health(space?: SpaceId): FilesHealth | undefined; stop(): void } | undefined;
+  files: HostFiles | undefined;
+  /** See `Replica.unfinished`. The leader tab keeps it (features/stored-spaces/unfinished.ts). */
+  unfinished: readonly UnfinishedSpace[] | undefined;
   #machine: ReplicaMachine<A> | undefined;
   #condition: StoreCondition = {};
   #loss: OxbowError | undefined;
@@ -237,6 +247,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
 
   /** With tabs: asks the leader tab to forget the space. The returned function ends the wait. */
   forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
+
+  /** With tabs: does what another tab's `forgetElsewhere` asks for. Loaded on demand. */
+  declare forgetForOther?: (space: SpaceId, done: Done<void>) => void;
 
   /** With tabs: a channel to the others for a feature, and the number of this tab. */
   channel?(

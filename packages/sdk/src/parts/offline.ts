@@ -6,9 +6,9 @@ export { waitForSeen } from '../api/session-wait.js';
 export { unsyncedFiles } from '../features/export/rescue.js';
 export { exportBundle, importBundle } from '../features/export/space-bundles.js';
 export { comeBack } from '../features/page-cache/page-return.js';
-export { checkClosedSpaces } from '../features/stored-spaces/closed-check.js';
 export { forget } from '../features/stored-spaces/forget.js';
 export { stored } from '../features/stored-spaces/stored.js';
+export { discard, tendStoredSpaces } from '../features/stored-spaces/stored-spaces.js';
 export { reportStalls } from '../host/stall-report.js';
 // See host/on-demand.ts.
 export {} from '../host/replica-host.js';

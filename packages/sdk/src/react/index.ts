@@ -14,6 +14,7 @@ export type { PresenceState } from './use-presence.js';
 export { useUndo } from './use-undo.js';
 export type { UndoState } from './use-undo.js';
 export { useRight } from './use-right.js';
+export { useUnfinished } from './use-unfinished.js';
 export { useHealth } from './use-health.js';
 export type { HealthState, Watched } from './use-health.js';
 export type { ServerValue } from './use-store.js';

@@ -25,6 +25,21 @@ export interface FilesHealth {
   readonly hereBytes: number;
 }
 
+/** A space, open or closed, with work of this user that will not finish by itself at present. */
+export interface UnfinishedSpace {
+  readonly space: string;
+  /** How many conflicts the user has not acknowledged yet. */
+  readonly conflicts: number;
+  /** How many updates are not committed yet. */
+  readonly pending: number;
+  /** How many files the server does not have yet. */
+  readonly files: number;
+  /** Why these updates and files cannot be sent. Undefined if none wait, or if they move. */
+  readonly stalled: Stall | undefined;
+  /** True if they wait because the user lacks the right to the space. See `Replica.discard`. */
+  readonly lost: boolean;
+}
+
 /** Facts about one open space. */
 export interface SpaceFacts {
   readonly links: readonly LinkHealth[];

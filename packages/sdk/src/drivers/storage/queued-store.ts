@@ -60,6 +60,11 @@ export abstract class QueuedStore implements Store {
     if (this.#queue.lose(error)) this.onLost?.(error);
   }
 
+  /** See `StoreQueue.rushWrite`. */
+  protected rushWrite(): void {
+    this.#queue.rushWrite();
+  }
+
   /** Call this when a lost store was created again and can be used. */
   protected renewed(): void {
     this.#queue.renewed();

@@ -175,6 +175,7 @@ class IndexedDbStore extends QueuedStore {
   }
 
   leave(): void {
+    this.rushWrite();
     this.#connection.end(new OxbowError('store-closed', `The page has left '${this.#name}'.`));
     this.#letGo();
   }

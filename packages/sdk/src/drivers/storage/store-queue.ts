@@ -97,6 +97,18 @@ export class StoreQueue {
     this.#lost = undefined;
   }
 
+  /**
+   * Starts the next write now if it waits only for reads. Call this when the page is left: the
+   * write would never begin otherwise, and nobody needs the results of the reads.
+   */
+  rushWrite(): void {
+    const job = this.#isExclusive ? undefined : this.#jobs.shift();
+    if (job === undefined) return;
+    this.#running += 1;
+    this.#isExclusive = true;
+    job.run();
+  }
+
   #enqueue<T>(work: (settle: Done<T>) => void, done: Done<T>, isRead = false): void {
     const run = (): void => work((result) => {
       this.#running -= 1;

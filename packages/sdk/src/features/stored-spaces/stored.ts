@@ -1,5 +1,5 @@
-/** Lists the spaces of which this device has data. */
-import type { Done } from '../../drivers/storage/storage.js';
+/** Lists the spaces of which this device has data, without opening them. */
+import type { Done, Store } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
@@ -9,46 +9,84 @@ import { isDroppedHistory, isSpaceId, type SpaceId } from '../../protocol/index.
 import type { SpaceHead } from '../../replica/disk/changes.js';
 import type { WrittenHead } from '../../replica/disk/layout.js';
 import {
-  conflictPrefix, doubtedPrefix, headKey, spaceOfKey, unsealed,
+  conflictPrefix, doubtedPrefix, headKey, spaceOfKey, unsealed, type Records,
 } from '../../replica/disk/store-keys.js';
 
-export const hasRows = ({ history, csn }: SpaceHead): boolean =>
+/** The last commit that a copy of a space has. */
+export type Position = Pick<SpaceHead, 'history' | 'csn'>;
+
+/** What the records in `meta` say about one space. */
+export interface StoredSummary {
+  /** Undefined if the store has no rows of the space, or if its main record is damaged. */
+  rows: Position | undefined;
+  conflicts: number;
+  /** True if the space has rows, conflicts, or records that may hold the user's work. */
+  hasData: boolean;
+}
+
+export const hasRows = ({ history, csn }: Position): boolean =>
   csn > 0 && !isDroppedHistory(history);
 
 /** See `Replica.stored`. */
 export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void {
+  withSummaries(host, done, (store, onDisk, answer) => readSpacesWithUpdates(store, (waiting) => {
+    if (!waiting.ok) return answer(waiting);
+    const names = new Set(waiting.value);
+    for (const [space, { hasData }] of onDisk) if (hasData) names.add(space);
+    // Memory is ahead of the disk, unless the space is still on its way from another tab.
+    for (const { space, replica } of host.machine.spaces.values()) {
+      const hasData = [replica.tentative, replica.conflicts(), replica.insides.state.doubted]
+        .some(({ length }) => length > 0);
+      if (hasData || hasRows(replica.head)) names.add(space);
+      else if (replica.isLeaderTab || replica.csn > 0) names.delete(space);
+    }
+    answer(succeeded([...names].sort()));
+  }));
+}
+
+type Summaries = ReadonlyMap<SpaceId, Readonly<StoredSummary>>;
+
+/** Describes each space as it is on disk. Errors: `store-unavailable`, and those of the store. */
+export function readSummaries<A extends AppDefinition>(
+  host: ReplicaHost<A>, done: Done<Summaries>,
+): void {
+  withSummaries(host, done, (_store, summaries, answer) => answer(succeeded(summaries)));
+}
+
+function withSummaries<A extends AppDefinition, T>(
+  host: ReplicaHost<A>, done: Done<T>,
+  use: (store: Store, summaries: Summaries, answer: Done<T>) => void,
+): void {
   host.beside((store, end) => {
     if (store === undefined) return done(failed(storeSilent('store-unavailable')));
-    const answer = host.inTime<SpaceId[]>((result) => {
+    const answer = host.inTime<T>((result) => {
       end();
       done(result);
     });
     store.read('meta', { from: '', to: BEHIND_ALL }, (meta) => {
-      if (!meta.ok) return answer(meta);
-      readSpacesWithUpdates(store, (waiting) => {
-        if (!waiting.ok) return answer(waiting);
-        const names = new Set([...waiting.value, ...meta.value.flatMap(spaceWithData)]);
-        // Memory is ahead of the disk, unless the space is still on its way from another tab.
-        for (const { space, replica } of host.machine.spaces.values()) {
-          const hasData = [replica.tentative, replica.conflicts(), replica.insides.state.doubted]
-            .some(({ length }) => length > 0);
-          if (hasData || hasRows(replica.head)) names.add(space);
-          else if (replica.isLeaderTab || replica.csn > 0) names.delete(space);
-        }
-        answer(succeeded([...names].sort()));
-      });
+      if (meta.ok) use(store, summariesOf(meta.value), answer);
+      else answer(meta);
     });
   });
 }
 
-/** The space of a record in `meta`, if the record shows that it has data. */
-function spaceWithData([key, record]: readonly [string, string]): SpaceId | [] {
-  const space = spaceOfKey(key);
-  if (!isSpaceId(space)) return [];
-  if (key !== headKey(space)) {
-    return [conflictPrefix, doubtedPrefix].some((of) => key.startsWith(of(space))) ? space : [];
+function summariesOf(meta: Records): Summaries {
+  const summaries = new Map<SpaceId, StoredSummary>();
+  for (const [key, record] of meta) {
+    const space = spaceOfKey(key);
+    if (!isSpaceId(space)) continue;
+    const summary = summaries.get(space) ?? { rows: undefined, conflicts: 0, hasData: false };
+    summaries.set(space, summary);
+    if (key === headKey(space)) {
+      const text = unsealed(record);
+      // reason: the checksum shows that layout.ts has written this text.
+      const head = text === undefined ? undefined : (JSON.parse(text) as WrittenHead).head;
+      if (head && hasRows(head)) summary.rows = { history: head.history, csn: head.csn };
+      summary.hasData ||= head === undefined || hasRows(head);
+    } else if (key.startsWith(conflictPrefix(space))) {
+      summary.conflicts += 1;
+      summary.hasData = true;
+    } else if (key.startsWith(doubtedPrefix(space))) summary.hasData = true;
   }
-  const text = unsealed(record);
-  // reason: the checksum shows that layout.ts has written this text.
-  return text === undefined || hasRows((JSON.parse(text) as WrittenHead).head) ? space : [];
+  return summaries;
 }

@@ -45,7 +45,6 @@ import {
   caught, orFail, readStoredProfile, refusalOf, type Result,
 } from '../../host/stored-profile.js';
 import { readStoredSpace } from '../../host/stored-space.js';
-import { forget } from '../stored-spaces/forget.js';
 import { TabWire, type FarEnd } from './tab-wire.js';
 
 const noLocks = (): OxbowError => new OxbowError(
@@ -85,6 +84,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
    */
   #turn = 0;
   #isLeading = false;
+  /**
+   * How many unsynced updates the last leader tab has counted in the whole store. A tab that takes
+   * over the store keeps this number until it has counted them itself.
+   */
+  #toldUnsynced = 0;
   /** The error code that was reported when this tab could not take over the store. */
   #riseFailure: string | undefined;
   #closing: ((error: OxbowError | undefined) => void) | undefined;
@@ -207,16 +211,23 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     this.#election.risen();
     this.#announce();
     for (const space of this.waiting.keys()) this.bring(space);
-    this.openUnsettled(() => this.#startedWith(succeeded(undefined)));
+    this.openUnsettled(() => {
+      if (this.#isLeading && this.#toldUnsynced > 0) {
+        this.#toldUnsynced = 0;
+        this.machine.onHealth();
+      }
+      this.#startedWith(succeeded(undefined));
+    });
     this.#pursueClose();
   }
 
-  #heard(profile: Profile | undefined): void {
+  #heard(profile: Profile | undefined, unsynced = 0): void {
     this.#election.heard();
     if (profile === undefined || !this.#election.hasSeat || this.#isLeading) return;
     if (this.phase === 'starting' && this.#election.phase === 'tab') {
       const refusal = refusalOf(profile, this.config);
       if (refusal !== undefined) return this.#cannotRise(refusal);
+      this.#toldUnsynced = unsynced;
       this.#runOrEnd(profile);
       this.machine.goOnline(this.now);
       this.#startedWith(succeeded(undefined));
@@ -305,6 +316,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #fall(): void {
     this.#turn++;
     const { store } = this;
+    if (this.#tabs !== undefined) this.#toldUnsynced = this.unshared.unsynced;
     this.store = undefined;
     this.#isLeading = false;
     store?.close(() => undefined);
@@ -423,7 +435,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   }
 
   #forgetForOther(far: FarEnd, { space, id }: Extract<TabWord, { kind: 'forget' }>): void {
-    forget(this, space, (result) => {
+    // Until that code is loaded there is no answer, and the other tab asks again.
+    this.forgetForOther?.(space, (result) => {
       // If this tab is no longer the leader tab, the other tab asks the next one.
       if (!this.#isLeading || this.phase !== 'running') return;
       if (result.ok) return far.word({ kind: 'forgotten', id });
@@ -446,6 +459,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
             this.answer(space, failed(new OxbowError(code, message))),
           ready: (space) => this.#ready(space),
           online: (isOnline) => this.#tabs?.setOnline(isOnline, this.now),
+          unsynced: () => this.unshared.unsynced,
+          unfinished: () => this.unfinished,
           storage: () => {
             const { kind, condition, failing, loss, evicted } = this.storage;
             return { kind, ...condition, failing: failing?.code, loss: loss?.code, evicted };
@@ -467,7 +482,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         }),
       events: {
         sought: () => this.#announce(),
-        heard: (profile) => this.#heard(profile),
+        heard: (profile, unsynced) => this.#heard(profile, unsynced),
         deleted: () => this.#deleted(),
         connected: (seat, far) => this.#connected(seat, far),
         word: (word) => this.#wordFromLeaderTab(word),
@@ -489,8 +504,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   #announce(): void {
     const { phase } = this.#election;
-    if (phase === 'leading' && this.#tabs !== undefined) this.#wire.lead(this.#tabs.profile);
-    else if (phase === 'rising') this.#wire.rising();
+    if (phase === 'leading' && this.#tabs !== undefined) {
+      this.#wire.lead(this.#tabs.profile, this.unshared.unsynced);
+    } else if (phase === 'rising') this.#wire.rising();
   }
 
   #connected(seat: number, far: FarEnd): ReturnType<
@@ -553,6 +569,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       return this.#forgetting.get(id)?.(
         refusal ? failed(new OxbowError(refusal.code, refusal.message)) : succeeded(undefined));
     }
+    if (!this.#isLeading && word.kind === 'status') this.#toldUnsynced = word.unsynced ?? 0;
+    if (!this.#isLeading && word.kind === 'unfinished') {
+      this.unfinished = word.spaces;
+      return this.machine.onHealth();
+    }
     this.#tabs?.wordFromLeaderTab(word, this.now);
     if (word.kind === 'status' && word.waiting !== undefined) this.openFirst(word.waiting);
     this.#pursueClose();
@@ -593,6 +614,12 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       failing: failing === undefined ? undefined : { code: failing },
       loss: loss === undefined ? undefined : { code: loss },
     };
+  }
+
+  override get unshared(): ReplicaHost<A>['unshared'] {
+    // The newest updates of this tab may not have reached the leader tab yet.
+    const { unsynced, unsaved } = super.unshared;
+    return { unsynced: Math.max(unsynced, this.#toldUnsynced), unsaved };
   }
 
   override facts(space: SpaceId): SpaceFacts | undefined {

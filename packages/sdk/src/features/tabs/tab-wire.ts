@@ -17,8 +17,8 @@ const WIRE_VERSION = 1;
 type Message =
   /** Asks which tab is the leader tab. */
   | { readonly kind: 'seek' }
-  /** The sender is the leader tab. */
-  | { readonly kind: 'lead'; readonly profile: Profile }
+  /** The sender is the leader tab. `unsynced`: see `LeaderTabStatus`. */
+  | { readonly kind: 'lead'; readonly profile: Profile; readonly unsynced?: number }
   /** The sender is becoming the leader tab. */
   | { readonly kind: 'rising' }
   /** A user signs out, so the store will be deleted now. */
@@ -45,7 +45,7 @@ export interface WireEvents {
    * The tab that has the disk, or is about to take it over, has sent something. `profile` is
    * undefined if the message does not name it.
    */
-  heard(profile: Profile | undefined): void;
+  heard(profile: Profile | undefined, unsynced?: number): void;
   /** The store will be deleted now, on purpose. */
   deleted(): void;
   /**
@@ -106,9 +106,9 @@ export class TabWire {
     this.#post({ kind: 'seek' });
   }
 
-  lead(profile: Profile): void {
+  lead(profile: Profile, unsynced = 0): void {
     this.#leader = undefined;
-    this.#post({ kind: 'lead', profile });
+    this.#post({ kind: 'lead', profile, unsynced });
   }
 
   rising(): void {
@@ -159,7 +159,7 @@ export class TabWire {
       case 'deleted':
         return this.#events.deleted();
       case 'lead':
-        return this.#onLead(message.from, message.profile);
+        return this.#onLead(message);
       case 'connect':
         return this.#onConnect(message);
       default:
@@ -169,14 +169,14 @@ export class TabWire {
     }
   }
 
-  #onLead(from: string, profile: Profile): void {
+  #onLead({ from, profile, unsynced }: Extract<Envelope, { readonly kind: 'lead' }>): void {
     const former = this.#opened;
     this.#leader = from;
     if (former !== undefined && former.to !== from) {
       this.#opened = undefined;
       former.events.closed('another tab leads');
     }
-    this.#events.heard(profile);
+    this.#events.heard(profile, unsynced);
   }
 
   #onConnect({ from, link, seat }: Extract<Envelope, { readonly kind: 'connect' }>): void {

@@ -185,6 +185,15 @@ export class FileMachine implements Extension {
     });
   }
 
+  /** Deletes the files of an open space that the server does not have. */
+  discard(space: SpaceId): void {
+    const replica = this.#machine.space(space);
+    for (const { place, space: of, id } of [...this.#copies.all.values()]) {
+      if (of !== space || id === undefined || stateOnServer(replica, id) === 'stored') continue;
+      this.#copies.remove(place);
+    }
+  }
+
   /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
   read({ space, id, piece }: FilePiece, timeoutMs: number, done: Done<Bytes>): void {
     this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);

@@ -18,6 +18,7 @@ import {
   decodeQuery, decodeUnquery, encodeAnswer, type QueryAnswer, type QueryQuestion,
 } from '../../../protocol/wire/queries.js';
 import { isReportTask } from '../../../protocol/wire/report-task.js';
+import type { UnfinishedSpace } from '../../../replica/health.js';
 import { askForNames } from '../../../replica/list-questions.js';
 import { askQuery } from '../../../replica/query-lines.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
@@ -44,6 +45,10 @@ export interface ServedOutputs {
   /** Sends a message to the other end of that link, after the frames sent before. */
   word(link: LinkId, word: TabWord): void;
   storage(): StorageStatus;
+  /** See `ReplicaHealth.unsynced`. */
+  unsynced(): number;
+  /** A list that changes is replaced. */
+  unfinished(): readonly UnfinishedSpace[] | undefined;
 }
 
 export interface ServedConfig<A extends AppDefinition> {
@@ -74,6 +79,7 @@ export class ServedTab<A extends AppDefinition> {
   readonly #told = new Map<SpaceId, Told>();
   /** The latest text of messages that are sent only when they change. */
   readonly #said = new Map<string, string>();
+  #saidUnfinished: readonly UnfinishedSpace[] | undefined;
 
   constructor(config: ServedConfig<A>) {
     this.#config = config;
@@ -185,7 +191,13 @@ export class ServedTab<A extends AppDefinition> {
     if (!this.guest.isLive) return;
     for (const [space, last] of this.#told) this.#tell(space, last);
     if (isLeaving) return;
-    const status = statusOf(machine, out.storage(), [...this.#told.keys()]);
+    // This goes first, so that a refused update is always counted: as unsynced or as a conflict.
+    const spaces = out.unfinished();
+    if (spaces && spaces !== this.#saidUnfinished) this.#say({ kind: 'unfinished', spaces });
+    this.#saidUnfinished = spaces;
+    const status = {
+      ...statusOf(machine, out.storage(), [...this.#told.keys()]), unsynced: out.unsynced(),
+    };
     const isFirst = !this.#said.has('') && machine.joint !== undefined;
     const waiting = isFirst ? waitingIn(machine) : [];
     this.#sayNew('', { kind: 'status', ...status, ...(waiting.length > 0 && { waiting }) });

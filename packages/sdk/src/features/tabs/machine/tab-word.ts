@@ -9,7 +9,7 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import type { ReplicaId, SpaceId, UpdateId, VersionVector } from '../../../protocol/index.js';
-import type { SpaceFacts } from '../../../replica/health.js';
+import type { SpaceFacts, UnfinishedSpace } from '../../../replica/health.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 import type { Kept } from './tab-side.js';
@@ -28,6 +28,8 @@ export interface LeaderTabStatus {
   /** The spaces that the other tab has open. Older builds do not send this field. */
   readonly spaces?: readonly LeaderTabFacts[];
   readonly storage: StorageStatus;
+  /** How many updates of all spaces only this device has. Older builds do not send this field. */
+  readonly unsynced?: number;
   /** Older builds lack this field. They cannot serve a space again that the tab has left. */
   readonly closesSpaces?: true;
   /**
@@ -115,6 +117,8 @@ export type TabWord =
   /** Later updates have gone before these (features/multi-space/machine/overtaking.ts). */
   | { readonly kind: 'overtaken'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
   | ({ readonly kind: 'status' } & LeaderTabStatus)
+  /** See `Replica.unfinished`. */
+  | { readonly kind: 'unfinished'; readonly spaces: readonly UnfinishedSpace[] }
   /**
    * The connections and the store of the leader tab, for an inspector in another tab
    * (features/tabs/leader-tab-view.ts).

@@ -1,0 +1,84 @@
+/**
+ * Deletes the user's work in a space that the server refuses. It runs in the leader tab.
+ *
+ * The server may have committed a waiting update just before the right ended, so its number must
+ * never be used again. The space therefore moves to a new replica id, as after a reissue, only
+ * without any update. That also makes the other tabs drop their copies, even those that are frozen.
+ */
+import type { Done } from '../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { replicaClosed } from '../../host/closing.js';
+import { storeSilent } from '../../host/patience.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import type { AppDefinition } from '../../model/index.js';
+import { byReplica, highest, OxbowError, type SpaceId } from '../../protocol/index.js';
+import { voidWithout } from '../../replica/identity/reissue.js';
+import type { ReplicaMachine } from '../../replica/machine.js';
+import { lacksRight } from '../../replica/primitives/stall.js';
+import type { OpenSpace } from '../../replica/space/open-space.js';
+
+const LOOK_MS = 20;
+const LOOKS_MAX = 1_500;
+
+/** True if a server has refused the space or its updates, and none has accepted them since. */
+export const isLost = <A extends AppDefinition>(
+  machine: ReplicaMachine<A>, { space, forbidden }: OpenSpace<A>,
+): boolean => lacksRight(machine.spaceRefusal(space) ?? forbidden);
+
+/** See `Replica.discard`. */
+export function discardHere<A extends AppDefinition>(
+  host: ReplicaHost<A>, space: SpaceId, done: Done<void>,
+): void {
+  const { machine, config: { clock } } = host;
+  const whenSaved = (open: OpenSpace<A>, looks: number): void => {
+    if (host.isClosed || !host.isLeaderTab) return done(failed(replicaClosed()));
+    if (!open.needsReissue && machine.saving.isSaved(open)) return done(succeeded(undefined));
+    if (looks === LOOKS_MAX) return done(failed(machine.saveError ?? storeSilent()));
+    clock.after(LOOK_MS, () => whenSaved(open, looks + 1));
+  };
+  const open = machine.spaces.get(space);
+  if (open === undefined) {
+    return host.want(space, (opened) => {
+      if (!opened.ok) done(opened);
+      else if (host.isLeaderTab) discardHere(host, space, done);
+      else done(failed(replicaClosed()));
+    });
+  }
+  const hasFiles = (host.files?.health(space)?.unsynced ?? 0) > 0;
+  const isRefused = isLost(machine, open);
+  const isWaiting = open.replica.awaitedCount > 0 || hasFiles;
+  if (isWaiting && !isRefused) return done(failed(notLost(space)));
+  machine.turn(host.now, () => {
+    for (const { id } of open.replica.conflicts()) open.replica.dismiss(id);
+    if (!isRefused) return;
+    dropUpdates(open);
+    host.files?.discard(space);
+  });
+  clock.after(LOOK_MS, () => whenSaved(open, 0));
+}
+
+function dropUpdates<A extends AppDefinition>(open: OpenSpace<A>): void {
+  const { state, settler, changed } = open.replica.insides;
+  const { log } = state.ground;
+  const awaited = log.entries.filter(({ isAwaited }) => isAwaited);
+  const own = awaited.filter((entry) => entry.own);
+  // Updates of peers that build on these could never be committed from here.
+  const firstGone = new Map(awaited.reverse().map(({ update: { id } }) => [id.replica, id.seq]));
+  const entries = voidWithout(log, firstGone);
+  settler.setDoubted([]);
+  settler.forget(entries);
+  for (const { update } of entries) settler.parted.settle(update, { kind: 'unknown' });
+  changed();
+  if (own.length === 0) return;
+  // Updates that count as reissued are not sent by any other tab.
+  const ids = own.flatMap(({ update: { id }, firstId }) => [id, firstId]);
+  state.ids.anew = highest([
+    ...byReplica(state.ids.anew), ...ids.map(({ replica, seq }) => [replica, seq] as const),
+  ]);
+  open.forceReissue();
+}
+
+const notLost = (space: SpaceId): OxbowError => new OxbowError(
+  'space-not-lost',
+  `The server has not refused the work that waits in space '${space}'. Go online, and discard it only when \`replica.unfinished\` lists the space as lost.`,
+);

@@ -1,0 +1,30 @@
+/** `useUnfinished`: the spaces with conflicts or stalled work. */
+import { useMemo, useSyncExternalStore } from 'react';
+import type { Replica } from '../api/replica.js';
+import type { AppDefinition } from '../model/index.js';
+import type { UnfinishedSpace } from '../replica/health.js';
+import { useOpened, type Opening } from './opened.js';
+import { NEVER, type Store } from './store.js';
+
+const NONE: readonly UnfinishedSpace[] = [];
+
+/**
+ * The spaces that have conflicts or stalled work, open or not: `replica.unfinished`. The list is
+ * empty until the store has been read.
+ *
+ * @example
+ * const notices = useUnfinished(replica).map(({ space, conflicts }) => (
+ *   <a key={space} href={`/${space}`}>{conflicts} changes need your attention</a>
+ * ));
+ */
+export function useUnfinished<A extends AppDefinition>(
+  replica: Opening<Replica<A>>,
+): readonly UnfinishedSpace[] {
+  const opened = useOpened(replica);
+  const store = useMemo((): Store<readonly UnfinishedSpace[]> => ({
+    get: () => opened?.unfinished ?? NONE,
+    subscribe: (fn) => opened?.health.subscribe(fn) ?? NEVER(),
+  }), [opened]);
+  // The server's page and the first render in the browser must be equal.
+  return useSyncExternalStore(store.subscribe, store.get, () => NONE);
+}
