@@ -64,6 +64,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'spaces-unlocked': 'The rows of these `spaces` are free again in the database.',
   'files-share-used': 'This `user` has uploaded [as much as one user may](files-server.md#limits). Further files wait on the devices.',
   'row-not-migrated': 'A `migrate` step has failed for a row, which stays as it was. Correct the step.',
+  'query-failed': 'A function of this `query` has thrown in this `space`. Only the first failure of a link is logged at once.',
   'report-too-slow': 'The `map` of this `report` was stopped in this `space`, because it ran for too long.',
   'past-not-read': 'A read of the past has failed in the store.',
   'proposal-refused': 'The log did not take a batch, usually because another node leads now. Clients connect again and repeat their updates.',

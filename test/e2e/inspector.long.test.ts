@@ -151,7 +151,7 @@ describe.runIf(chromium !== undefined)('the inspector in the calendar', () => {
     await page.addScriptTag({ path: axe });
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
-      for (const title of ['Updates', 'Rows', 'Rebase', 'Files', 'Presence', 'Connections', 'Peers', 'Storage', 'Time travel']) {
+      for (const title of ['Updates', 'Rows', 'Rebase', 'Queries', 'Files', 'Presence', 'Connections', 'Peers', 'Storage', 'Time travel']) {
         await open(title);
         const found = await page.evaluate(async () => {
           // reason: the script above adds `axe` to the window.

@@ -29,7 +29,7 @@ export interface Inspection {
   readonly host: Pick<ReplicaHost, 'now' | 'beside' | 'facts' | 'hurry' | 'files'> & {
     readonly config: Pick<ReplicaHost['config'], 'transports'>;
     readonly machine: Pick<
-      ReplicaMachine, 'links' | 'spaces' | 'syncLinks' | 'sessions' | 'saving'>;
+      ReplicaMachine, 'links' | 'spaces' | 'syncLinks' | 'sessions' | 'saving' | 'extensions'>;
     /**
      * Asks the tab that has the disk and the network to describe its links and its store. Only in
      * the host of a tab (tab-host.ts).

@@ -4,6 +4,7 @@ export type { Inspected, Inspector } from './data/inspector.js';
 export type { ConnectionView, StoredSpaceView, StoreView } from '../features/tabs/leader-tab-view.js';
 export type { FileView } from './data/files.js';
 export type { PeersView, PeerView } from './data/peers.js';
+export type { QueryPartView, QueryView } from './data/queries.js';
 export type { FieldTurn, FoundRows, RowPair, RowSearch } from './data/rows.js';
 export type { Meeting, RebaseStep, RunView, Writer } from './data/steps.js';
 export type { StorageView, StoreContents } from './data/storage-view.js';

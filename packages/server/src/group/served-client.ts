@@ -156,7 +156,7 @@ export class ServedClient implements ClientHandler, PastReader {
     if (queries === undefined) return this.#connection.unexpected(kind);
     this.#queries ??= new ClientQueries(queries, {
       connection: this.#connection, window: this.#exchanges.window,
-      note: (event, fields) => this.#note(event, fields),
+      failed: (fields) => this.#note('query-failed', fields),
     }, this.#claims);
     this.#queries.onFrame(frame, kind);
   }

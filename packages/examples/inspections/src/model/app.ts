@@ -7,6 +7,7 @@ import { coordination } from '@oxbow/sdk/backend';
 import { defineInvitations, memberRight } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
 import { monthOf } from './days.js';
+import { findings } from './findings.js';
 import { copyNotes, indexNotes, isEdited, noteOf, writeNote } from './notes.js';
 import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace, siteSpace } from './spaces.js';
 import {
@@ -65,6 +66,7 @@ export const inspections = defineApp({
   tables,
   files: { bytesMax: PHOTO_BYTES_MAX },
   reports: { bySite },
+  queries: { findings },
 
   // The server asks this for each space to which a token has the right `ask`, and asks again when
   // the rows change.

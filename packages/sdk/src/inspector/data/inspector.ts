@@ -13,6 +13,7 @@ import { connectionsOf, isLeaderTab } from './connections.js';
 import { filesOf, type FileView } from './files.js';
 import type { InspectedState } from './inspected-state.js';
 import { peersOf, type PeersView } from './peers.js';
+import { queriesOf, type QueryView } from './queries.js';
 import { rowPair, rowsOf, tablesOf, type FoundRows, type RowPair, type RowSearch } from './rows.js';
 import { RebaseRecorder, type RebaseStep } from './steps.js';
 import { contentsOf, storageOf, type StorageView, type StoreContents } from './storage-view.js';
@@ -171,6 +172,11 @@ export class Inspector {
       watched.listening = { to: presence, stop: presence.subscribe(() => this.#changed()) };
     }
     return { others: presence.others, total: presence.total };
+  }
+
+  /** The named queries that are live in this tab, each with the result of each of its spaces. */
+  queries(): readonly QueryView[] {
+    return queriesOf(this.#inspection);
   }
 
   /** True if a server answers. The app gets the same value from `health.online`. */

@@ -10,6 +10,7 @@ import { historyTab } from './history-tab.js';
 import { linksTab } from './links-tab.js';
 import { peersTab } from './peers-tab.js';
 import { presenceTab } from './presence-tab.js';
+import { queriesTab } from './queries-tab.js';
 import { rowsTab } from './rows-tab.js';
 import { stepsTab } from './steps-tab.js';
 import { storageTab } from './storage-tab.js';
@@ -55,16 +56,16 @@ export function showInspector(replica: Inspected, options: PanelOptions = {}): P
   };
   const tabs = [
     updatesTab(inspector, later), rowsTab(inspector, later), stepsTab(inspector),
-    filesTab(inspector), presenceTab(inspector), linksTab(inspector, later),
-    peersTab(inspector, later), storageTab(inspector), historyTab(inspector, later),
+    queriesTab(inspector, later), filesTab(inspector), presenceTab(inspector),
+    linksTab(inspector, later), peersTab(inspector, later), storageTab(inspector),
+    historyTab(inspector, later),
   ];
   const bar = tabBar(tabs, later);
   const space = pick<string>('Space', [options.space ?? inspector.spaces[0] ?? 'none'], later);
   const show = (): void => {
     const names = inspector.spaces;
-    if (names.length === 0) return;
-    space.offer(names);
-    bar.shown.show(space.value);
+    if (names.length > 0) space.offer(names);
+    if (names.length > 0 || bar.shown.needsNoSpace === true) bar.shown.show(space.value);
   };
   const stop = inspector.subscribe(later);
   const close = (): void => {

@@ -5,6 +5,8 @@ export interface Tab {
   readonly id: string;
   readonly title: string;
   readonly element: HTMLElement;
+  /** True if the tab has something to show while no space is open. */
+  readonly needsNoSpace?: boolean;
   /** Shows the present state. Called at most once a frame, and only while the tab is visible. */
   show(space: string): void;
 }

@@ -20,8 +20,8 @@ export interface ForwardedTotals {
 
 /** Frames of one forwarded connection that were sent to the client one after the other. */
 interface Told {
-  /** Undefined: the router itself has sent them. */
-  readonly forwarded: ForwardedTotals | undefined;
+  /** Null: the router itself has sent them. */
+  readonly forwarded: ForwardedTotals | null;
   chars: number;
 }
 
@@ -60,9 +60,9 @@ export class ForwardedFlow {
     this.tookUpTo(forwarded, forwarded.given);
   }
 
-  told(forwarded: ForwardedTotals | undefined, chars: number): void {
+  told(forwarded: ForwardedTotals | null, chars: number): void {
     const last = this.#told.at(-1);
-    if (last !== undefined && last.forwarded === forwarded) last.chars += chars;
+    if (last?.forwarded === forwarded) last.chars += chars;
     else this.#told.push({ forwarded, chars });
   }
 
@@ -81,7 +81,7 @@ export class ForwardedFlow {
       this.#acked += chars;
       left -= chars;
       if (told.chars === 0) done += 1;
-      if (told.forwarded === undefined) continue;
+      if (told.forwarded === null) continue;
       told.forwarded.acked += chars;
       changed.add(told.forwarded);
     }

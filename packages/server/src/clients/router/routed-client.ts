@@ -154,7 +154,7 @@ export class RoutedClient implements ClientHandler {
       },
       toLeader: (group, frame) => this.#forward('query', frame, this.#routes.get(group)?.forwarded),
       toClient: (frame) => {
-        this.#flow.told(undefined, frame.length);
+        this.#flow.told(null, frame.length);
         this.connection.send(frame);
       },
     });

@@ -15,8 +15,8 @@ import { ServedQuery, type QueryClient } from './served-query.js';
 export interface QueryLink {
   readonly connection: ClientConnection;
   readonly window: LinkFlow;
-  /** Logs an event that a client can cause without end. */
-  readonly note: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  /** A function of the app has thrown. A client can cause that without end. */
+  readonly failed: (fields: Readonly<Record<string, unknown>>) => void;
 }
 
 export class ClientQueries implements QueryClient {
@@ -93,7 +93,7 @@ export class ClientQueries implements QueryClient {
 
   failed({ space, question: { name, args } }: ServedQuery, why: QueryRefusal): void {
     if (why.code === 'query-failed') {
-      return this.#link.note('query-failed', { query: name, space, reason: why.message });
+      return this.#link.failed({ query: name, space, reason: why.message });
     }
     // The same call in each of the other spaces might block the server for as long.
     for (const other of [...this.#open.values()]) {

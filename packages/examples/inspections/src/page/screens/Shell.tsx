@@ -39,7 +39,7 @@ export function Shell() {
         <RefusedWork />
         <Suspense fallback={<p className="empty">Opening …</p>}>
           {tab === 'due' && <Due kept={kept} />}
-          {tab === 'search' && <Search kept={kept} />}
+          {tab === 'search' && <Search />}
           {tab === 'sites' && <SitesTab kept={kept} route={route.slice(1)} />}
           {tab === 'join' && <Join key={route[1]} code={route[1] ?? ''} />}
           {tab === 'overview' && <Overview />}
