@@ -1,5 +1,5 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
-const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep))/';
+const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep|calls))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
 const beyondTheServer = '^packages/(sdk/src/(?!(model|protocol)/entry\\.ts|drivers/disk/index\\.ts|(model/(run/guard|several-spaces)|protocol/internal)\\.ts)|examples/)';
 
@@ -24,7 +24,7 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'files', 'keep', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'app-tests', 'cli',
+  'files', 'keep', 'calls', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'app-tests', 'cli',
 ];
 
 module.exports = {
@@ -33,7 +33,7 @@ module.exports = {
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
     ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'words', 'define', 'run', '.']),
-    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'heads', 'files', 'watch', 'search', 'queries', 'order', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group']),
+    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'heads', 'files', 'watch', 'search', 'queries', 'calls', 'order', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),
@@ -102,7 +102,7 @@ module.exports = {
     {
       name: 'examples-use-package-entries', severity: 'error',
       from: { path: '^packages/examples/' },
-      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|app-tests/index|files|backend|workspaces|watch|search|order|undo|text|text-codemirror|text-prosemirror|queries|react/use-query|react/use-text|model/entry|model/several-spaces|protocol/entry|react/index|tanstack/index|inspector/index)\\.ts)' },
+      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|app-tests/index|files|backend|workspaces|watch|search|order|undo|text|text-codemirror|text-prosemirror|queries|calls|react/use-query|react/use-text|model/entry|model/several-spaces|protocol/entry|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
     { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },

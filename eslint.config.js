@@ -40,7 +40,7 @@ const house = { rules: { 'cast-with-reason': castWithReason, 'honest-file-name':
 
 const pureFolders = [
   'packages/sdk/src/{model,protocol,replica,features/*/machine}/**/*.ts',
-  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files,keep}/**/*.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files,keep,calls}/**/*.ts',
 ];
 const notInHermes = ['toSorted', 'toReversed', 'toSpliced', 'throwIfAborted']
   .map((property) => ({ property, message: 'React Native lacks it.' }));

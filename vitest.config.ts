@@ -43,7 +43,7 @@ const pure = [
 const SHARING_FOLDERS = [
   'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src', 'packages/examples/inspections/src',
   ...[
-    'backends', 'bench', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
+    'backends', 'bench', 'calls', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
     'queries', 'released', 'reports', 'spaces', 'text',
   ].map((name) => `test/${name}`),
 ];

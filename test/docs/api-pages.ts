@@ -27,6 +27,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/watch': 'the rows that have changed',
   '@oxbow/sdk/search': 'ranked full-text search',
   '@oxbow/sdk/order': 'lists that users reorder',
+  '@oxbow/sdk/calls': 'a query over HTTP, for pages that render on a server',
   '@oxbow/sdk/queries': 'queries that also read spaces that are not open',
   '@oxbow/sdk/queries/react': 'a React hook for such a query',
   '@oxbow/sdk/undo': 'an undo stack with redo',

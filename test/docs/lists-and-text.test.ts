@@ -34,26 +34,25 @@ test.each(isAtLength ? ['lists.ts', 'move.ts', 'changes.ts', 'write.ts', 'rankin
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });
 });
 
-test('the recipes write an audit line, render the newest rows, and keep a secret from the server', async () => {
+test('the recipes write an audit line, and keep a secret from the server', async () => {
   writeFileSync(join(folder, 'recipes.mjs'), `
     import { memory, openReplica, server } from '@oxbow/sdk/node';
     import { createServer, silentLogger } from '@oxbow/server';
     import { clinic } from './clinic.ts';
-    import { renderer } from './render.ts';
     import { seal, unseal } from './sealing.ts';
     const node = createServer({ app: clinic, data: 'data', port: 0, auth: { devAuth: true }, logger: silentLogger });
     const { url } = await node.listen();
-    const [replica, web] = [await openReplica({ app: clinic, storage: memory(), sync: [server(url, { token: 'dev:ann' })] }), await renderer(url, 'dev:web')];
+    const replica = await openReplica({ app: clinic, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
     const team = await replica.open('team');
     const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
     for (const id of ['a', 'b']) await team.mutate.plan({ id, hour: 9, sealed: await seal(key, id, 'Heuschnupfen ü') }).until('committed');
     const [lines, { sealed }] = team.query((tx) => [tx.audit.all(), tx.visit.get('a')]);
-    console.log(JSON.stringify([lines.map(({ visit, by }) => visit + by), await web.hoursOf('team'), atob(sealed).includes('Heu'),
+    console.log(JSON.stringify([lines.map(({ visit, by }) => visit + by), atob(sealed).includes('Heu'),
       await unseal(key, 'a', sealed), await unseal(key, 'b', sealed).catch(({ name }) => name)]));
-    await Promise.all([replica.close(), web.close()]);
+    await replica.close();
     await node.close();
   `);
-  expect(JSON.parse((await run('recipes.mjs')).stdout)).toEqual([['aann'], [9], false, 'Heuschnupfen ü', 'OperationError']);
+  expect(JSON.parse((await run('recipes.mjs')).stdout)).toEqual([['aann'], false, 'Heuschnupfen ü', 'OperationError']);
 });
 
 test('the recipes for documents import Markdown, keep a comment through a restored version, and export', async () => {

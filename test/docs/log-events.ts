@@ -27,6 +27,7 @@ export const logEvents: Readonly<Record<string, string>> = {
 
   // Clients and operators.
   'client-connected': 'A client was let in. The line names its user and address.',
+  'calls-empty': 'The server runs with `--calls`, but no mutation or query has a `description`, so nothing is offered.',
   'link-ended': 'The connection of a client has ended, with this `code`.',
   'request-answered-twice': 'Your own HTTP server has answered a request for a file after `handleRequest` took it. Mount the server before all middleware.',
   'reauthorized': 'The connections of a user were checked again. `unanswered` names the nodes that did not confirm it.',

@@ -1,12 +1,19 @@
 /** An app whose updates build on each other across spaces. */
 import { coordination, enqueue, report } from '@oxbow/sdk/backend';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { query } from '@oxbow/sdk/queries';
 import { app as accounts, eurosIn } from '../cluster/account-app.js';
 
 interface Card {
   readonly id: string;
   readonly title: string;
 }
+
+/** Arguments for a mutation that is offered over HTTP. A schema library would slow each start. */
+const anyObject = <T>(): ReturnType<typeof unchecked<T>> => {
+  const standard = { ...unchecked<T>()['~standard'], jsonSchema: { input: () => ({ type: 'object' }) } };
+  return { '~standard': standard };
+};
 
 export const app = defineApp({
   name: 'cards',
@@ -19,7 +26,7 @@ export const app = defineApp({
   },
   mutations: {
     ...coordination.mutations,
-    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    put: mutation({ description: 'Puts a card.', args: anyObject<Card>(), apply: (tx, card) => tx.card.put(card) }),
     remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => void tx.card.delete(id) }),
     rename: mutation({
       args: unchecked<Card>(),
@@ -46,7 +53,8 @@ export const app = defineApp({
       apply: (tx, { id }) => tx.comment.put({ id, title: tx.card.get(id)?.title ?? '' }),
     }),
     give: mutation({
-      args: unchecked<{ to: string; euros: number }>(),
+      description: 'Gives money to another space.',
+      args: anyObject<{ to: string; euros: number }>(),
       spaces: ({ to }) => [to],
       apply: (tx, { to, euros }) => {
         tx.purse.put({ id: 'money', euros: eurosIn(tx) - euros });
@@ -78,6 +86,9 @@ export const app = defineApp({
       ifNeededIsRefused: 'review',
       apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }),
     }),
+  },
+  queries: {
+    titles: query({ description: 'Lists the titles of all cards.', run: (tx) => tx.card.all().map(({ title }) => title) }),
   },
   reports: {
     money: report({ map: (tx, _args, emit) => emit('euros', eurosIn(tx)), reduce: (a, b) => a + b }),

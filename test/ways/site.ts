@@ -89,7 +89,7 @@ export class Site {
       flags: [
         ...flags, '--admin-token-file', this.path('admin-token'), '--peers', this.path('peers.json'),
         ...(engine === undefined ? ['--keep', 'n=3,w=1,r=2'] : []),
-        '--history', '1h', '--space-quota', `${SPACE_QUOTA_MB}`, '--user-quota', `${USER_QUOTA}`,
+        '--calls', '--history', '1h', '--space-quota', `${SPACE_QUOTA_MB}`, '--user-quota', `${USER_QUOTA}`,
         ...(s3 ? ['--files', s3.place.url, ...s3.server.flagsOf(s3.place), '--files-key-file', this.path('files-key')] : []),
       ],
     });
@@ -193,14 +193,18 @@ export class Site {
     return out;
   }
 
+  /** A token for a user of this test, with the right to write to all spaces. */
+  token(name: string): Promise<string> {
+    return tokenOf(this.own(name), { spaces: { '*': 'rw' } });
+  }
+
   /** Opens a replica for a user of this test. It is closed when the test ends. */
   async device(name: string, options: DeviceOptions = {}): Promise<Device> {
     const {
       rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], onFrame, around, ...rest
     } = options;
     const user = this.own(name);
-    const token = () => new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
-      .setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
+    const token = () => tokenOf(user, { ...claims, spaces: rights });
     const plain = server(urls, { token });
     const transport = around?.(plain) ?? plain;
     const device = await openReplica({
@@ -211,6 +215,9 @@ export class Site {
     return device;
   }
 }
+
+const tokenOf = (user: string, claims: Record<string, unknown>): Promise<string> => new SignJWT(claims)
+  .setProtectedHeader({ alg: 'HS256' }).setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
 
 export const overheard = (transport: Transport, onFrame: (frame: string) => void): Transport => ({
   ...transport,

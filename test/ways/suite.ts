@@ -11,6 +11,7 @@ import { Site } from './site.js';
 import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
 import { bytes } from './topics/bytes.js';
+import { calls } from './topics/calls.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
 import { filesInRows } from './topics/files.js';
@@ -36,7 +37,7 @@ import { ways, type Way } from './ways.js';
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  bytes, damage, backups,
+  calls, bytes, damage, backups,
 };
 /** These restart their nodes so often that they take as long as all others together. */
 const SLOW: readonly unknown[] = [erasure, damage, backups];

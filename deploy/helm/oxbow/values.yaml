@@ -56,8 +56,9 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Forwards only /sync and the files below it. The other paths are for operators.
-# For files, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
+# Forwards only /sync and the paths below it, which serve files and, with --calls, the HTTP API and MCP.
+# The other paths are for operators.
+# For files and calls, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
 ingress:
   enabled: false
   className: ""

@@ -129,8 +129,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'the work of an id is done once',
     faults: BACKENDS,
     file: `${sdk}/model/run/transacted-ids.ts`,
-    find: '.some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);',
-    put: '.some(() => id === undefined);',
+    find: '=> remembered(reader, id) !== undefined;',
+    put: '=> reader === undefined && id === undefined;',
   },
   {
     name: 'changed-rows-overwritten',

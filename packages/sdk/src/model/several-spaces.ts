@@ -13,4 +13,4 @@ export { OtherSpaces } from './run/other-spaces.js';
 export { TRANSACT } from './run/parse-args.js';
 export { ALREADY_RUN, digestOf, ROWS_CHANGED, transactApp, workIdOf } from './run/transact.js';
 export type { NamedRows } from './run/transact.js';
-export { hasRun, remembering, TRANSACTED_TABLE } from './run/transacted-ids.js';
+export { hasRun, remembered, remembering, TRANSACTED_TABLE } from './run/transacted-ids.js';

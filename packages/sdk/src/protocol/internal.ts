@@ -2,6 +2,13 @@
  * `@oxbow/sdk/internal`: what `@oxbow/server` needs of the SDK, beyond the entries that were
  * released for it. It carries no promise, and may change with each version.
  */
+export {
+  CALL_KEY_CHARS_MAX, CALLS, decodeCall, decodeCalled, encodeCall, encodeCalled, type CallAnswer,
+  type CallFrame, type CallRefusal, type CallResult,
+} from './wire/calls.js';
 export { kindOf, ruleOf, type FrameKind } from './wire/frames.js';
 export * from './wire/queries.js';
 export { encodeValue, type EncodedValue } from './data/value.js';
+export {
+  applyTypes, asType, holderOf, looksLikeDate, withTypes, type Path,
+} from './data/typed-json.js';

@@ -1,6 +1,6 @@
 /**
- * The node's HTTP server: health checks, metrics, the routes for files and for operators, and the
- * upgrade to WebSocket.
+ * The node's HTTP server: health checks, metrics, the routes for files, calls and operators, and
+ * the upgrade to WebSocket.
  *
  * `/livez` says "do not restart me", and `/readyz` says "send me traffic". A node that is still
  * starting, or about to stop, is alive but not ready. etcd #13340 and #16007 show what happens to
@@ -10,7 +10,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { isCallPath } from '../calls/call-routes.js';
 import { socketLimits } from '../clients/limits.js';
+import type { CallsHttp } from '../drivers/calls/calls-http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import { ADMIN_PATH } from './admin-http.js';
@@ -50,6 +52,8 @@ export interface HttpOptions {
   admin(request: IncomingMessage, response: ServerResponse): void;
   /** Answers requests below `/sync/files/`, and ends those that take too long. */
   files(request: IncomingMessage, response: ServerResponse): void;
+  /** The routes for calls. They end requests that take too long. Undefined: calls are off. */
+  readonly calls?: Pick<CallsHttp, 'has' | 'answer'> | undefined;
 }
 
 /** A port on which another process listens for this one. */
@@ -72,7 +76,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
     {
       maxHeaderSize: socketLimits.headerBytesMax,
       headersTimeout: headersMs,
-      // A chunk of a file may take minutes. No other route waits for a body.
+      // A chunk of a file may take minutes. Routes with a body watch the time themselves.
       requestTimeout: 0,
       // How often Node looks for requests that are too late. The default, 30 s, is too rare.
       connectionsCheckingInterval: headersMs / 4,
@@ -158,11 +162,13 @@ function started(
 function answer(request: IncomingMessage, response: ServerResponse, options: HttpOptions): void {
   const path = pathOf(request);
   if (path.startsWith(FILES_PATH)) return options.files(request, response);
+  if (options.calls?.has(path) === true) return options.calls.answer(path, request, response);
   // The other routes read no body. Closing the connection after the answer discards it.
   const isRead = request.method === 'GET' || request.method === 'HEAD';
   const hasBody = 'content-length' in request.headers || 'transfer-encoding' in request.headers;
   if (!isRead || hasBody) response.setHeader('Connection', 'close');
   if (isAdmin(path)) return options.admin(request, response);
+  if (isCallPath(path)) return reply(response, 404, 'text/plain', 'not-found: this server runs without --calls\n');
   if (!isRead) {
     reply(response, 405, 'text/plain', 'method-not-allowed\n');
     return;

@@ -10,7 +10,8 @@ import type { ServeFlags } from './flags/serve-flags.js';
 import { authOf, portOf, type AuthFlags } from './serve.js';
 import { DevServer } from './dev/dev-server.js';
 
-export interface DevFlags extends AuthFlags, Pick<ServeFlags, 'port' | 'host' | 'origin' | 'peers'> {
+export interface DevFlags
+  extends AuthFlags, Pick<ServeFlags, 'port' | 'host' | 'origin' | 'peers' | 'calls'> {
   readonly data: string;
   readonly backend?: string;
 }
@@ -27,6 +28,7 @@ export async function dev(app: string, flags: DevFlags): Promise<void> {
       ...(hasAuth ? { auth: authOf(flags) } : {}),
       ...(origin === undefined ? {} : { origins: origin }),
       ...(peers === undefined ? {} : { peers: { file: peers } }),
+      calls: flags.calls === true,
     },
     terminal: { info: (text) => say(`oxbow: ${text}`), warn, error: warn },
   });

@@ -107,6 +107,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...Object.fromEntries(given.flatMap(({ row: { option }, value }) =>
       (option === undefined ? [] : [[option, value]]))),
     ...placeOf(flags),
+    ...callsIssuerOf(flags),
     port: portOf(flags.port),
     host: flags.host,
     auth,
@@ -128,6 +129,12 @@ export function keepOf(text: string): NonNullable<CommonOptions['keep']> {
   const counts = new Map(parts.flatMap((part) => (part ? [[part[1], Number(part[2])]] : [])));
   if (counts.size === parts.length) return Object.fromEntries(counts);
   throw new OxbowError('config-invalid', `Cannot use --keep '${text}': give n, w and r at most once each, as in n=3,w=1,r=2.`);
+}
+
+function callsIssuerOf({ calls, callsIssuer: issuer }: ServeFlags): Pick<CommonOptions, 'calls'> {
+  if (issuer === undefined) return {};
+  if (calls === true) return { calls: { issuer } };
+  throw new OxbowError('config-invalid', 'Cannot use --calls-issuer without --calls. Give both, or neither.');
 }
 
 function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {

@@ -7,7 +7,7 @@
  * An invalid frame, or a bug that it triggers, closes this connection with an error code and
  * disturbs no other client.
  */
-import { kindOf, QUERIES, type FrameKind } from '@oxbow/sdk/internal';
+import { CALLS, kindOf, QUERIES, type FrameKind } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
@@ -285,7 +285,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #sayWelcome(client: Client, more?: Pick<Welcome, 'renewal' | 'leader'>): void {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
-    const { features = featuresOf(this.#parts) } = this.#parts;
+    const { features: usual = featuresOf(this.#parts) } = this.#parts;
+    const features = client.hello.features?.includes(CALLS) === true ? [...usual, CALLS] : usual;
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),

@@ -3,14 +3,14 @@
  * updates that must wait because the log is full. No message can do more than its sender has the
  * right to.
  */
-import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
+import { CALLS, decodeCall, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
   BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, SMALL_MESSAGES, decodePeerMessage, encodeMessage,
   encodePastPage, encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
   readPastQuestion, decodePresence,
 } from '@oxbow/sdk/protocol';
 import type {
-  Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
+  Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update,
 } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
@@ -23,6 +23,7 @@ import type { SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
+import { ClientCalls } from './client-calls.js';
 import { ClientTasks } from './tasks/client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import type { GroupContext } from './parts/config.js';
@@ -72,6 +73,8 @@ export class ServedClient implements ClientHandler, PastReader {
   #denied: Set<SpaceId> | undefined;
   /** Undefined until the client first uses presence. */
   #presence: ClientPresence | undefined;
+  /** Undefined unless the client makes calls without a replica. */
+  readonly #calls: ClientCalls | undefined;
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
   readonly #awaited: AwaitedSpaces;
@@ -104,6 +107,10 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#awaited = new AwaitedSpaces(
       group.spaces, () => this.user, node.config.limits.retryMs);
     this.#beatMs = connection.openedMs;
+    this.#calls = features?.includes(CALLS) !== true ? undefined : new ClientCalls({
+      node, user: this.user, send: (frame) => connection.send(frame),
+      isInDoubt: (space) => this.#watches.get(space)?.isInDoubt() === true,
+    });
     const { certifier } = node.config;
     const presentClaims = (): Claims => this.#claims;
     const messageChars = features?.includes(SMALL_MESSAGES) === true
@@ -147,6 +154,7 @@ export class ServedClient implements ClientHandler, PastReader {
     }
     if (kind === 'presence' && this.#node.config.app.presence) return this.#onPresence(frame);
     if (kind === 'query' || kind === 'unquery') return this.#onQueryFrame(frame, kind);
+    if (kind === 'call' && this.#calls !== undefined) return this.#onCall(frame);
     const message = this.#connection.decode(frame);
     if (message !== undefined) this.#onMessage(message, frame.length);
   }
@@ -173,6 +181,14 @@ export class ServedClient implements ClientHandler, PastReader {
     try {
       const message = decodePresence(frame);
       if (this.#feeds.has(message.space)) this.#presence.onFrame(message);
+    } catch (error) {
+      this.#connection.blame(error);
+    }
+  }
+
+  #onCall(frame: string): void {
+    try {
+      this.#onUpdates(decodeCall(frame), frame.length);
     } catch (error) {
       this.#connection.blame(error);
     }
@@ -289,8 +305,8 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#toExchanges(message, chars);
   }
 
-  #onUpdates(message: Updates, chars: number): void {
-    this.#node.tally.add('updates_received', message.updates.length);
+  #onUpdates(message: WaitingMessage['message'], chars: number): void {
+    this.#node.tally.add('updates_received', message.kind === 'call' ? 1 : message.updates.length);
     const whole = { message, chars, isRest: false };
     const mustWait = !this.#waiting.isEmpty || this.#isFull;
     const rest = mustWait ? whole : this.#take(whole);
@@ -299,6 +315,12 @@ export class ServedClient implements ClientHandler, PastReader {
 
   /** Executes updates. Returns those that must wait, because the turn has no time for them. */
   #take({ message, chars, isRest }: WaitingMessage): WaitingMessage | undefined {
+    if (message.kind === 'call') {
+      // Without a feed, the caller has been told that the space is closed.
+      const feed = this.#feeds.get(message.space);
+      const waits = feed !== undefined && this.#calls?.take(message, feed) === false;
+      return waits ? { message, chars, isRest } : undefined;
+    }
     this.#toExchanges(message, isRest ? 0 : chars);
     const updates = this.#feeds.get(message.space)?.takeLeftOver() ?? NONE;
     if (updates.length === 0) return undefined;
@@ -360,6 +382,8 @@ export class ServedClient implements ClientHandler, PastReader {
   spaceChanged(space: SpaceId): void {
     this.#connection.guarded(() => this.#exchanges.changed(space));
     this.#presence?.resume(space);
+    const feed = this.#calls && this.#feeds.get(space);
+    if (feed !== undefined) this.#calls?.tell(feed.actor);
   }
 
   /**
@@ -430,6 +454,8 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   #close(space: SpaceId): void {
+    const feed = this.#feeds.get(space);
+    if (feed !== undefined) this.#calls?.close(feed.actor);
     this.#spaces.delete(space);
     this.#feeds.delete(space);
     this.#certified?.leave(space);

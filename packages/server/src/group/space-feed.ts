@@ -159,6 +159,16 @@ export class SpaceFeed implements Holder {
     return OK;
   }
 
+  get actor(): SpaceActor {
+    return this.#actor;
+  }
+
+  /** Like `receiveUpdates`, for a call over HTTP. `waits`: pass the same update again later. */
+  receiveCall(update: Update, call: Author['call']): Reception | 'waits' {
+    const reception = this.#receive(update, { ...this.#client.author(), call });
+    return reception === WAITS ? 'waits' : reception;
+  }
+
   receiveAgain(update: Update): Reception {
     return this.#receive(update, this.#client.author());
   }

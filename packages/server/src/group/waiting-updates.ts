@@ -3,10 +3,11 @@
  * this round of work. They are not acknowledged while they wait. The protocol limits how much a
  * client may send without an acknowledgement, so the client soon stops sending.
  */
+import type { CallFrame } from '@oxbow/sdk/internal';
 import type { Updates } from '@oxbow/sdk/protocol';
 
 export interface WaitingMessage {
-  readonly message: Updates;
+  readonly message: Updates | CallFrame;
   /** The length of the whole message in which the updates arrived. */
   readonly chars: number;
   /**

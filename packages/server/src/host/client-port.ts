@@ -16,7 +16,7 @@ import type { Logger } from '../drivers/process/log.js';
 import { socketBounds, type SocketBounds } from '../drivers/process/open-files.js';
 
 export interface PortOptions extends
-  Pick<HttpOptions, 'host' | 'port' | 'shared' | 'readiness' | 'metrics'> {
+  Pick<HttpOptions, 'host' | 'port' | 'shared' | 'readiness' | 'metrics' | 'calls'> {
   /** `near`: only pages from this machine. Undefined: any page. */
   readonly origins: readonly string[] | 'near' | undefined;
   readonly behindProxy: boolean;

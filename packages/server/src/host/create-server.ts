@@ -7,7 +7,7 @@ import { mustBeApp } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { withApp } from '../cluster/app-version.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
-import { mustBeOrigin } from '../drivers/client-links/origins.js';
+import { mustBeOrigin, type Origins } from '../drivers/client-links/origins.js';
 import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
 import type { PastWanted } from '../backup/past-state.js';
@@ -40,7 +40,7 @@ import { PreparedPostgres } from '../engine/postgres/operating/open.js';
 import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
-import type { AsApp } from '../space/app-code.js';
+import { plainly, type AsApp } from '../space/app-code.js';
 import type { NodeDamage } from '../group/parts/damage-list.js';
 import { openPort, urlOf, type ClientRoutes } from './client-port.js';
 import { FileAdmin } from './file-admin.js';
@@ -49,6 +49,7 @@ import { mountedRequest, mountedUpgrade } from './mount.js';
 import { Node, notYet } from './node.js';
 import { NodeKeep } from './node-keep.js';
 import { olderApps } from './older-apps.js';
+import { openCalls, type OpenCalls } from './open-calls.js';
 import { checkFilesOptions, openFiles, type OpenFiles } from './open-files.js';
 import { openKeep, type OpenKeep } from './open-keep.js';
 import { ReplacedSecrets, type Secrets } from './secrets.js';
@@ -169,7 +170,8 @@ export class NodeServer implements OxbowServer {
   readonly #logger: Logger;
   readonly #metrics: Metrics;
   readonly #adminToken: string | undefined;
-  readonly #origins: readonly string[] | undefined;
+  readonly #origins: Origins | undefined;
+  readonly #calls: OpenCalls | undefined;
   readonly #audit: AuditLog | undefined;
   readonly #fsync = new RecentSamples();
   readonly #commit = new RecentSamples();
@@ -213,7 +215,13 @@ export class NodeServer implements OxbowServer {
       node: () => this.#presentNode, files: () => this.#files,
       hasAppFiles: options.app.files !== undefined, folder: options.files?.folder,
     });
-    this.#origins = options.origins?.map(mustBeOrigin);
+    const hasDevAuth = 'devAuth' in options.auth && options.auth.devAuth;
+    this.#origins = options.origins?.map(mustBeOrigin) ?? (hasDevAuth ? 'near' : undefined);
+    this.#calls = openCalls(options, {
+      logger: this.#logger, origins: this.#origins,
+      accept: (link) => this.#node?.acceptCaller(link) ?? notYet(link),
+      runApp: (call, run) => (this.#asApp ?? plainly)(call, this.#limits.appCodeMs, run),
+    });
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
@@ -329,7 +337,7 @@ export class NodeServer implements OxbowServer {
   }
 
   handleRequest(...given: Parameters<OxbowServer['handleRequest']>): boolean {
-    return mountedRequest(this.#routes, ...given);
+    return mountedRequest(this.#routes, this.#calls?.http, ...given);
   }
 
   handleUpgrade(...given: Parameters<OxbowServer['handleUpgrade']>): boolean {
@@ -427,10 +435,10 @@ export class NodeServer implements OxbowServer {
   }
 
   async #listenHttp(): Promise<HttpServer> {
-    const { auth, behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
+    const { behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
     const { http, routes, endLinks } = await openPort({
       host, port, behindProxy, shared: shared?.port, logger: this.#logger,
-      origins: this.#origins ?? ('devAuth' in auth && auth.devAuth ? 'near' : undefined),
+      origins: this.#origins, calls: this.#calls?.http,
       accept: (link) => this.#node?.accept(link) ?? notYet(link),
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),
@@ -605,6 +613,7 @@ export class NodeServer implements OxbowServer {
       if (!isDrained) this.#logger.log('error', 'drain-timeout', { waitedMs: socketLimits.drainMs });
     }
     this.#endListening?.(stopping());
+    await this.#calls?.close();
     this.#routes = undefined;
     this.#endLinks('server-stopping');
     if (http !== undefined) await within(socketLimits.drainMs, (done) => http.close(done));

@@ -3,7 +3,7 @@
  * port would need care for trailers, HTTP/2 and broken connections.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pathOf } from '../admin/http.js';
+import { pathOf, type HttpOptions } from '../admin/http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import type { ClientRoutes } from './client-port.js';
@@ -15,10 +15,17 @@ type Upgrade = Parameters<OxbowServer['handleUpgrade']>;
 const AWAY = JSON.stringify({ code: 'not-leader', message: 'The sync server does not run. Try again.' });
 
 /** `routes` is undefined before the server listens, and after it has closed. */
-export function mountedRequest(routes: ClientRoutes | undefined, ...given: Request): boolean {
+export function mountedRequest(
+  routes: ClientRoutes | undefined, calls: HttpOptions['calls'], ...given: Request
+): boolean {
   // reason: the routes use only what the objects of HTTP/1 and HTTP/2 have in common.
   const [request, response] = given as [IncomingMessage, ServerResponse];
-  if (!pathOf(request).startsWith(FILES_PATH)) return false;
+  const path = pathOf(request);
+  if (calls?.has(path) === true) {
+    calls.answer(path, request, response);
+    return true;
+  }
+  if (!path.startsWith(FILES_PATH)) return false;
   if (routes !== undefined) routes.files(request, response);
   else response.writeHead(503, { 'Content-Type': 'application/json' }).end(AWAY);
   return true;

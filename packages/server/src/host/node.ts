@@ -109,7 +109,10 @@ export class Node<E extends ServingEngine = Engine> {
         this.#heads.followSoon();
       },
       spacesMoved: () => this.#spacesMoved(),
-      forwarded: (node, bytes) => this.#router.forwarded.frame(node, bytes),
+      forwarded: (node, bytes) => {
+        this.#router.start();
+        return this.#router.forwarded.frame(node, bytes);
+      },
       told: (node, bytes) => this.#questions.told(node, bytes),
       cut: (node) => this.#router.forwarded.cut(node),
     });
@@ -266,6 +269,19 @@ export class Node<E extends ServingEngine = Engine> {
   /** Call this when a client has connected. */
   accept(link: ServerLink): ServerLinkEvents {
     return this.keep?.accept(link, () => this.#acceptUsual(link)) ?? this.#acceptUsual(link);
+  }
+
+  /**
+   * Like `accept`, for the link of calls over HTTP. A follower of a cluster without partitions
+   * sends devices to the leader, but HTTP clients drop their token when they are redirected to
+   * another host. So it forwards this link.
+   */
+  acceptCaller(link: ServerLink): ServerLinkEvents {
+    const { engine } = this;
+    const leader = engine.access === 'direct' ? engine.leaderOf(SYSTEM_GROUP) : undefined;
+    if (leader === undefined || leader === this.#parts.name) return this.#acceptUsual(link);
+    this.#router.start();
+    return this.#router.accept(link);
   }
 
   #acceptUsual(link: ServerLink): ServerLinkEvents {

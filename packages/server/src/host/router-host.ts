@@ -87,14 +87,20 @@ export class RouterHost {
   }
 
   spacesMoved(): void {
-    if (this.#cancelTick === undefined) this.#tick();
+    this.start();
     this.#input((router, now) => router.spacesMoved(now));
+  }
+
+  /** A node that forwards nothing needs no timer. You may call this more than once. */
+  start(): void {
+    if (this.#cancelTick === undefined) this.#tick();
   }
 
   stop(): void {
     this.#input((router) => router.stop());
     this.#wake.at(undefined);
     this.#cancelTick?.();
+    this.#cancelTick = () => undefined;
   }
 
   #tick(): void {

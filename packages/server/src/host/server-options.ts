@@ -61,6 +61,12 @@ export interface ServerOptions {
    */
   readonly backendToken?: string;
   /**
+   * Offers the mutations and queries that have a `description` over HTTP, with an OpenAPI document
+   * and as MCP tools (docs/calls.md). `issuer` is the URL of your OAuth server, to which MCP
+   * clients without a token are sent. Default: false.
+   */
+  readonly calls?: boolean | { readonly issuer?: string | undefined };
+  /**
    * Receives the lines of the log. By default, they are written to standard output as JSON, from
    * level `info` on.
    */
@@ -148,7 +154,7 @@ export interface OxbowServer {
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
    * Mounts the server in your own HTTP server, together with `handleUpgrade`. Answers a request
-   * below `/sync/files/` and returns true, or returns false and leaves the request alone. Call it
+   * for a file or a call and returns true, or returns false and leaves the request alone. Call it
    * before anything reads the body. The routes for operators are never served this way.
    */
   handleRequest(

@@ -19,6 +19,7 @@ import {
   Admission, refused, REPLICA_CLONED, type AdmissionBounds, type Objection,
 } from './admission.js';
 import type { Author } from './author.js';
+import { keyRowIn, withKeyTime } from './call-keys.js';
 import { ClientSnapshots } from './client-snapshots.js';
 import {
   charsWrittenIn, fitting, stamped, toldOf, withoutArgs, type Draft,
@@ -187,13 +188,13 @@ export class SpaceActor {
     const [ledger, chosenCsn] = [this.#ledger, (): number => this.#chosenCsn];
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
-      headCsn: () => this.#head.csn,
+      headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
     });
     this.#decider = new Decider(config, {
       space, ledger, rows: this.#rows, size: this.#size, reissued: this.#reissued,
       outcomes: this.#outcomes, atOf: (now) => this.atOf(now),
       standingOf: (id, neededBy) => this.standingOf(id, neededBy),
-      visitTo: (other, update) => this.#visitTo(other, update),
+      visitTo: (other, update, author) => this.#visitTo(other, update, author),
     });
     this.snapshots = new ClientSnapshots({
       chosenCsn, isSettled: () => this.entriesInFlight === 0 && this.#outcomes.isWritten,
@@ -219,6 +220,8 @@ export class SpaceActor {
     const { missing } = decision;
     if (missing !== undefined) return { kind: 'spaces-missing', spaces: missing };
     if (decision.isIndexing === true) return INDEXING;
+    const malformed = author.call && refusalOfArgs(decision);
+    if (malformed !== undefined) return malformed;
     const writesElsewhere = (decision.parts ?? []).length > 0;
     const outdated = writesElsewhere ? this.#config.neighbours?.outdatedNodes() ?? [] : [];
     if (outdated.length > 0) {
@@ -340,7 +343,7 @@ export class SpaceActor {
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
-      visitTo: (space) => this.#visitTo(space, update),
+      visitTo: (space) => this.#visitTo(space, update, author),
       commit: (csns, timestampUs) => {
         this.#maybeReport(decision);
         if (this.#config.guard !== undefined) this.#decider.decide(update, author, now, elsewhere);
@@ -401,15 +404,17 @@ export class SpaceActor {
     return this.#completed([...effects, ...ids]);
   }
 
-  #visitTo(space: SpaceId, update: Update): Visit {
-    return { made: this.#madeFor(space, update), workId: workIdOf(this.space, update) };
+  /** A call over HTTP has never seen deleted rows, whatever the clocks of the servers say. */
+  #visitTo(space: SpaceId, update: Update, { call }: Author): Visit {
+    const made = call === undefined ? this.#madeFor(space, update) : undefined;
+    return { made, workId: workIdOf(this.space, update) };
   }
 
   /** Returns what shows when an update of this space was made, for another space that it uses. */
   #madeFor(space: SpaceId, { context, formerly, needs, at }: Update): Made {
     const { undoes } = needs ?? {};
     // An undo brings back rows from before the update that it undoes, so it is as old as that one.
-    if (undoes !== undefined) return { at: this.#commitOf(undoes)?.at ?? 0 };
+    if (undoes !== undefined) return { at: this.commitOf(undoes)?.at ?? 0 };
     const [csn, knownAt] = [context.spaces?.[space], context.dates?.[space]];
     // A reissued update follows newer commits of its home than its author had. Older clients do not
     // tell the date, so the author's clock counts, too.
@@ -418,7 +423,8 @@ export class SpaceActor {
     return { csn, at, knownAt, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
 
-  #commitOf(id: UpdateId): CommitEntry | undefined {
+  /** The commit of an update, chosen or not, if it is still in memory. */
+  commitOf(id: UpdateId): CommitEntry | undefined {
     const isIt = ({ id: { replica, seq } }: CommitEntry): boolean =>
       replica === id.replica && seq === id.seq;
     return this.#inFlight.findLast(isIt) ?? this.#recent.find(id);
@@ -597,6 +603,10 @@ export class SpaceActor {
     return this.#ledger.inFlight;
   }
 
+  executedSeq(replica: ReplicaId): number {
+    return this.#ledger.executedSeq(replica);
+  }
+
   chosenSeq(replica: ReplicaId): number {
     return this.#ledger.chosenSeq(replica);
   }
@@ -690,7 +700,7 @@ export class SpaceActor {
   ): CommitEntry {
     const { id, lamport } = update;
     const csn = this.#head.csn + 1;
-    const effects = this.#completed(decided);
+    const effects = this.#completed(withKeyTime(decided, timestampUs));
     const at = this.atOf(now);
     return new MadeEntry({
       csn, at, timestampUs, id, lamport, user, outcome, effects, body: update, parts, of,
@@ -745,6 +755,18 @@ function decidedAs(plan: Plan, known: Parts, decidedUs: number): Plan {
     ...plan, entry, chars: encodeEntry(entry).length,
     parts: plan.parts.map((draft) => ({ ...draft, entry: stamped(draft.entry, decidedUs) })),
   };
+}
+
+/**
+ * A device checks its arguments before it sends them. For a call over HTTP only the server can, so
+ * bad ones are refused without a commit.
+ */
+function refusalOfArgs({ outcome, steps }: Decided): Objection | undefined {
+  if (outcome.kind !== 'rejected' || steps !== undefined) return undefined;
+  const { code, detail } = outcome;
+  if (code !== 'args-invalid' && code !== 'mutation-outdated') return undefined;
+  // reason: `execute` gives both rejections a message.
+  return refused(code, (detail as { readonly message: string }).message);
 }
 
 const ahead = (space: SpaceId, version: number): OxbowError =>

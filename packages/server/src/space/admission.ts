@@ -6,6 +6,7 @@ import { isNewer, type AppDefinition } from '@oxbow/sdk/model';
 import { limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Author } from './author.js';
+import type { CallKey } from './call-keys.js';
 import { isMadeBefore, SPACE_DELETED, type Deletion } from './erasure.js';
 import type { Ledger } from './ledger.js';
 import { LIFTER } from './lift.js';
@@ -13,7 +14,7 @@ import { LEDGER_LINE_BYTES, type SizeBounds } from './space-size.js';
 
 /** Why an update gets no commit now. */
 export type Objection =
-  /** The update was executed before. */
+  /** The update was executed before, or a call with the same idempotency key. */
   | { readonly kind: 'duplicate' }
   /**
    * An earlier update is missing here. It is from the same replica, or from another one whose
@@ -36,6 +37,7 @@ export interface AdmissionParts {
   readonly limits: AdmissionBounds;
   readonly ledger: Ledger;
   readonly deleted: Deletion | undefined;
+  readonly knowsKey: (key: CallKey) => boolean;
   /** The numbers of the last commit that was executed, and of the last that clients may know. */
   readonly headCsn: () => number;
   readonly chosenCsn: () => number;
@@ -68,7 +70,14 @@ export class Admission {
     const executed = this.#ledger.executedSeq(replica);
     if (seq <= executed) return DUPLICATE;
     if (seq > executed + 1) return GAP;
-    return this.#obstacle(update, author);
+    return this.#objectionToCall(author) ?? this.#obstacle(update, author);
+  }
+
+  /** The key comes after the right, and before the quota: a repeat writes nothing. */
+  #objectionToCall({ call, mayWrite }: Author): Objection | undefined {
+    if (call === undefined) return undefined;
+    if (!mayWrite) return readOnly(this.#parts.space);
+    return call.key !== undefined && this.#parts.knowsKey(call.key) ? DUPLICATE : undefined;
   }
 
   #obstacle(update: Update, author: Author): Objection | undefined {
@@ -103,7 +112,7 @@ export class Admission {
    */
   #newcomerObstacle(replica: ReplicaId, author: Author): Objection | undefined {
     if (!author.mayWrite && !this.#ledger.knowsProfile(replica)) {
-      return refused('forbidden', `You may read '${this.#parts.space}' but not write to it. Ask for the right.`);
+      return readOnly(this.#parts.space);
     }
     if (this.#ledger.size >= this.replicasMax) {
       return refused('too-many-replicas', `${this.#ledger.size} replicas have written to '${this.#parts.space}', and the server has no memory for more. Write from one replica whose store is kept.`);
@@ -190,6 +199,9 @@ const CLONED =
 
 const QUOTA_USED =
   'You have written as much as this server takes from one user in an hour. What you write is kept here and sent a little later.';
+
+const readOnly = (space: SpaceId): Objection =>
+  refused('forbidden', `You may read '${space}' but not write to it. Ask for the right.`);
 
 export const refused = (code: string, message: string, retryMs?: number): Objection =>
   ({ kind: 'refused', code, message, retryMs });

@@ -53,7 +53,7 @@ export interface AppCodeParts {
   readonly stopped: (call: AppCall, stopped: Stopped) => void;
 }
 
-const plainly: AsApp = (_call, _limitMs, run) => ({ kind: 'done', result: run() });
+export const plainly: AsApp = (_call, _limitMs, run) => ({ kind: 'done', result: run() });
 const UNGUARDED: AppCodeParts = { limitMs: Infinity, elapsedMs: () => 0, stopped: () => undefined };
 const INDEXING = { kind: 'indexing' } as const;
 const UNFINISHED = new Error('An index is still being built. This run does not count.');

@@ -1,5 +1,6 @@
 /** Whom an update comes from, as a space sees it. */
 import type { Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { CallKey } from './call-keys.js';
 import type { Ask, Right } from './right.js';
 
 /** The client that sends an update, with its present rights. */
@@ -20,6 +21,8 @@ export interface Author {
   readonly signature?: string;
   /** Set if updates of other spaces have decided the outcome of this one (predecessors.ts). */
   readonly refusal?: Outcome;
+  /** Set if the update is a call over HTTP, which no device keeps or waits for. */
+  readonly call?: { readonly key: CallKey | undefined } | undefined;
   /** Returns true if the user has written as much as is allowed at present. Default: false. */
   readonly hasUsedQuota?: () => boolean;
   /**

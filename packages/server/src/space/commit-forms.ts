@@ -6,6 +6,7 @@ import {
 import type { CommitEntry, Parts, Update } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
+import { withKeyTime } from './call-keys.js';
 import { NO_EFFECTS, type Decision, type PartsElsewhere } from './decision.js';
 import { birthEffects } from './lift.js';
 
@@ -56,10 +57,11 @@ export function fitting(
 
 /** The commit with the timestamp of its transaction. */
 export function stamped(entry: CommitEntry, decidedUs: number, parts?: Parts): CommitEntry {
-  const { csn, at, id, lamport, user, outcome, effects, body, of } = entry;
+  const { csn, at, id, lamport, user, outcome, body, of } = entry;
   invariant(body !== undefined, 'a commit that is being made has its update');
   // Without clocks, the groups only count. That is no timestamp.
   const timestampUs = entry.timestampUs === undefined ? undefined : decidedUs;
+  const effects = withKeyTime(entry.effects, timestampUs);
   return new MadeEntry({
     csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of,
   });

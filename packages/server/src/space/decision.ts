@@ -11,6 +11,7 @@ import type { Rejection, Visit } from '../transactions/message.js';
 import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './access-rule.js';
 import { wasStopped, type AppCode, type Stopped } from './app-code.js';
 import type { Author } from './author.js';
+import { keyEffects } from './call-keys.js';
 import { SPACE_DELETED } from './erasure.js';
 import type { Ledger } from './ledger.js';
 import type { Outcomes } from './outcomes.js';
@@ -69,7 +70,7 @@ export interface DeciderParts {
   readonly reissued: Reissued;
   readonly outcomes: Outcomes;
   standingOf(id: UpdateId, neededBy: Update): Standing | undefined;
-  visitTo(space: SpaceId, update: Update): Visit;
+  visitTo(space: SpaceId, update: Update, author: Author): Visit;
   atOf(now: number): number;
 }
 
@@ -174,7 +175,7 @@ export class Decider<N extends Neighbour> {
     if (isUnentitled) return FORBIDDEN;
     if (update.name === TRANSACT && hasAll?.(this.#space) !== true) return forbiddenIn(this.#space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
-    const decision = this.#run(update, author, now, elsewhere);
+    const decision = this.#withKey(this.#run(update, author, now, elsewhere), author, now);
     const { parts = [], missing, visited = [] } = decision;
     if (missing !== undefined || decision.isIndexing === true) return decision;
     const isReadOnly = (space: SpaceId): boolean =>
@@ -190,6 +191,14 @@ export class Decider<N extends Neighbour> {
     }
     const full = this.#parts.size.whyFull(decision.effects);
     return full === undefined ? decision : refusedBy(this.#parts, full);
+  }
+
+  /** A rejected call has changed nothing, so its idempotency key stays free. */
+  #withKey(decision: Decision<N>, { call }: Author, now: number): Decision<N> {
+    const { outcome, effects } = decision;
+    if (call?.key === undefined || outcome.kind === 'rejected') return decision;
+    const ofKey = keyEffects(this.#rows, call.key, outcome, now);
+    return { ...decision, effects: [...ofKey, ...effects] };
   }
 
   #run(
@@ -244,7 +253,7 @@ export class Decider<N extends Neighbour> {
     for (const [other, { effects }] of used) {
       const actor = neighbours?.actorOf(other, elsewhere !== undefined);
       if (actor === undefined) continue;
-      const visit = this.#parts.visitTo(other, given);
+      const visit = this.#parts.visitTo(other, given, author);
       visited.push({ actor, visit, effects: actor.partEffects(effects, visit, now) });
     }
     const written = visited.filter(({ effects }) => effects.length > 0);
@@ -323,7 +332,7 @@ function rejectedBy({ space, why }: Rejection): Decision {
   if (why === 'repeated') return rejected({ code: ALREADY_RUN });
   if (why === 'deleted') return rejected({ code: SPACE_DELETED, detail: { space } });
   const message = why === 'full' ? `'${space}' is full. Delete what is not needed, then try again.`
-    : `'${space}' is full of the ids of \`transact\`, which the server keeps for seven days. ` +
+    : `'${space}' is full of idempotency keys and ids of \`transact\`, which the server keeps for seven days. ` +
       'Spread the calls over more spaces, or give the server more memory.';
   return rejected({ code: 'space-full', detail: { message } });
 }

@@ -79,6 +79,7 @@ export interface ServerRules {
 export type SpacesOf = (args: Value, context: MutationContext) => readonly string[];
 
 export interface MutationDefinition {
+  readonly description?: string;
   readonly args?: AnySchema;
   readonly version?: number;
   readonly ifNeededIsRefused?: RefusalPolicy;

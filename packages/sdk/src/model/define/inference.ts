@@ -222,6 +222,11 @@ type InverseIn<Names, N> = Omit<Inverse, 'name'>
 
 /** `Names` and `N`: see `InverseIn`. */
 export interface MutationOptions<T, S, Names = string, N = string> {
+  /**
+   * What the mutation does, for people and AI agents. A server with `--calls` offers the mutations
+   * that have a description over HTTP and MCP (docs/calls.md).
+   */
+  readonly description?: string;
   /** Any Standard Schema, or `unchecked<T>()`. Without it the mutation takes no arguments. */
   readonly args?: S;
   /** The version of the arguments' format, from 1. */

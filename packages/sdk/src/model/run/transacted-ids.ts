@@ -1,12 +1,13 @@
 /**
- * Remembers the ids of the work that `transact` has done, for at least seven days.
+ * Remembers the ids of the work that `transact` has done, for at least seven days. The server keeps
+ * the idempotency keys of calls over HTTP in the same way.
  *
  * The date alone must not end an id: if the server's clock jumped a year ahead, all work could be
  * done again. So the ids are stored in numbered generations, and a new generation begins when work
  * is done on another date than the last. A jump of any size counts as one day. An id is deleted
  * only if both its date and the number of later generations say that it is old.
  */
-import type { Effect, KeyText, SpaceId } from '../../protocol/index.js';
+import type { Effect, KeyText, Row, SpaceId } from '../../protocol/index.js';
 import { lanesOf } from '../rows/chance.js';
 import { keyText, keyValue } from '../values/key.js';
 import { ALL, PRIMARY, type Reader } from '../rows/reader.js';
@@ -41,13 +42,19 @@ interface Generation {
 export const idElsewhere = (first: SpaceId, id: string): string =>
   `.${lanesOf(`${first} ${id}`).map((lane) => (lane >>> 0).toString(36)).join('.')}`;
 
-export function hasRun(reader: Reader, id: string): boolean {
+export const hasRun = (reader: Reader, id: string): boolean => remembered(reader, id) !== undefined;
+
+/** The row that `remembering` has written for this id, if it is still there. */
+export function remembered(reader: Reader, id: string): Row | undefined {
   return generationsIn(reader)
-    .some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);
+    .map(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)))
+    .find((row) => row !== undefined);
 }
 
 /** The writes that store the id of work that was done at this time, and delete some old ids. */
-export function remembering(reader: Reader, id: string, atMs: number): readonly Effect[] {
+export function remembering(
+  reader: Reader, id: string, atMs: number, fields: Row = {},
+): readonly Effect[] {
   const table = TRANSACTED_TABLE;
   const day = Math.min(Math.floor(atMs / DAY_MS), DAY_MAX);
   const generations = generationsIn(reader);
@@ -56,7 +63,8 @@ export function remembering(reader: Reader, id: string, atMs: number): readonly 
     generations.unshift({ number: Math.max(day, (newest?.number ?? -1) + 1), day });
   }
   const { number = day } = generations[0] ?? {};
-  const effects: Effect[] = [{ table, key: keyIn(number, id), row: number === day ? {} : { day } }];
+  const row = number === day ? fields : { ...fields, day };
+  const effects: Effect[] = [{ table, key: keyIn(number, id), row }];
   const old = generations.slice(GENERATIONS_KEPT).findLast((one) => Math.abs(day - one.day) > DAYS);
   if (old === undefined) return effects;
   const range = { from: startOf(old.number), to: startOf(old.number + 1) };

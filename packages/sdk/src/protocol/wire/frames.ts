@@ -31,6 +31,7 @@ const LISTS = { of: 'link', feature: 'lists' } as const;
 const HEADS = { of: 'link', feature: 'heads' } as const;
 const QUERY = { of: 'space', feature: 'queries' } as const;
 const KEEP = { of: 'link', feature: 'keep' } as const;
+const CALLS = { of: 'space', feature: 'calls' } as const;
 
 export const FRAMES = {
   // message.ts
@@ -38,6 +39,8 @@ export const FRAMES = {
   'open': SPACE, 'opened': SPACE, 'held': SPACE, 'leave': SPACE, 'updates': DATA, 'commits': DATA,
   'transfer': SPACE, 'have': SPACE, 'page': DATA, 'transferred': SPACE,
   'barrier': SPACE, 'barrier-at': SPACE, 'barrier-failed': SPACE,
+  // calls.ts
+  'call': CALLS, 'called': CALLS,
   // peer-message.ts
   'certify': PEERS, 'certificate': PEERS, 'revocations': PEERS, 'signed-updates': SIGNED,
   'signed-commits': SIGNED, 'refused': PEERS, 'unsigned': PEERS, 'signatures': PEERS, 'prove': PEERS,

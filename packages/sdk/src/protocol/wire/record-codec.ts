@@ -234,7 +234,7 @@ function bodyFields(body: UpdateBody): string {
     `${rescued === true ? ',"rescued":true' : ''}`;
 }
 
-function outcomeText(outcome: Outcome): string {
+export function outcomeText(outcome: Outcome): string {
   if (outcome.kind !== 'rejected') return JSON.stringify(outcome);
   return `{"kind":"rejected","code":${JSON.stringify(outcome.code)}` +
     `${valueFields('detail', outcome.detail)}}`;
@@ -358,7 +358,7 @@ function readNeeds(value: unknown, path: string): Needs {
   return undoes === undefined ? needs : { ...needs, undoes: readId(undoes, path) };
 }
 
-function readOutcome(value: unknown): Outcome {
+export function readOutcome(value: unknown): Outcome {
   const fields = fieldsOf(value, 'outcome');
   switch (fields.kind) {
     case 'applied':

@@ -28,7 +28,8 @@ import { WatchedFiles } from './watched-files.js';
 /** The options of `createServer` that make sense for one server on a developer's machine. */
 export type DevServerOptions = Partial<Pick<
   ServerOptions,
-  'auth' | 'origins' | 'logger' | 'peers' | 'limits' | 'adminToken' | 'backendToken' | 'auditLog'
+  | 'auth' | 'origins' | 'logger' | 'peers' | 'limits' | 'adminToken' | 'backendToken' | 'auditLog'
+  | 'calls'
 >>;
 
 export interface DevSetting {

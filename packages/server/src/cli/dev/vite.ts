@@ -73,7 +73,7 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
       server.middlewares.use((request, response, next) => {
         const sync = running?.server;
         const isTaken = sync?.handleRequest(request, response) ??
-          mountedRequest(undefined, request, response);
+          mountedRequest(undefined, undefined, request, response);
         if (!isTaken) next();
       });
     },

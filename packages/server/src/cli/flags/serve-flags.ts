@@ -70,6 +70,8 @@ const PRODUCTION = {
     help: 'the proxy in front adds the client\'s address to X-Forwarded-For',
     option: 'behindProxy',
   },
+  calls: { help: 'offer the mutations and queries that have a description over HTTP and MCP', option: 'calls' },
+  callsIssuer: { takes: '<url>', help: 'with --calls: the OAuth server at which the users of MCP clients sign in' },
   adminTokenFile: { takes: '<file>', help: 'opens /cluster (default: made of the cluster\'s secret)' },
   logLevel: {
     takes: '<level>', help: 'least level that is logged',

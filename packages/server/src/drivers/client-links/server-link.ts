@@ -9,9 +9,9 @@ export interface ServerLink {
   readonly address?: string;
   /**
    * Call this when the client has shown a valid token. Until then stricter limits apply to its
-   * link.
+   * link. `expiresAtMs`: see `Claims`.
    */
-  letIn?(): void;
+  letIn?(expiresAtMs?: number): void;
   /** From now on, large frames may be compressed. */
   compress?(): void;
   /** Sends a frame. Never throws, and does nothing after the link has ended. */

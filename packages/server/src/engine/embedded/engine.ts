@@ -77,6 +77,12 @@ const ELECTION_MS = 5_000;
 /** How long a node that has failed tries to read the map. It is small. */
 const MAP_READ_MS = 10_000;
 
+/**
+ * A cluster without partitions has no channel `passed`. The links of calls over HTTP are forwarded
+ * on `bulk` there, with this first byte, which no other frame has. Older nodes drop such a frame.
+ */
+const FORWARDED_FRAME = 0xc0;
+
 export class EmbeddedEngine implements Engine {
   readonly groups: Groups;
   readonly system: SystemGroup;
@@ -184,6 +190,7 @@ export class EmbeddedEngine implements Engine {
         },
         cut: (node, channel) => {
           if (channel === 'files') return this.#host.replicator?.()?.cut(node);
+          if (!hasPartitions && channel === 'bulk') this.#host.cut(node);
           if (!hasPartitions) return system.cut(node, channel);
           this.groups.cut(node, channel);
           if (channel === 'passed') this.map?.ready.delete(node);
@@ -197,6 +204,9 @@ export class EmbeddedEngine implements Engine {
           if (channel === 'files') return this.#host.replicator?.()?.frame(node, bytes);
           if (channel === 'control' && bytes[0] === TOLD_FRAME) {
             return this.#host.told(node, bytes.subarray(1));
+          }
+          if (channel === 'bulk' && bytes[0] === FORWARDED_FRAME) {
+            return void this.#host.forwarded(node, bytes.subarray(1));
           }
           if (!hasPartitions) return system.frame(node, channel, bytes);
           if (!this.groups.frame(node, channel, bytes)) system.frame(node, channel, bytes);
@@ -252,7 +262,9 @@ export class EmbeddedEngine implements Engine {
   }
 
   forward(node: string, bytes: Uint8Array): boolean {
-    return this.#parts.links?.send(node, 'passed', bytes) === true;
+    const { links, partitions } = this.#parts;
+    if (partitions !== undefined) return links?.send(node, 'passed', bytes) === true;
+    return links?.send(node, 'bulk', Uint8Array.of(FORWARDED_FRAME), bytes) === true;
   }
 
   tell(node: string, bytes: Uint8Array): boolean {

@@ -8,11 +8,11 @@
  *     {"replica":"r1","seq":7,"user":"ann",…}    and its ledger
  *     {"end":"…"}                                the SHA-256 of all lines before, see `canonical`
  */
+import { applyTypes } from '@oxbow/sdk/internal';
 import {
   decodeEffects, encodeEffects, errorMessage, isReplicaId, isSpaceId, limits, OxbowError, valueForm,
 } from '@oxbow/sdk/protocol';
 import type { KeyText, LedgerLine, Row, SpaceId } from '@oxbow/sdk/protocol';
-import { applyTypes } from './row-line.js';
 
 export const GROUP_EXPORT = 'group-export';
 export const EXPORT_FORMAT = 1;

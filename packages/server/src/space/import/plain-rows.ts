@@ -4,10 +4,10 @@
  * says what they were. Where it cannot, the operator must, because a wrong guess would only show
  * when the app calls `getTime` on a text.
  */
+import { asType, holderOf, looksLikeDate, type Path } from '@oxbow/sdk/internal';
 import { keyOfRow, type TableShape } from '@oxbow/sdk/model';
 import { errorMessage, type Effect, type Row } from '@oxbow/sdk/protocol';
 import { badLine, type RowItem } from './export-lines.js';
-import { asType, holderOf, looksLikeDate, type Path } from './row-line.js';
 
 export interface PlainRules {
   /** What a text that looks like a date is, if nothing else says it. */

@@ -1,0 +1,62 @@
+/**
+ * `httpQuery`: a named query without a replica. A plain `fetch` would return dates as texts, so a
+ * page would render other values on the server than it gets later from `useQuery`.
+ */
+import type { AppDefinition } from '../../model/index.js';
+import type { QueryArgs, QueryName, QueryValue } from '../../model/define/query.js';
+import { errorMessage, OxbowError, type Value } from '../../protocol/index.js';
+import { applyTypes } from '../../protocol/data/typed-json.js';
+import type { WithQueryArgs } from '../queries/query-call.js';
+
+export interface HttpQueryOptions {
+  /** Where the server runs, such as `https://shop.example`. It must run with `--calls`. */
+  readonly origin: string;
+  /** The token of the user for whom you ask. */
+  readonly token: string;
+  /** The names of the spaces, or a pattern such as `team/*`. */
+  readonly spaces: readonly string[] | string;
+  /** A moment in the past, as in `fetchQuery`. */
+  readonly at?: Date | number;
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Asks a query that has a `description` over HTTP, and returns its value. That is undefined if
+ * there are no spaces. Errors: `query-unavailable` if no Oxbow server answers, the reason of the
+ * signal, and the codes of the route, such as `token-expired`, `forbidden` and `args-invalid`.
+ *
+ * @example
+ * const low = await httpQuery(shop, 'low', { origin, token, spaces, args: { below: 5 } });
+ */
+export function httpQuery<A extends AppDefinition, N extends QueryName<A>>(
+  app: A, name: N, options: HttpQueryOptions & WithQueryArgs<QueryArgs<A, N>>,
+): Promise<QueryValue<A, N> | undefined>;
+export async function httpQuery(
+  app: AppDefinition, name: string, options: HttpQueryOptions & { readonly args?: Value },
+): Promise<Value> {
+  const { origin, token, spaces, args, at, signal = null } = options;
+  const url = `${origin.replace(/\/$/, '')}/sync/query/${encodeURIComponent(name)}`;
+  const unavailable = (cause: unknown): OxbowError => new OxbowError(
+    'query-unavailable',
+    `Cannot ask the query '${name}' of '${app.name}' at ${url}: ${errorMessage(cause)}. Check that the server runs there with --calls.`,
+    { cause },
+  );
+  const request = {
+    method: 'POST', signal,
+    headers: { 'Authorization': `Bearer ${token}`, 'Content-Type': 'application/json' },
+    body: JSON.stringify({ spaces, args, at: at === undefined ? undefined : Number(at) }),
+  };
+  let body: Readonly<Record<string, unknown>>;
+  try {
+    const response = await fetch(url, request);
+    const isJson = response.headers.get('Content-Type')?.startsWith('application/json') === true;
+    if (!isJson) throw new Error(`the answer is not JSON, and has the status ${response.status}`);
+    body = Object(await response.json());
+  } catch (cause) {
+    throw signal?.aborted === true ? cause : unavailable(cause);
+  }
+  const { code, message, types = [] } = body;
+  if (typeof code === 'string') throw new OxbowError(code, String(message));
+  if (!('value' in body) || !applyTypes(body, types)) throw unavailable('the answer has no value');
+  return body['value'];
+}

@@ -1,0 +1,131 @@
+/**
+ * The routes for calls, without the sockets. A request takes two steps, so that nobody without a
+ * valid token can make the server read a body:
+ *
+ * 1. `admit` checks what the headers say: route, method, token, the user's share and the content
+ *    type.
+ * 2. The driver reads the body, and passes it to `answer` of the result.
+ */
+import { limits } from '@oxbow/sdk/protocol';
+import { isTooDeep } from '../clients/nesting.js';
+import type { Caller, Credentials } from './caller.js';
+import { callLimits } from './limits.js';
+import { Mcp, RPC_ERRORS, rpcFailure } from './mcp.js';
+import type { Offers } from './offers.js';
+import { openApiOf } from './openapi.js';
+import { Operations, type OperationsParts } from './operations.js';
+import { badRequest, failure, type JsonObject, type Problem, type Reply } from './reply.js';
+
+export const MCP_PATH = '/sync/mcp';
+const OPENAPI_PATH = '/sync/openapi.json';
+const NAMED_PATH = /^\/sync\/(call|query)\/(.*)$/s;
+
+export const isCallPath = (path: string): boolean =>
+  path === MCP_PATH || path === OPENAPI_PATH || NAMED_PATH.test(path);
+
+export const methodFor = (path: string): string => (path === OPENAPI_PATH ? 'GET' : 'POST');
+
+export interface RequestHead extends Credentials {
+  readonly method: string;
+  /** One for which `isCallPath` is true. */
+  readonly path: string;
+  readonly contentType: string | undefined;
+  readonly idempotencyKey: string | undefined;
+  readonly mcpVersion: string | undefined;
+}
+
+type Handler = (body: unknown, respond: (reply: Reply) => void) => void;
+
+export interface Admitted {
+  answer(body: string, respond: (reply: Reply) => void): void;
+  /** Call this once, when the request has its reply or has ended without one. */
+  release(): void;
+}
+
+export class CallRoutes {
+  readonly #caller: Caller;
+  readonly #offers: Offers;
+  readonly #operations: Operations;
+  readonly #mcp: Mcp;
+  readonly #openApi: JsonObject;
+  /** How many requests each user has under way. */
+  readonly #requests = new Map<string | null, number>();
+
+  constructor(offers: Offers, parts: OperationsParts) {
+    const { app, caller } = parts;
+    this.#caller = caller;
+    this.#offers = offers;
+    this.#operations = new Operations(parts);
+    this.#mcp = new Mcp(app, offers, this.#operations);
+    this.#openApi = openApiOf(app, offers);
+  }
+
+  admit(head: RequestHead, done: (result: Admitted | Reply) => void): void {
+    const { method, path, contentType = '' } = head;
+    if (method !== methodFor(path)) {
+      return done(failure({ code: 'method-not-allowed', message: `Use ${methodFor(path)} for this route.` }));
+    }
+    this.#caller.identify(head, (identity) => {
+      if ('code' in identity) return done(failure(identity));
+      if (path === OPENAPI_PATH) return done({ status: 200, body: this.#openApi });
+      const handler = this.#handlerOf(head);
+      if ('code' in handler) return done(failure(handler));
+      if (!JSON_TYPE.test(contentType)) return done(failure(NOT_JSON));
+      const { user } = identity;
+      const underWay = this.#requests.get(user) ?? 0;
+      if (underWay >= callLimits.requestsPerUserMax) return done(failure(TOO_MANY));
+      this.#count(user, 1);
+      done({
+        release: () => this.#count(user, -1),
+        answer: (text, respond) => {
+          const body = parse(text);
+          if ('json' in body) return handler(body.json, respond);
+          respond(path === MCP_PATH ? rpcFailure(RPC_ERRORS.parse, body.message) : failure(body));
+        },
+      });
+    });
+  }
+
+  #handlerOf(head: RequestHead): Handler | Problem {
+    const { path, idempotencyKey, mcpVersion } = head;
+    if (path === MCP_PATH) {
+      return (body, respond) => this.#mcp.answer(head, body, mcpVersion, respond);
+    }
+    const [, route, name = ''] = NAMED_PATH.exec(path) ?? [];
+    const kind = route === 'call' ? 'mutation' : 'query';
+    const offer = this.#offers.get(name);
+    if (offer?.kind !== kind) {
+      const message = `The app offers no ${kind} '${name.slice(0, limits.nameCharsMax)}'. Only those with a \`description\` are offered.`;
+      return { code: kind === 'mutation' ? 'mutation-unknown' : 'query-unknown', message };
+    }
+    if (kind === 'query') return (body, respond) => this.#operations.query(head, offer, body, respond);
+    // The IETF's draft for this header puts the key in quotes, but most clients do not.
+    const key = idempotencyKey?.replace(/^"(.*)"$/, '$1');
+    return (body, respond) => this.#operations.mutate(head, offer, { body, key }, respond);
+  }
+
+  #count(user: string | null, by: number): void {
+    const count = (this.#requests.get(user) ?? 0) + by;
+    if (count === 0) this.#requests.delete(user);
+    else this.#requests.set(user, count);
+  }
+}
+
+function parse(text: string): { readonly json: unknown } | Problem {
+  if (isTooDeep(text)) return badRequest(`The body is nested too deeply. Values may have ${limits.valueDepthMax} levels.`);
+  try {
+    return { json: JSON.parse(text) };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return badRequest(`The body is not valid JSON: ${error.message}`);
+  }
+}
+
+const JSON_TYPE = /^application\/json\s*(;\s*charset="?utf-?8"?\s*)?;?$/i;
+const NOT_JSON: Problem = {
+  code: 'content-type-unsupported', message: 'Send JSON in UTF-8, with the header Content-Type: application/json.',
+};
+const TOO_MANY: Problem = {
+  code: 'too-many-calls',
+  message: `You have ${callLimits.requestsPerUserMax} requests under way on this server. Wait for their answers, and try again.`,
+};

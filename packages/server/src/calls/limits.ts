@@ -1,0 +1,30 @@
+/** The limits of calls over HTTP. Names in backticks are the errors that a caller gets. */
+import { limits as protocolLimits } from '@oxbow/sdk/protocol';
+
+const MI = 1024 * 1024;
+
+export const callLimits = {
+  /** The size of a request's body (`body-too-large`). */
+  bodyBytesMax: protocolLimits.updateCharsMax,
+  /** The bodies of all requests that a node is working on (`server-busy`). */
+  bodiesBytesMax: 256 * MI,
+  /** How long a caller may take to send its body (`body-too-slow`). */
+  bodyMs: 10_000,
+  /** How long a request waits for a leader and its answer. */
+  answerMs: 10_000,
+  /** How many requests one user may have under way on a node (`too-many-calls`). */
+  requestsPerUserMax: 64,
+  /** A link takes new requests for this long. The next link checks the token again. */
+  linkMs: 60_000,
+  /** A backend may sign a new token for each request, and each token has its own link. */
+  linksPerUserMax: 8,
+  /** How many spaces a link keeps open for later calls. */
+  spacesPerLinkMax: 256,
+  /** For how many users a node remembers the replica ids of their calls. */
+  writersMax: 100_000,
+  /** The spaces of one query (`too-many-spaces`), and how many of them are asked at a time. */
+  querySpacesMax: 1_024,
+  querySpacesAtOnce: 16,
+  /** The results of all spaces of one query together (`query-too-large`). */
+  queryCharsMax: 8 * MI,
+} as const;

@@ -1,0 +1,56 @@
+/** What a caller gets: a status and a body of plain JSON. */
+import { withTypes } from '@oxbow/sdk/internal';
+import type { Value } from '@oxbow/sdk/protocol';
+import { RIGHT_ENDED } from '../clients/refused.js';
+
+/** Why a request has failed. `code` is one of docs/errors.md. */
+export interface Problem {
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface Reply {
+  readonly status: number;
+  /** Undefined: the reply has no body. */
+  readonly body: object | undefined;
+}
+
+/** Every other code says that the server cannot serve the request now. */
+const CODES_BY_STATUS: Readonly<Record<number, readonly string[]>> = {
+  400: ['bad-request', 'args-invalid', 'mutation-outdated', 'too-many-spaces', 'history-off', 'history-missing'],
+  401: ['token-missing', 'token-invalid', 'token-expired'],
+  403: ['forbidden', 'origin-refused'],
+  404: ['mutation-unknown', 'query-unknown'],
+  405: ['method-not-allowed'],
+  408: ['body-too-slow'],
+  413: ['body-too-large'],
+  415: ['content-type-unsupported'],
+  422: ['key-reused', 'query-failed', 'query-too-large', 'query-too-slow'],
+  429: ['too-many-calls', 'user-quota-used'],
+  500: ['internal-error', 'body-already-read', 'schema-async'],
+};
+
+const STATUSES = new Map(Object.entries(CODES_BY_STATUS)
+  .flatMap(([status, codes]) => codes.map((code) => [code, Number(status)] as const)));
+
+export const statusOf = (code: string): number => STATUSES.get(code) ?? 503;
+
+export function failure({ code: given, message }: Problem): Reply {
+  // A device must tell these two apart, because it has rows to drop. A caller has none.
+  const code = given === RIGHT_ENDED.code ? 'forbidden' : given;
+  return { status: statusOf(code), body: { code, message } };
+}
+
+/** Dates, sets and the like become JSON, and the field `types` says where they were. */
+export function replyWith(status: number, fields: Readonly<Record<string, Value>>): Reply {
+  const given = Object.entries(fields).filter(([, value]) => value !== undefined);
+  const { json, types } = withTypes(Object.fromEntries(given));
+  return { status, body: types.length === 0 ? json : { ...json, types } };
+}
+
+export const badRequest = (message: string): Problem => ({ code: 'bad-request', message });
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+export const isObject = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);

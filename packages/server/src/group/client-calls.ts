@@ -1,0 +1,130 @@
+/**
+ * The leader's side of calls over HTTP, for one link (protocol/wire/calls.ts in the SDK). A call
+ * becomes an ordinary update, and takes the same way as a device's. The differences are that the
+ * leader numbers it, that a known idempotency key stops it, and that its author gets one answer
+ * instead of the commits of the space.
+ */
+import { encodeCalled, type CallAnswer, type CallFrame } from '@oxbow/sdk/internal';
+import type { SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { SpaceActor } from '../space/actor.js';
+import { keyIdOf, keyRowIn, type CallKey } from '../space/call-keys.js';
+import { withoutWorkIds } from '../space/work-ids.js';
+import type { GroupContext } from './parts/config.js';
+import type { SpaceFeed } from './space-feed.js';
+
+export interface ClientCallsParts {
+  readonly node: GroupContext;
+  readonly user: string | null;
+  readonly send: (frame: string) => void;
+  /** See `RightWatch.isInDoubt`. */
+  readonly isInDoubt: (space: SpaceId) => boolean;
+}
+
+/** An answer that is true only when the commits of its space up to `csn` are chosen. */
+interface Owed {
+  readonly id: number;
+  readonly csn: number;
+  readonly answer: CallAnswer;
+}
+
+export class ClientCalls {
+  readonly #parts: ClientCallsParts;
+  readonly #owed = new Map<SpaceActor, Owed[]>();
+  /** A call that waits keeps its update, because a transaction with other groups may commit it. */
+  #waiting: { readonly call: CallFrame; readonly update: Update } | undefined;
+
+  constructor(parts: ClientCallsParts) {
+    this.#parts = parts;
+  }
+
+  /** Executes a call. Returns false if it must wait, and be passed again before any other. */
+  take(call: CallFrame, feed: SpaceFeed): boolean {
+    const { user } = this.#parts;
+    const { actor } = feed;
+    const key = call.key && { id: keyIdOf(user, call.key.text), digest: call.key.digest };
+    const begun = this.#waiting?.call === call ? this.#waiting.update : undefined;
+    const update = begun ?? this.#updateOf(call, actor);
+    this.#waiting = undefined;
+    const reception = feed.receiveCall(update, { key });
+    if (reception === 'waits') {
+      this.#waiting = { call, update };
+      return false;
+    }
+    if (reception.kind === 'refused') this.#answer(actor.space, call.id, reception);
+    else this.#owe(actor, { id: call.id, ...this.#resultOf(actor, update, key) });
+    return true;
+  }
+
+  /** The update has seen everything that is committed, so it is newer than any deletion. */
+  #updateOf({ replica, name, version, args }: CallFrame, actor: SpaceActor): Update {
+    const { config: { app, date }, turn } = this.#parts.node;
+    return {
+      id: { replica, seq: actor.executedSeq(replica) + 1 },
+      lamport: (actor.newestOf(replica)?.lamport ?? 0) + 1,
+      context: { csn: actor.chosenCsn, vector: {} },
+      name, version, args, at: Math.max(0, Math.trunc(date?.() ?? turn.now)),
+      app: app.version === 1 ? undefined : app.version,
+    };
+  }
+
+  #resultOf(actor: SpaceActor, { id }: Update, key: CallKey | undefined): Omit<Owed, 'id'> {
+    const entry = id.seq <= actor.executedSeq(id.replica) ? actor.commitOf(id) : undefined;
+    if (entry?.user === this.#parts.user) {
+      return { csn: entry.csn, answer: { entry: withoutWorkIds(entry) } };
+    }
+    // The commit that wrote the key may not be chosen yet.
+    const csn = actor.nextCsn - 1;
+    const known = key && keyRowIn(actor.rows, key);
+    if (known === undefined) return { csn, answer: OUTCOME_LOST };
+    if (known.digest !== key?.digest) return { csn, answer: KEY_REUSED };
+    const { outcome, timestampUs } = known;
+    return { csn, answer: { outcome, timestampUs, isRepeat: true } };
+  }
+
+  #owe(actor: SpaceActor, owed: Owed): void {
+    const earlier = this.#owed.get(actor);
+    if (earlier === undefined) this.#owed.set(actor, [owed]);
+    else earlier.push(owed);
+    this.tell(actor);
+  }
+
+  /** Sends the answers whose commits are chosen. */
+  tell(actor: SpaceActor): void {
+    if (this.#parts.isInDoubt(actor.space)) return;
+    for (const { id, answer } of this.#takeChosen(actor)) this.#answer(actor.space, id, answer);
+  }
+
+  /**
+   * The space closes for this link. A call may itself have ended its author's right, so the chosen
+   * ones still get their outcomes, though without rows. The caller gives up on all others.
+   */
+  close(actor: SpaceActor): void {
+    for (const { id, answer } of this.#takeChosen(actor)) {
+      const { outcome, timestampUs } = 'entry' in answer ? answer.entry : NO_COMMIT;
+      this.#answer(actor.space, id, outcome === undefined ? answer : { outcome, timestampUs });
+    }
+    this.#owed.delete(actor);
+  }
+
+  #takeChosen(actor: SpaceActor): readonly Owed[] {
+    const all = this.#owed.get(actor) ?? [];
+    const later = all.filter(({ csn }) => csn > actor.chosenCsn);
+    if (later.length === 0) this.#owed.delete(actor);
+    else this.#owed.set(actor, later);
+    return all.filter(({ csn }) => csn <= actor.chosenCsn);
+  }
+
+  #answer(space: SpaceId, id: number, answer: CallAnswer): void {
+    this.#parts.send(encodeCalled(space, id, answer));
+  }
+}
+
+const NO_COMMIT = { outcome: undefined, timestampUs: undefined };
+const KEY_REUSED: CallAnswer = {
+  code: 'key-reused',
+  message: 'This idempotency key was used for another mutation or other arguments. Use a new key for a new call.',
+};
+/** So many commits have followed while the call waited that its own is no longer in memory. */
+const OUTCOME_LOST: CallAnswer = {
+  code: 'call-unconfirmed', message: 'The server no longer has the outcome of the call.',
+};

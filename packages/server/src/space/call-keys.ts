@@ -1,0 +1,53 @@
+/**
+ * The idempotency keys of calls over HTTP. A key is a row of its space, written by the same commit
+ * as the rows of its call. So whatever has the one has the other: a restarted node, the next
+ * leader, another partition, a backup.
+ *
+ * The rows share the table of `transact`, which keeps them for seven days and hides them from
+ * clients. They hold only hashes and the outcome, because a key or an argument may name a person.
+ */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+import type { Reader } from '@oxbow/sdk/model';
+import { limits, type Effect, type Outcome } from '@oxbow/sdk/protocol';
+import { remembered, remembering, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+
+export interface CallKey {
+  /** See `keyIdOf`. */
+  readonly id: string;
+  /** Tells a repeat from another call under the same key. */
+  readonly digest: string;
+}
+
+export interface KeyRow {
+  readonly digest: string;
+  readonly outcome: Outcome;
+  readonly timestampUs?: number;
+}
+
+/** The first 128 bits of SHA-256. */
+export const shortHash = (text: string): string =>
+  bytesToHex(sha256(utf8ToBytes(text))).slice(0, limits.hashCharsMax);
+
+/** Each user has their own keys, so nobody can use up or probe those of another. */
+export const keyIdOf = (user: string | null, key: string): string =>
+  `.call.${shortHash(JSON.stringify([user, key]))}`;
+
+export const keyRowIn = (rows: Reader, { id }: CallKey): KeyRow | undefined =>
+  // reason: only `keyEffects` writes rows under such ids.
+  remembered(rows, id) as KeyRow | undefined;
+
+/** The key's row comes first, and must stay the first write of its commit. */
+export const keyEffects = (
+  rows: Reader, { id, digest }: CallKey, outcome: Outcome, now: number,
+): readonly Effect[] => remembering(rows, id, now, { digest, outcome });
+
+/** Puts the commit's timestamp into the row of its key. It is known only after the decision. */
+export function withKeyTime(
+  effects: readonly Effect[], timestampUs: number | undefined,
+): readonly Effect[] {
+  const first = effects[0];
+  const isKey = first?.table === TRANSACTED_TABLE && first.row?.['digest'] !== undefined;
+  if (!isKey || timestampUs === undefined) return effects;
+  return [{ ...first, row: { ...first.row, timestampUs } }, ...effects.slice(1)];
+}
