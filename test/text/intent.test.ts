@@ -22,7 +22,7 @@ const inYjs = (seed: number, isReversed: boolean): Promise<Played> =>
     .catch((error: unknown) => ({ faults: [`crash: ${String(error)}`], story: [] }));
 
 /** Sessions with merges that few seeds have. */
-const RARE = [9_000_049, 9_100_100, 9_100_813];
+const RARE = [9_000_049, 9_100_100, 9_100_813, 9_101_247, 9_101_518];
 
 describe('a random session', () => {
   it.each([...seeds(Number(process.env.SESSIONS ?? runs(150))), ...RARE])('ends as its authors meant, in both orders (seed %i)', async (seed) => {

@@ -59,7 +59,7 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
     const [marker] = row.parts;
     isReached ||= row.id === rows.prefix + before;
     const heir = row.id === sibling && !isMarker(marker) ? row.remains?.heir : undefined;
-    if (heir !== undefined) sibling = rows.prefix + heir.id;
+    if (heir !== undefined && heir.keep >= shares) sibling = rows.prefix + heir.id;
     if (isMarker(marker) && !isLast) {
       const isSibling = marker.keep <= Math.max(add.keep, shares);
       if (isSibling || (isReached && !isFirstChild)) next = { left, row, marker };
@@ -97,7 +97,8 @@ export function dropBlock(rows: TextRows, row: TextRow, gone: BlockMarker, op: D
   const heir = next && handOnOpening(rows, gone, next);
   const { block, keep } = instead ?? gone;
   const marker = { block: block.map(({ type }) => ({ type })), keep };
-  const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }) };
+  const unmeant = gone.keep < (op.keep ?? 0) && { keep: gone.keep };
+  const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }), ...unmeant };
   rows.put({ ...row, parts: [hasWords ? marker : 1], remains });
 }
 
@@ -114,15 +115,15 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
-  const opener = takeOpeningBack(rows, row, marker);
-  // The block may have come to open more nodes than its author knew.
-  const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
-  const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
+  const opened = takeOpeningBack(rows, row, marker).slice(0, marker.keep);
+  const { keep = marker.keep } = row.remains ?? {};
+  const block = [...opened, ...marker.block.slice(opened.length)];
+  const revived = keep < opened.length ? { block, keep } : marker;
   rows.put(rowOf(row.id, [revived], row.next, undefined));
 }
 
-/** Returns `marker` with the nodes that the heir has opened, if that is still the next block. */
-function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): BlockMarker {
+/** Returns the ancestors that the heir has opened. It must still be the next block. */
+function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): readonly NodeSpec[] {
   const { id, keep = 0 } = row.remains?.heir ?? {};
   for (const heir of id === undefined ? [] : rowsBehind(rows, row)) {
     const [next] = heir.parts;
@@ -130,10 +131,9 @@ function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): Blo
     if (heir.id !== rows.prefix + id) break;
     if (next.keep >= keep || sharedTypes(marker, next) < keep) break;
     rows.put({ ...heir, parts: [{ ...next, keep }] });
-    const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
-    return { block, keep: Math.min(marker.keep, next.keep) };
+    return next.block.slice(0, keep);
   }
-  return marker;
+  return [];
 }
 
 /** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
@@ -142,7 +142,9 @@ export function reopenBlock(rows: TextRows, id: CharId): void {
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
   const { marker, isInPlace } = row.remains;
   if (!isInPlace) return rows.put({ ...row, parts: [marker] });
-  rows.put(rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
+  const opened = takeOpeningBack(rows, row, marker);
+  const block = [...opened, ...marker.block.slice(opened.length)];
+  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
 }
 
 /**
@@ -192,7 +194,8 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
     if (heir !== row && op.was !== undefined && !op.isRepair) replaceAtom(rows, heir, op);
     return;
   }
-  const { was = now, set } = op;
+  const { was = now } = op;
+  const set = withLostOpenings(rows, op);
   if (op.isRepair && (!sameValue(was, now) || isOpenedMeanwhile(rows, op))) return;
   updateOpeners(rows, row, op);
   const later = markerOf(rows, row, op.before);
@@ -207,6 +210,18 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const changedFor = sameValue(was, now) ? op.before : row.changedFor;
   const changed = rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks);
   rows.put({ ...changed, ...(changedFor && { changedFor }) });
+}
+
+/**
+ * The author has deleted blocks, and lets the next one continue the nodes before them. If others
+ * have made one of the deleted blocks open such a node, the next one must do that now.
+ */
+function withLostOpenings(rows: TextRows, { id, was, set, after }: Replace): Atom {
+  if (!isMarker(was) || !isMarker(set) || set.keep <= was.keep) return set;
+  const start = after === undefined ? undefined : rows.last(after);
+  const between = (start && rowsUpTo(rows, start, id)) ?? [];
+  const lost = between.flatMap(({ remains }) => (remains?.heir ? [] : remains?.keep ?? []));
+  return { ...set, keep: lost.reduce((least, keep) => Math.min(least, keep), set.keep) };
 }
 
 /** True if the marker shall open its nodes, but a block that has come in front of it does that. */

@@ -48,6 +48,8 @@ export interface Drop {
   readonly isWhole?: true;
   /** The marker for words of others in that block, if the block itself must not stay. */
   readonly instead?: BlockMarker;
+  /** The `keep` of that block's marker, as the author saw it. */
+  readonly keep?: number;
   /** For a marker: the marker of the block that its words join. */
   readonly block?: CharId;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
@@ -145,6 +147,7 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   wants: (value) => isFields(value) && Object.values(value).every(isFields),
   line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
   instead: isMarkerValue,
+  keep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   was: isAtom,
 };
 

@@ -250,7 +250,10 @@ export class TextEditor<R> {
     this.#deleted.add(spans, this.#sidesOf(from, to));
     this.#drop(spans.filter(({ piece }) => !isMarker(piece)));
     for (const span of spans.filter(({ piece }) => isMarker(piece))) {
-      this.#run({ id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }) });
+      // The block before may have handed its openings on to this one.
+      const [now] = this.shown.get(idOf(span))?.parts ?? [];
+      const keep = isMarker(now) && now.keep > 0 && { keep: now.keep };
+      this.#run({ id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }), ...keep });
     }
   }
 
