@@ -43,6 +43,7 @@ const CASES = [
   ['watch', from('*', '/watch'), 3.1],
   ['ranked search', from('*', '/search'), 7],
   ['order', from('*', '/order'), 10.3],
+  ['spaces for offline use, with what openReplica loads anyway', from('*', '/offline'), 11.9],
   ['an undo stack', from('*', '/undo'), 1.7],
   ['shared text, without an editor', from('*', '/text'), 19.9],
   ['its binding for CodeMirror', from('*', '/text/codemirror'), 1.7],

@@ -30,6 +30,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/calls': 'a query over HTTP, for pages that render on a server',
   '@oxbow/sdk/queries': 'queries that also read spaces that are not open',
   '@oxbow/sdk/queries/react': 'a React hook for such a query',
+  '@oxbow/sdk/offline': 'spaces that are available offline without being open',
   '@oxbow/sdk/undo': 'an undo stack with redo',
   '@oxbow/sdk/text': 'text that several people edit',
   '@oxbow/sdk/text/react': 'a React hook that opens such a text',

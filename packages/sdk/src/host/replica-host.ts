@@ -42,6 +42,11 @@ export interface HostFiles {
   health(space?: SpaceId): FilesHealth | undefined;
   /** Deletes the files of an open space that the server does not have. */
   discard(space: SpaceId): void;
+  /**
+   * Exempts the files that the committed rows of an open space name from the budget. Returns true
+   * if all of them that the server has are here. `fetches`: download the others while it is open.
+   */
+  pin(space: SpaceId, fetches: boolean): boolean;
   stop(): void;
 }
 

@@ -20,6 +20,8 @@ export interface HeadWatchParts {
   /** Returns the present host of the replica. */
   readonly host: () => WatchHost;
   readonly clock: Pick<Clock, 'after'>;
+  /** See `HeadsQuestion.yields`. */
+  readonly yields?: boolean;
 }
 
 export interface HeadEvents {
@@ -27,6 +29,8 @@ export interface HeadEvents {
   changed?(space: SpaceId): void;
   /** All heads are known: for the first time, or again after a break. */
   listed?(): void;
+  /** The watch has broken off, and `obstacle` has another reason than before. */
+  interrupted?(): void;
 }
 
 export interface Mark {
@@ -43,6 +47,8 @@ interface WantedMark {
 }
 
 const RETRY_MS = 200;
+/** A watch that yields waits this long if the server has no room for it, or cannot serve it. */
+const YIELDED_MS = 15_000;
 /** A row can give a right to a space that has no new commit. Only a new list shows that. */
 const RIGHTS_MS = 60_000;
 
@@ -130,8 +136,10 @@ export class HeadWatch {
 
   #beginLater(code: string): void {
     this.#end();
+    if (code !== this.obstacle) this.#events.interrupted?.();
     this.obstacle = code;
-    this.#cancelTimer = this.#parts.clock.after(RETRY_MS, () => {
+    const isLong = this.#parts.yields && (code === 'server-busy' || code === 'server-outdated');
+    this.#cancelTimer = this.#parts.clock.after(isLong ? YIELDED_MS : RETRY_MS, () => {
       const refused = code === 'server-outdated' ? this.#marks.splice(0) : [];
       this.#begin();
       for (const { done } of refused) done(serverOutdated());
@@ -141,7 +149,7 @@ export class HeadWatch {
   #ask(): void {
     const [wanted] = this.#marks;
     const mark = wanted && { serial: wanted.serial, at: wanted.atUs };
-    this.#line?.ask({ turn: this.#turn, pattern: this.#pattern, mark });
+    this.#line?.ask({ turn: this.#turn, pattern: this.#pattern, mark, yields: this.#parts.yields });
   }
 
   #awaitAnswer(): void {

@@ -10,6 +10,7 @@
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import { isForeign, OxbowError, type SpaceId } from '../../protocol/index.js';
+import type { ReplicaMachine } from '../../replica/machine.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { hasRows, stored } from './stored.js';
 
@@ -19,10 +20,44 @@ const STEP_MS = 100;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-/** Returns a function that ends the checks. */
-export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>): () => void {
+/** With more spaces due than this, the store is not listed again for a rule that was planned. */
+const BACKLOG = 16;
+
+/** True if a server has told what it has of the space, and all of that is here. */
+export function isUpToDate<A extends AppDefinition>(
+  { syncLinks }: ReplicaMachine<A>, { space, replica: { head } }: OpenSpace<A>,
+): boolean {
+  return [...syncLinks.values()].some((peer) => {
+    const theirs = peer.toldOf(space)?.theirs;
+    return theirs && theirs.csn <= head.csn && !isForeign(theirs.history, head.history);
+  });
+}
+
+/**
+ * Call it when a closed space has got new commits. The cache needs a few seconds to find the files
+ * that the server has deleted. Returns false if the space has no files on this device.
+ */
+export function lingerForFiles<A extends AppDefinition>(
+  host: ReplicaHost<A>, space: SpaceId,
+): boolean {
+  const hasFiles = (host.files?.health(space)?.hereBytes ?? 0) > 0;
+  if (hasFiles) host.machine.linger(space, host.now);
+  return hasFiles;
+}
+
+/**
+ * Returns a function that ends the checks. `watchedMs` tells when a space was last known to be
+ * watched by `keepOffline`, which hears of an erasure or an ended right by itself.
+ */
+export function checkClosedSpaces<A extends AppDefinition>(
+  host: ReplicaHost<A>, watchedMs: (space: SpaceId) => number | undefined = () => undefined,
+): () => void {
   const { machine, config: { app, clock, onReport } } = host;
   const due = new Set<SpaceId>();
+  /** Those of them that follow a rule under which a right has ended, and these rules. */
+  const suspects = new Set<SpaceId>();
+  const rules = new Set<string | undefined>();
+  let listings = 0;
   /** The spaces whose end was noticed. */
   const ended = new WeakSet<OpenSpace<A>>();
   let checkedMs = -Infinity;
@@ -43,14 +78,32 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
     }
   };
 
-  const plan = (isDue: (space: SpaceId) => boolean): void => stored(host, (names) => {
-    if (host.isClosed) return;
-    // If the store cannot be opened, `health.storage` says so already.
-    if (!names.ok && names.error.code === 'store-unavailable') return;
-    if (!names.ok) return onReport?.(names.error);
-    for (const space of names.value) if (isDue(space)) due.add(space);
-    look();
-  });
+  /** Without `isSuspect`, all stored spaces become due. */
+  const plan = (isSuspect?: (space: SpaceId) => boolean): void => {
+    listings += 1;
+    stored(host, (names) => {
+      listings -= 1;
+      if (host.isClosed) return;
+      // If the store cannot be opened, `health.storage` says so already.
+      if (!names.ok && names.error.code === 'store-unavailable') return;
+      if (!names.ok) return onReport?.(names.error);
+      for (const space of names.value) {
+        if (isSuspect?.(space) === false) continue;
+        due.add(space);
+        if (isSuspect !== undefined) suspects.add(space);
+      }
+      look();
+    });
+  };
+
+  const planRule = (rule: string | undefined): void => {
+    if (rules.has(rule) && (due.size > BACKLOG || listings > BACKLOG / 4)) return;
+    rules.add(rule);
+    plan((space) => ruleOf(space) === rule);
+  };
+
+  const isWatched = (space: SpaceId): boolean =>
+    !suspects.has(space) && host.now - (watchedMs(space) ?? -Infinity) < HOUR_MS;
 
   const look = (): void => {
     if (!canAsk()) return;
@@ -58,7 +111,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
     if (host.now >= checkedMs + (isLinkNew ? HOUR_MS : DAY_MS)) {
       checkedMs = host.now;
       cancelStart = clock.after(START_MS, () => {
-        if (canAsk()) plan(() => true);
+        if (canAsk()) plan();
         else checkedMs = -Infinity;
       });
     }
@@ -66,14 +119,19 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
       if (open.forbidden?.code !== 'access-ended') ended.delete(open);
       else if (app.access !== undefined && !ended.has(open)) {
         ended.add(open);
-        const rule = ruleOf(open.space);
-        plan((space) => ruleOf(space) === rule);
+        planRule(ruleOf(open.space));
       }
     }
     // A space in memory is on the link, or has just left it.
-    for (const space of due) if (machine.spaces.get(space)?.isDetached === false) due.delete(space);
-    const [next] = due;
-    if (next !== undefined && !isBusy) check(next);
+    for (const { space, isDetached } of machine.spaces.values()) if (!isDetached) due.delete(space);
+    if (isBusy) return;
+    for (const space of due) {
+      if (!isWatched(space)) return check(space);
+      due.delete(space);
+    }
+    if (listings > 0) return;
+    suspects.clear();
+    rules.clear();
   };
 
   const check = (space: SpaceId): void => {
@@ -92,22 +150,15 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
       const storedCsn = open.replica.csn;
       let isAnswered = false;
       const stop = machine.onHealthChange(() => {
-        const { history, csn } = open.replica.head;
-        let isDone = false;
-        for (const peer of machine.syncLinks.values()) {
-          const theirs = peer.toldOf(space)?.theirs;
-          isAnswered ||= theirs !== undefined;
-          isDone ||= peer.refusalOf(space) !== undefined
-            || (theirs !== undefined && theirs.csn <= csn && !isForeign(theirs.history, history));
-        }
+        const peers = [...machine.syncLinks.values()];
+        isAnswered ||= peers.some((peer) => peer.toldOf(space) !== undefined);
+        const isDone = isUpToDate(machine, open) || peers.some((peer) => peer.refusalOf(space));
         if (!isDone && canAsk() && !open.isDetached) return;
         stop();
         // A space that takes too long to load waits for the next round, or it would load for ever.
         if (!isDone && !(isAnswered && canAsk())) due.add(space);
-        // The cache needs a few seconds to find the files that the server has deleted.
-        if (csn !== storedCsn && (host.files?.health(space)?.hereBytes ?? 0) > 0) {
-          machine.linger(space, host.now);
-        } else if (!host.isAsked(space) && host.isAskedElsewhere?.(space) !== true) {
+        const lingers = open.replica.csn !== storedCsn && lingerForFiles(host, space);
+        if (!lingers && !host.isAsked(space) && host.isAskedElsewhere?.(space) !== true) {
           machine.release(open, host.now);
         }
         finish();

@@ -10,10 +10,17 @@ import { checkClosedSpaces } from './closed-check.js';
 import { discardHere } from './discard.js';
 import { forget } from './forget.js';
 import { LeaderTasks } from './leader-tasks.js';
+import { Refresher, type Refresh, type Refreshed } from './refresh.js';
 import { UnfinishedList } from './unfinished.js';
 
 /** What a tab tells all tabs of its browser, also itself. Unknown words are ignored. */
 export type StoreNews =
+  /** There is a new leader tab, or its store was lost. So the store may have other contents. */
+  | { readonly kind: 'replaced' }
+  /** The rows of the space were deleted. */
+  | { readonly kind: 'dropped'; readonly space: SpaceId }
+  /** A tab watches the heads of these spaces, and the server has just listed them. */
+  | { readonly kind: 'watched'; readonly spaces: readonly SpaceId[] }
   /** The browser has agreed not to delete the store. */
   | { readonly kind: 'persisted' };
 
@@ -21,7 +28,12 @@ const ofHost = new WeakMap<object, unknown>();
 
 export class StoredSpaces<A extends AppDefinition> {
   readonly discards: LeaderTasks<A, SpaceId, void>;
+  readonly refreshes: LeaderTasks<A, Refresh, Refreshed>;
+  /** When each space was last refreshed, or said to be watched. */
+  readonly watchedMs = new Map<SpaceId, number>();
   readonly #host: ReplicaHost<A>;
+  readonly #refresher: Refresher<A>;
+  readonly #listeners = new Set<(news: StoreNews) => void>();
   readonly #unfinished: UnfinishedList<A>;
   readonly #post: (news: StoreNews) => void;
   /** Tells the stores apart that this tab has had. Undefined while another tab has the store. */
@@ -39,6 +51,16 @@ export class StoredSpaces<A extends AppDefinition> {
     this.#host = host;
     this.#unfinished = new UnfinishedList(host);
     this.discards = new LeaderTasks(host, 'discard', (space, done) => discardHere(host, space, done));
+    this.#refresher = new Refresher(host);
+    this.refreshes = new LeaderTasks(host, 'refresh', (task, done) => {
+      this.#refresher.add(task, (result) => {
+        if (result.ok) this.watchedMs.set(task.space, host.now);
+        done(result);
+      });
+    });
+    host.machine.extensions.push({
+      onRowsDropped: ({ space }) => { if (host.isLeaderTab) this.tell({ kind: 'dropped', space }); },
+    });
     host.forgetForOther = (space, done) => forget(host, space, done);
     // reason: only this class uses the channel.
     const tabs = host.channel?.('store', (news) => this.#hear(news as StoreNews));
@@ -49,6 +71,18 @@ export class StoredSpaces<A extends AppDefinition> {
 
   stop(): void {
     this.#unfinished.stop();
+    this.#refresher.stop();
+  }
+
+  tell(news: StoreNews): void {
+    this.#post(news);
+    this.#hear(news);
+  }
+
+  /** The returned function ends the subscription. */
+  onNews(fn: (news: StoreNews) => void): () => void {
+    this.#listeners.add(fn);
+    return () => void this.#listeners.delete(fn);
   }
 
   #look(): void {
@@ -58,7 +92,10 @@ export class StoredSpaces<A extends AppDefinition> {
     const store = host.isLeaderTab ? [kind, evicted] : undefined;
     const isNew = store?.some((part, i) => part !== this.#store?.[i]);
     this.#store = store;
-    if (isNew) this.#unfinished.recount();
+    if (isNew) {
+      this.#unfinished.recount();
+      this.tell({ kind: 'replaced' });
+    }
     if (condition.persisted !== true || this.#isPersistedTold) return;
     this.#isPersistedTold = true;
     this.#post({ kind: 'persisted' });
@@ -67,6 +104,8 @@ export class StoredSpaces<A extends AppDefinition> {
   #hear(news: StoreNews): void {
     const host = this.#host;
     if (host.isClosed) return;
+    for (const fn of this.#listeners) fn(news);
+    if (news.kind === 'watched') for (const space of news.spaces) this.watchedMs.set(space, host.now);
     // The browser gives the leader tab the same answer, without asking the user again.
     if (news.kind === 'persisted' && host.isLeaderTab && !host.storage.condition.persisted) {
       host.keepStorage((kept) => { if (!kept.ok) host.config.onReport?.(kept.error); });
@@ -77,7 +116,7 @@ export class StoredSpaces<A extends AppDefinition> {
 /** Call it once for each host. Returns a function that ends the work. */
 export function tendStoredSpaces<A extends AppDefinition>(host: ReplicaHost<A>): () => void {
   const stored = StoredSpaces.of(host);
-  const stopChecks = checkClosedSpaces(host);
+  const stopChecks = checkClosedSpaces(host, (space) => stored.watchedMs.get(space));
   return () => {
     stopChecks();
     stored.stop();

@@ -9,8 +9,9 @@ import { isDroppedHistory, isSpaceId, type SpaceId } from '../../protocol/index.
 import type { SpaceHead } from '../../replica/disk/changes.js';
 import type { WrittenHead } from '../../replica/disk/layout.js';
 import {
-  conflictPrefix, doubtedPrefix, headKey, spaceOfKey, unsealed, type Records,
+  conflictPrefix, doubtedPrefix, headKey, sealed, spaceOfKey, spaceRange, unsealed, type Records,
 } from '../../replica/disk/store-keys.js';
+import type { PersistOp } from '../../replica/primitives/outputs.js';
 
 /** The last commit that a copy of a space has. */
 export type Position = Pick<SpaceHead, 'history' | 'csn'>;
@@ -19,6 +20,8 @@ export type Position = Pick<SpaceHead, 'history' | 'csn'>;
 export interface StoredSummary {
   /** Undefined if the store has no rows of the space, or if its main record is damaged. */
   rows: Position | undefined;
+  /** The last commit for which all files of the space were on this device, and pinned. */
+  files: Position | undefined;
   conflicts: number;
   /** True if the space has rows, conflicts, or records that may hold the user's work. */
   hasData: boolean;
@@ -26,6 +29,13 @@ export interface StoredSummary {
 
 export const hasRows = ({ history, csn }: Position): boolean =>
   csn > 0 && !isDroppedHistory(history);
+
+const pinnedFilesKey = (space: SpaceId): string => `${spaceRange(space).from}pinned-files`;
+
+/** Writes `StoredSummary.files`. */
+export const pinnedFilesOp = (space: SpaceId, rows: Position): PersistOp => ({
+  kind: 'put', collection: 'meta', key: pinnedFilesKey(space), value: sealed(JSON.stringify(rows)),
+});
 
 /** See `Replica.stored`. */
 export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void {
@@ -75,7 +85,8 @@ function summariesOf(meta: Records): Summaries {
   for (const [key, record] of meta) {
     const space = spaceOfKey(key);
     if (!isSpaceId(space)) continue;
-    const summary = summaries.get(space) ?? { rows: undefined, conflicts: 0, hasData: false };
+    const summary = summaries.get(space)
+      ?? { rows: undefined, files: undefined, conflicts: 0, hasData: false };
     summaries.set(space, summary);
     if (key === headKey(space)) {
       const text = unsealed(record);
@@ -83,6 +94,10 @@ function summariesOf(meta: Records): Summaries {
       const head = text === undefined ? undefined : (JSON.parse(text) as WrittenHead).head;
       if (head && hasRows(head)) summary.rows = { history: head.history, csn: head.csn };
       summary.hasData ||= head === undefined || hasRows(head);
+    } else if (key === pinnedFilesKey(space)) {
+      const text = unsealed(record);
+      // reason: the checksum shows that `pinnedFilesOp` has written this text.
+      summary.files = text === undefined ? undefined : JSON.parse(text) as Position;
     } else if (key.startsWith(conflictPrefix(space))) {
       summary.conflicts += 1;
       summary.hasData = true;

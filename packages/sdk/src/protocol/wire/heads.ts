@@ -10,6 +10,7 @@
  * | | `turn` | how many answers the client has. 0 begins the watch |
  * | | `pattern` | the name of a space, or a prefix and `*` |
  * | | `mark` | "tell me when I have every head up to the timestamp `at`", or up to the present |
+ * | | `yields` | the watch may be ended with `server-busy`, so that others get their turn |
  * | | `ends` | the watch is over |
  * | `heads` | `turn` | that of the question |
  * | | `heads` | pairs of a space and a csn of `history`. A later one may be lower |
@@ -37,6 +38,11 @@ export interface HeadsQuestion {
   readonly pattern: string;
   /** `at` is in microseconds since 1970. The answer repeats `serial`. */
   readonly mark?: { readonly serial: number; readonly at?: number | undefined } | undefined;
+  /**
+   * Set by devices, which are many and can wait. Their watches take turns when a node is full, and
+   * never take the place of a backend's. Older servers ignore this.
+   */
+  readonly yields?: boolean | undefined;
   readonly ends?: boolean | undefined;
 }
 
@@ -70,10 +76,11 @@ export const encodeHeadsAnswer = (id: number, answer: HeadsAnswer): string =>
 /** Errors: `bad-message`, `message-too-large`. */
 export const decodeHeadsQuestion = (frame: string): readonly [id: number, HeadsQuestion] =>
   parsed(frame, 'frame', QUESTION_CHARS_MAX, (value) => {
-    const { id, turn, pattern, mark, ends } = fieldsOf(value, 'frame');
+    const { id, turn, pattern, mark, yields, ends } = fieldsOf(value, 'frame');
     return [integer(id, 'id'), {
       turn: integer(turn, 'turn'), pattern: spaceId(pattern, 'pattern'),
       mark: mark === undefined ? undefined : readMarkQuestion(mark),
+      yields: yields === true ? true : undefined,
       ends: ends === true ? true : undefined,
     }];
   });

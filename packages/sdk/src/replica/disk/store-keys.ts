@@ -21,6 +21,7 @@
  * | meta | space, `certificate`, replica | what the server has certified about that replica |
  * | meta | space, `fixed-addresses` | where other replicas can be reached without the server |
  * | meta | space, `forbidden` | the server has refused the space, so peers are not asked for it |
+ * | meta | space, `pinned-files` | the last commit whose files were all downloaded |
  * | meta | space, `before`, history, csn | on a deputy: the rows that this commit has replaced |
  * | updates | space, replica, seq | this update, which has no commit yet, and later ones |
  * | entries | space, csn | the commit with this number, and later ones |

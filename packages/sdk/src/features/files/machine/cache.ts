@@ -5,7 +5,7 @@
  * | row | the file | what happens |
  * | --- | --- | --- |
  * | `stored` | was added, and the row is marked or may be outdated | it is unsent |
- * | `stored` | is kept, or an update or a conflict names it | it stays |
+ * | `stored` | is kept or pinned, or an update or a conflict names it | it stays |
  * | `stored` | any other | it stays within the budget; the least recently used go first |
  * | other | is unsent | it is sent, and goes if nothing names it for a week |
  * | other | is named by an update or a committed row | it is unsent |
@@ -15,6 +15,7 @@
  *
  * A file whose upload was cancelled is unsent only while a row of the tentative view names it.
  */
+import { sizeOfFile } from '../../../protocol/files/file-id.js';
 import { isDroppedHistory, type FileId, type SpaceId } from '../../../protocol/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { View } from '../../../replica/space/live.js';
@@ -116,6 +117,22 @@ export class Cache {
     return true;
   }
 
+  /** Pins the files that committed rows name, and no others. Returns those that can be fetched. */
+  pin({ space, replica }: OpenSpace): FileId[] {
+    const { copies } = this.#parts;
+    const named = this.#named.inRows(replica, 'committed') ?? this.#named.search(replica, 'committed');
+    for (const { place, space: of, id, isPinned = false } of [...copies.all.values()]) {
+      if (of !== space || id === undefined || named.has(id) === isPinned) continue;
+      copies.change(place, { isPinned: !isPinned });
+    }
+    return [...named].filter((id) => this.#isStored(replica, id) && !this.#isHere(space, id));
+  }
+
+  #isHere(space: SpaceId, id: FileId): boolean {
+    // An empty file needs no copy.
+    return (this.#parts.copies.of(space, id)?.bytes ?? 0) >= sizeOfFile(id);
+  }
+
   /** Applies the table above to copies of this space, except for the budget. */
   judge(open: OpenSpace, ofSpace: readonly NamedCopy[]): void {
     const { space, replica } = open;
@@ -195,7 +212,7 @@ export class Cache {
   *shrink(bytesMax: number): Task<void> {
     const { machine, out, copies } = this.#parts;
     const mayGo = (copy: Copy | undefined): copy is NamedCopy =>
-      copy?.id !== undefined && !copy.isUnsent && !copy.isKept;
+      copy?.id !== undefined && !copy.isUnsent && !copy.isKept && !copy.isPinned;
     let excess = this.bytes - bytesMax;
     if (excess <= 0) return;
     const oldestFirst = [...copies.all.values()].filter(mayGo).sort((a, b) => a.usedAt - b.usedAt);

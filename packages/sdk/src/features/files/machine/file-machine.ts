@@ -75,6 +75,8 @@ export class FileMachine implements Extension {
   readonly #progress = new Map<string, Progress>();
   /** What each tab keeps in each space. */
   readonly #keeps = new Map<SpaceId, Map<number, readonly FileId[]>>();
+  /** The pinned files that are being fetched in each space. */
+  readonly #pins = new Map<SpaceId, readonly FileId[]>();
   /** Set while the notes are read. What happens in that time waits here. */
   #afterLoad: (() => void)[] | undefined;
   #unsentIn = new Set<SpaceId>();
@@ -126,9 +128,10 @@ export class FileMachine implements Extension {
     const downloads = this.#downloads = new Downloads({
       out, copies, sources, chunkBytes, wake,
       fits: (space, id) => !this.#isStopped && this.#afterLoad === undefined
-        && (sizeOfFile(id) <= this.#budget || this.#kept(space)?.has(id) === true),
+        && (sizeOfFile(id) <= this.#budget || this.#wanted(space).has(id)),
       absent: (space, id) => this.#absent(space, id),
-      newCopy: (space) => this.#newCopy(space),
+      newCopy: (space) =>
+        ({ ...this.#newCopy(space), ...(this.#pins.has(space) && { isPinned: true }) }),
       withRoom: (write) => this.#withRoom(write),
       sleep: (delayMs) => this.#sleep(delayMs),
     });
@@ -192,6 +195,19 @@ export class FileMachine implements Extension {
       if (of !== space || id === undefined || stateOnServer(replica, id) === 'stored') continue;
       this.#copies.remove(place);
     }
+  }
+
+  /** See `HostFiles.pin`. */
+  pin(space: SpaceId, fetches: boolean): boolean {
+    const open = this.#machine.spaces.get(space);
+    if (open === undefined || this.#afterLoad !== undefined) return false;
+    const lacking = this.#cache.pin(open);
+    if (lacking.length === 0) this.#pins.delete(space);
+    else if (fetches) {
+      if (lacking.join() !== this.#pins.get(space)?.join()) this.#wake(0);
+      this.#pins.set(space, lacking);
+    }
+    return lacking.length === 0;
   }
 
   /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
@@ -352,6 +368,7 @@ export class FileMachine implements Extension {
     // Only the leader tab knows that no other tab has the space open.
     if (this.#isLeaderTab) this.#keeps.delete(space);
     this.#wishes.keeps.delete(space);
+    this.#pins.delete(space);
     this.#asked.delete(space);
   }
 
@@ -428,7 +445,8 @@ export class FileMachine implements Extension {
     const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
     this.#uploads.plan(this.#cache.sendable(unsent));
-    this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]
+    const wanting = new Set([...this.#keeps.keys(), ...this.#pins.keys()]);
+    this.#downloads.plan([...wanting].flatMap((space) => [...this.#wanted(space)]
       .filter((id) => sizeOfFile(id) > (copies.of(space, id)?.bytes ?? 0))
       .map((id) => [space, id] as const)));
 
@@ -512,6 +530,11 @@ export class FileMachine implements Extension {
   #kept(space: SpaceId): ReadonlySet<FileId> | undefined {
     const bySeat = this.#keeps.get(space);
     return bySeat && new Set([...bySeat.values()].flat());
+  }
+
+  /** The files that are fetched in the background. */
+  #wanted(space: SpaceId): ReadonlySet<FileId> {
+    return new Set([...this.#kept(space) ?? [], ...this.#pins.get(space) ?? []]);
   }
 
   #newCopy(space: SpaceId): Copy {

@@ -39,6 +39,8 @@ export interface Copy {
   readonly isCancelled?: boolean;
   /** True if `keep` named the file when the app last used it in this space. */
   readonly isKept?: boolean;
+  /** True if a row named the file when `keepOffline` last looked at this space. */
+  readonly isPinned?: boolean;
   /** In ms since 1970. For an unsent file also when something was last found to name it. */
   readonly usedAt: number;
   /** The last commit of the space when the file became unsent. */

@@ -1,0 +1,312 @@
+/**
+ * Decides which spaces of a list must be downloaded next, by comparing the stored copy of each with
+ * its head on the server. It keeps a few numbers for each space, and no rows.
+ *
+ * | the server's list | the stored copy | what happens |
+ * | --- | --- | --- |
+ * | has a head | is older, of another history, or missing | the space is fetched |
+ * | has a head | has that commit | nothing |
+ * | lacks the space | any | the server is asked once: the space is empty, or may not be read |
+ * | has not arrived | is missing | the space is fetched |
+ *
+ * The plan never deletes a copy because a space is not listed. Only the server's answer about that
+ * very space does.
+ */
+import type { SpaceId } from '../../../protocol/index.js';
+import type { SpaceHead } from '../../../replica/disk/changes.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
+
+type Position = Pick<SpaceHead, 'history' | 'csn'>;
+
+/** What the disk has of a space. */
+export interface StoredCopy {
+  readonly rows: Position | undefined;
+  /** The last commit for which all files were on this device. */
+  readonly files: Position | undefined;
+}
+
+/** `absent`: the server's list is complete, and lacks the space. Undefined: no list has come. */
+export type Head = Position | 'absent' | undefined;
+
+/** `check`: the space has left the list, perhaps because the user's right to it has ended. */
+export type Need = 'rows' | 'files' | 'check';
+
+export interface Step {
+  readonly space: SpaceId;
+  readonly need: Need;
+  readonly head: Position | undefined;
+  /** True if the server has never refused the space. */
+  readonly isNew: boolean;
+}
+
+export interface StepResult {
+  readonly rows: Position | undefined;
+  readonly hasFiles: boolean;
+  readonly refusal?: Stall | undefined;
+}
+
+/**
+ * `missing`: the space would not open with its data offline. `stored`: it would, but the server may
+ * have newer data. `current`: the device has all that it has heard of. `refused`: the user may not
+ * read the space.
+ */
+export type OfflineState = 'missing' | 'stored' | 'current' | 'refused';
+
+export interface PlanConfig {
+  readonly withFiles: boolean;
+  /** True if a right can end, so that spaces which leave the list must be checked. */
+  readonly checksLeaving: boolean;
+  readonly stepsMax: number;
+  headOf(space: SpaceId): Head;
+}
+
+interface Entry {
+  isListed: boolean;
+  /** True if the server has answered about the space, and nothing has put that in doubt since. */
+  isAsked: boolean;
+  refusal?: Stall | undefined;
+  failure?: Stall | undefined;
+  /** How many steps in a row have failed or were refused. */
+  setbacks: number;
+  notBeforeMs: number;
+}
+
+/** A space that changes all the time is not loaded again for each commit. */
+const REST_MS = 1_000;
+const RETRY_MS_MAX = 60_000;
+const REFUSED_RETRY_MS = 10_000;
+const REFUSED_RETRY_MS_MAX = 3_600_000;
+/** These failures concern all spaces, so it is no use to try the next one at once. */
+const OF_ALL_SPACES: ReadonlySet<string> =
+  new Set(['not-connected', 'store-full', 'store-failed', 'leader-tab-silent', 'replica-closed']);
+
+export const covers = (ours: Position | undefined, head: Position): boolean =>
+  ours?.history === head.history && ours.csn >= head.csn;
+
+export class DownloadPlan {
+  readonly #config: PlanConfig;
+  readonly #entries = new Map<SpaceId, Entry>();
+  /** Undefined while the store is read. */
+  #copies: Map<SpaceId, StoredCopy> | undefined;
+  /** Spaces whose copies were deleted while the store was read, or while their step ran. */
+  readonly #dropped = new Set<SpaceId>();
+  readonly #due: Record<Need, Set<SpaceId>> =
+    { rows: new Set(), files: new Set(), check: new Set() };
+  /** Spaces that must be looked at again after their pause. */
+  readonly #pausing = new Set<SpaceId>();
+  readonly #running = new Map<SpaceId, Need>();
+  #pausingUntilMs = Infinity;
+  #restUntilMs = 0;
+
+  constructor(config: PlanConfig) {
+    this.#config = config;
+  }
+
+  get isRead(): boolean {
+    return this.#copies !== undefined;
+  }
+
+  /** When to call `next` again at the latest. */
+  deadlineMs(now: number): number {
+    return this.#restUntilMs > now ? this.#restUntilMs : this.#pausingUntilMs;
+  }
+
+  // ---- what has happened
+
+  setNames(names: ReadonlySet<SpaceId>): void {
+    for (const [space, entry] of this.#entries) {
+      if (!entry.isListed || names.has(space)) continue;
+      this.#entries.set(space, { isListed: false, isAsked: false, setbacks: 0, notBeforeMs: 0 });
+      this.#review(space);
+    }
+    for (const space of names) {
+      if (this.#entries.get(space)?.isListed === true) continue;
+      this.#entries.set(space, { isListed: true, isAsked: false, setbacks: 0, notBeforeMs: 0 });
+      this.#review(space);
+    }
+  }
+
+  /** The store is being read, at the start or because it may be another one now. */
+  storeChanged(): void {
+    this.#copies = undefined;
+    this.#dropped.clear();
+  }
+
+  storeRead(copies: Iterable<readonly [SpaceId, StoredCopy]>): void {
+    this.#copies = new Map(copies);
+    for (const space of this.#dropped) this.#copies.delete(space);
+    this.#dropped.clear();
+    for (const space of this.#running.keys()) this.#dropped.add(space);
+    for (const [space, entry] of this.#entries) {
+      if (entry.refusal === undefined) entry.isAsked = false;
+      this.#review(space);
+    }
+  }
+
+  /** The app has forgotten the space, or the user's right to it has ended. */
+  dropped(space: SpaceId): void {
+    if (this.#copies === undefined || this.#running.has(space)) this.#dropped.add(space);
+    const entry = this.#entries.get(space);
+    if (this.#copies?.delete(space) !== true || entry === undefined) return;
+    entry.isAsked = false;
+    this.#review(space);
+  }
+
+  headChanged(space: SpaceId): void {
+    const entry = this.#entries.get(space);
+    // The server lists only what the user may read.
+    if (entry?.refusal !== undefined) entry.notBeforeMs = 0;
+    this.#review(space);
+  }
+
+  /** A complete list of the spaces with this prefix has arrived. */
+  listed(prefix: string): void {
+    for (const [space, entry] of this.#entries) {
+      if (!space.startsWith(prefix)) continue;
+      const isGone = this.#config.headOf(space) === 'absent' && this.#copies?.get(space)?.rows;
+      if (isGone && entry.refusal === undefined) entry.isAsked = false;
+      this.#review(space);
+    }
+  }
+
+  finished({ space, head }: Step, { rows, hasFiles, refusal }: StepResult, now: number): void {
+    this.#running.delete(space);
+    const copies = this.#copies;
+    const entry = this.#entries.get(space);
+    // The answer may be older than the deletion.
+    if (copies === undefined || (this.#dropped.delete(space) && rows)) return this.#review(space);
+    if (rows === undefined) copies.delete(space);
+    else copies.set(space, { rows, files: hasFiles ? rows : copies.get(space)?.files });
+    if (entry === undefined) return;
+    entry.isAsked = true;
+    entry.refusal = refusal;
+    entry.failure = undefined;
+    const isShort = refusal !== undefined || (head !== undefined && !covers(rows, head));
+    entry.setbacks = isShort ? entry.setbacks + 1 : 0;
+    entry.notBeforeMs = now + pauseMs(entry);
+    // The files of a space follow its rows without a pause.
+    if (!isShort && this.#needOf(space) === 'files') entry.notBeforeMs = 0;
+    this.#review(space);
+  }
+
+  failed({ space }: Step, failure: Stall, now: number): void {
+    this.#running.delete(space);
+    if (this.#copies !== undefined) this.#dropped.delete(space);
+    const entry = this.#entries.get(space);
+    if (entry === undefined) return;
+    entry.failure = failure;
+    if (OF_ALL_SPACES.has(failure.code)) this.#restUntilMs = now + REST_MS;
+    else {
+      entry.setbacks += 1;
+      entry.notBeforeMs = now + pauseMs(entry);
+    }
+    this.#review(space);
+  }
+
+  // ---- what to do
+
+  /** The steps to begin now. Each must be answered by `finished` or `failed`. */
+  next(now: number): Step[] {
+    if (this.#copies === undefined || now < this.#restUntilMs) return [];
+    if (now >= this.#pausingUntilMs) {
+      this.#pausingUntilMs = Infinity;
+      for (const space of [...this.#pausing]) this.#review(space);
+    }
+    const steps: Step[] = [];
+    for (const need of ['rows', 'check', 'files'] as const) {
+      for (const space of this.#due[need]) {
+        if (!this.#hasRoomFor(need)) break;
+        this.#due[need].delete(space);
+        const entry = this.#entries.get(space);
+        if (entry === undefined) continue;
+        if (now < entry.notBeforeMs) {
+          this.#pausing.add(space);
+          this.#pausingUntilMs = Math.min(this.#pausingUntilMs, entry.notBeforeMs);
+          continue;
+        }
+        const head = this.#config.headOf(space);
+        const isNew = entry.isListed && entry.refusal === undefined;
+        this.#running.set(space, need);
+        steps.push({ space, need, head: head === 'absent' ? undefined : head, isNew });
+      }
+    }
+    return steps;
+  }
+
+  // ---- how far it is
+
+  /** Undefined if the space is not in the list. */
+  stateOf(space: SpaceId): OfflineState | undefined {
+    const entry = this.#entries.get(space);
+    if (entry?.isListed !== true) return undefined;
+    if (entry.refusal !== undefined) return 'refused';
+    const copy = this.#copies?.get(space);
+    const head = this.#config.headOf(space);
+    const isEmpty = entry.isAsked && typeof head !== 'object';
+    const isHere = copy === undefined ? isEmpty : !this.#config.withFiles || copy.files;
+    if (!isHere || !this.isRead) return 'missing';
+    return head !== undefined && this.#needOf(space) === undefined ? 'current' : 'stored';
+  }
+
+  /** True if something is known to be missing in the space, which the user may read. */
+  isWaiting(space: SpaceId): boolean {
+    const isRefused = this.#entries.get(space)?.refusal && !this.#isListedByServer(space);
+    return !isRefused && this.#needOf(space) !== undefined;
+  }
+
+  /** True if the copy has this commit, with its files if they are wanted. */
+  has(space: SpaceId, head: Position): boolean {
+    const copy = this.#copies?.get(space);
+    return covers(this.#config.withFiles ? copy?.files : copy?.rows, head);
+  }
+
+  setbackOf(space: SpaceId): Pick<Entry, 'refusal' | 'failure'> | undefined {
+    return this.#entries.get(space);
+  }
+
+  /** True if the server lists a space that it has refused, and was not asked about it since. */
+  #isListedByServer(space: SpaceId): boolean {
+    return this.#entries.get(space)?.notBeforeMs === 0;
+  }
+
+  #needOf(space: SpaceId): Need | undefined {
+    const entry = this.#entries.get(space);
+    if (entry === undefined || this.#copies === undefined) return undefined;
+    const { rows, files } = this.#copies.get(space) ?? {};
+    if (!entry.isListed) {
+      return this.#config.checksLeaving && rows && !entry.isAsked ? 'check' : undefined;
+    }
+    if (entry.refusal !== undefined) return 'rows';
+    const head = this.#config.headOf(space);
+    const isBehind = typeof head === 'object'
+      ? !covers(rows, head)
+      : !entry.isAsked && (head === 'absent' || rows === undefined);
+    if (isBehind) return 'rows';
+    return this.#config.withFiles && rows && !covers(files, rows) ? 'files' : undefined;
+  }
+
+  /** Puts the space into the queue in which it belongs now. */
+  #review(space: SpaceId): void {
+    const need = this.#running.has(space) ? undefined : this.#needOf(space);
+    this.#pausing.delete(space);
+    for (const queue of Object.values(this.#due)) {
+      if (need === undefined || queue !== this.#due[need]) queue.delete(space);
+    }
+    if (need !== undefined) this.#due[need].add(space);
+    else if (this.isRead && !this.#running.has(space) && !this.#entries.get(space)?.isListed) {
+      this.#entries.delete(space);
+    }
+  }
+
+  /** Files can take minutes, so they get one place and leave the others to rows. */
+  #hasRoomFor(need: Need): boolean {
+    if (this.#running.size >= this.#config.stepsMax) return false;
+    return need !== 'files' || ![...this.#running.values()].includes('files');
+  }
+}
+
+function pauseMs({ refusal, setbacks }: Entry): number {
+  return refusal === undefined
+    ? Math.min(RETRY_MS_MAX, REST_MS * 2 ** setbacks)
+    : Math.min(REFUSED_RETRY_MS_MAX, REFUSED_RETRY_MS * 6 ** (setbacks - 1));
+}

@@ -1,0 +1,258 @@
+/**
+ * Brings the stored copies of closed spaces up to date, a few at a time. It runs in the leader tab.
+ * A space is loaded, exchanged like any other, saved and dropped again. So the usual code applies
+ * an erasure or a restore, and deletes the rows if the user's right has ended.
+ *
+ * No space is begun while one that the app has open is still loading, or while the disk is nearly
+ * full: a write that fails would hold up the user's own updates, too.
+ */
+import type { Done } from '../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { replicaClosed } from '../../host/closing.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import * as limits from '../../protocol/data/limits.js';
+import type { Extension } from '../../replica/machine.js';
+import { lacksRight, type Stall } from '../../replica/primitives/stall.js';
+import type { OpenSpace } from '../../replica/space/open-space.js';
+import { isUpToDate, lingerForFiles } from './closed-check.js';
+import { hasRows, pinnedFilesOp, type Position } from './stored.js';
+
+export interface Refresh {
+  readonly space: SpaceId;
+  /** A commit that is known to exist. */
+  readonly head?: Position | undefined;
+  /** `pin`: keep the files of the space that are here. `fetch`: also wait for the others. */
+  readonly files?: 'pin' | 'fetch' | undefined;
+  /** True if a space without stored rows is to be left alone. */
+  readonly isOnlyCheck?: boolean | undefined;
+  /** True if the right to the space may be so new that only a new token has it. */
+  readonly isNew?: boolean | undefined;
+}
+
+/** What is on disk afterwards. */
+export interface Refreshed {
+  /** Undefined if the space is empty, or if its rows were deleted. */
+  readonly rows: Position | undefined;
+  /** True if the device has all files that these rows name and the server has. */
+  readonly hasFiles: boolean;
+  /** Set if the user may not read the space. */
+  readonly refusal?: Stall | undefined;
+}
+
+interface Job {
+  readonly task: Refresh;
+  readonly done: Done<Refreshed>;
+  /** Set when the space is in memory: when that was, or when a file has grown last. */
+  movedMs?: number;
+  /** The last commit that the space had when it was loaded. */
+  storedCsn?: number;
+  /** Set when only the disk is awaited. */
+  result?: Refreshed;
+}
+
+/** How many spaces are in memory for this at a time. */
+export const REFRESHES_MAX = 8;
+const LOOK_MS = 250;
+/** An open space that has received nothing for this long does not hold up the others. */
+const YIELD_MS = 5_000;
+const ROOM_CHECK_MS = 1_000;
+/** This much of the quota stays free, or a tenth if that is less. */
+const RESERVE_BYTES = 50e6;
+const RENEW_MS = 30_000;
+
+export class Refresher<A extends AppDefinition> implements Extension {
+  readonly #host: ReplicaHost<A>;
+  /** Each caller has at most `REFRESHES_MAX` tasks under way, which bounds this queue. */
+  readonly #queue: Job[] = [];
+  readonly #running = new Set<Job>();
+  #cancelLook: (() => void) | undefined;
+  #roomCheckedMs = -Infinity;
+  #isDiskFull = false;
+  #fileBytes = 0;
+  /** When a new token was asked for last, or will be. */
+  #renewMs = -Infinity;
+
+  constructor(host: ReplicaHost<A>) {
+    this.#host = host;
+    host.machine.extensions.push(this);
+  }
+
+  /** Errors: `not-connected`, `no-progress`, passing refusals, and those of the store. */
+  add(task: Refresh, done: Done<Refreshed>): void {
+    this.#queue.push({ task, done });
+    this.#host.machine.endTurnSoon();
+  }
+
+  isNeeded({ space }: OpenSpace): boolean {
+    for (const { task } of this.#running) if (task.space === space) return true;
+    return false;
+  }
+
+  endTurn(): void {
+    if (this.#queue.length + this.#running.size === 0) return;
+    const host = this.#host;
+    const obstacle = this.#obstacle();
+    if (obstacle !== undefined) {
+      for (const job of [...this.#running]) this.#end(job, failed(obstacle));
+      for (const { done } of this.#queue.splice(0)) done(failed(obstacle));
+    } else {
+      for (const job of [...this.#running]) this.#advance(job);
+      this.#beginMore();
+    }
+    this.#checkRoom();
+    this.#cancelLook ??= host.config.clock.after(LOOK_MS, () => {
+      this.#cancelLook = undefined;
+      host.machine.endTurnSoon();
+    });
+  }
+
+  stop(): void {
+    this.#cancelLook?.();
+  }
+
+  #obstacle(): OxbowError | undefined {
+    const { isLeaderTab, isClosed, machine } = this.#host;
+    if (!isLeaderTab || isClosed) return replicaClosed();
+    if (machine.syncLinks.size === 0) return notConnected();
+    return machine.saveError ?? (this.#isDiskFull ? nearlyFull() : undefined);
+  }
+
+  #beginMore(): void {
+    const host = this.#host;
+    const room = Math.min(REFRESHES_MAX - this.#running.size, this.#queue.length);
+    if (room === 0 || this.#isScreenLoading()) return;
+    for (const job of this.#queue.splice(0, room)) {
+      this.#running.add(job);
+      host.want(job.task.space, (opened) => {
+        if (!this.#running.has(job)) return;
+        if (opened.ok) job.storedCsn = opened.value.csn;
+        else this.#end(job, opened);
+        job.movedMs = host.now;
+        host.machine.endTurnSoon();
+      });
+    }
+  }
+
+  #isScreenLoading(): boolean {
+    const host = this.#host;
+    for (const open of host.machine.spaces.values()) {
+      const isShown = host.isAsked(open.space) || host.isAskedElsewhere?.(open.space) === true;
+      if (!isShown || host.now - open.movedMs > YIELD_MS) continue;
+      if (!isUpToDate(host.machine, open) && this.#refusalOf(open) === undefined) return true;
+    }
+    return false;
+  }
+
+  #advance(job: Job): void {
+    const host = this.#host;
+    const { machine } = host;
+    const { task: { space, head, isOnlyCheck }, movedMs, result } = job;
+    if (movedMs === undefined) return;
+    const open = machine.spaces.get(space);
+    // It has left the memory just before `want` answered.
+    if (open === undefined) return this.#end(job, failed(noProgress(space)));
+    if (result !== undefined) {
+      if (machine.saving.isSaved(open)) this.#end(job, succeeded(result));
+      return;
+    }
+    const { history, csn } = open.replica.head;
+    const rows = hasRows({ history, csn }) ? { history, csn } : undefined;
+    if (isOnlyCheck && rows === undefined) return this.#save(job, open, { rows, hasFiles: false });
+
+    const refusal = this.#refusalOf(open);
+    if (refusal) return this.#onRefused(job, open, { rows, hasFiles: false, refusal });
+
+    const hasHead = history !== head?.history || csn >= head.csn;
+    if (hasHead && isUpToDate(machine, open)) {
+      const hasFiles = this.#pinFiles(job);
+      if (hasFiles || job.task.files !== 'fetch') return this.#save(job, open, { rows, hasFiles });
+    }
+    const idleMs = host.now - Math.max(job.movedMs ?? 0, open.movedMs);
+    if (idleMs > limits.stallMs) this.#end(job, failed(noProgress(space)));
+  }
+
+  /** Why no server sends the space. A server that only refuses our updates still sends it. */
+  #refusalOf({ space }: OpenSpace<A>): Stall | undefined {
+    for (const peer of this.#host.machine.syncLinks.values()) {
+      const refusal = peer.freshRefusalOf(space);
+      if (refusal !== undefined && peer.historyOf(space) === undefined) return refusal;
+    }
+    return undefined;
+  }
+
+  #onRefused(job: Job, open: OpenSpace<A>, result: Refreshed & { refusal: Stall }): void {
+    const { code, message } = result.refusal;
+    if (!lacksRight(result.refusal)) return this.#end(job, failed(new OxbowError(code, message)));
+    if (code === 'access-ended') return this.#save(job, open, result);
+    // Each forbidden space that stayed on the link would make it greet the server again.
+    this.#end(job, succeeded(result));
+    if (job.task.isNew) this.#renewToken();
+  }
+
+  #renewToken(): void {
+    const host = this.#host;
+    if (this.#renewMs > host.now) return;
+    this.#renewMs = Math.max(host.now + limits.resumeMs, this.#renewMs + RENEW_MS);
+    host.config.clock.after(this.#renewMs - host.now, () => {
+      if (host.isClosed || !host.isLeaderTab) return;
+      host.machine.turn(host.now, () => {
+        for (const { session } of [...host.machine.syncLinks.values()]) session.renew?.(host.now);
+      });
+    });
+  }
+
+  /** Returns true if the task asks for files, and all of them are here. */
+  #pinFiles(job: Job): boolean {
+    const { files, now, config: { app } } = this.#host;
+    if (job.task.files === undefined) return false;
+    if (files === undefined) return app.files === undefined;
+    if (files.pin(job.task.space, job.task.files === 'fetch')) return true;
+    // Files come one after the other, so it is progress if any of them grows.
+    const bytes = files.health()?.hereBytes ?? 0;
+    if (bytes !== this.#fileBytes) for (const one of this.#running) one.movedMs &&= now;
+    this.#fileBytes = bytes;
+    return false;
+  }
+
+  #save(job: Job, open: OpenSpace<A>, result: Refreshed): void {
+    const host = this.#host;
+    const { rows, hasFiles } = result;
+    job.result = result;
+    const ops = rows !== undefined && hasFiles ? [pinnedFilesOp(open.space, rows)] : [];
+    open.save({ ops, saved: () => this.#end(job, succeeded(result)) });
+    if (open.replica.csn !== job.storedCsn) lingerForFiles(host, open.space);
+    host.machine.endTurnSoon();
+  }
+
+  #end(job: Job, result: Parameters<Done<Refreshed>>[0]): void {
+    if (this.#running.delete(job)) job.done(result);
+  }
+
+  #checkRoom(): void {
+    const host = this.#host;
+    const isDue = host.now >= this.#roomCheckedMs + ROOM_CHECK_MS;
+    if (!isDue || !host.isLeaderTab || host.isClosed) return;
+    this.#roomCheckedMs = host.now;
+    host.beside((store, end) => {
+      store?.condition?.((condition) => {
+        // A browser that does not tell its quota gives no reason to stop.
+        const { usageBytes = 0, quotaBytes = Infinity } = condition.ok ? condition.value : {};
+        this.#isDiskFull = quotaBytes - usageBytes < Math.min(RESERVE_BYTES, quotaBytes / 10);
+      });
+      end();
+    });
+  }
+}
+
+const notConnected = (): OxbowError =>
+  new OxbowError('not-connected', 'No server is connected. The download goes on when one is.');
+
+const noProgress = (space: SpaceId): OxbowError =>
+  new OxbowError('no-progress', `Rows or files of '${space}' do not arrive. They are asked for again.`);
+
+const nearlyFull = (): OxbowError => new OxbowError(
+  'store-full',
+  'The storage of this site is nearly full, so no more spaces are downloaded. Forget some, or free disk space.',
+);
