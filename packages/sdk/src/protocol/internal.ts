@@ -12,3 +12,4 @@ export { encodeValue, type EncodedValue } from './data/value.js';
 export {
   applyTypes, asType, holderOf, looksLikeDate, withTypes, type Path,
 } from './data/typed-json.js';
+export { decodeStoredRows } from './wire/stored-rows.js';

@@ -168,9 +168,13 @@ export class GroupPart {
   /** The records as the given read transaction sees them. Default: as they are now. */
   viewOf(transaction?: Transaction): RecordView {
     const options = transaction === undefined ? {} : { transaction };
+    const { byteReader } = this.#database;
+    const prefixBytes = this.#prefix?.length ?? 0;
     return {
       get: (key) => this.#database.get(this.key(key), options),
       range: (start, end) => this.range({ start, end }, options),
+      rangeOfBytes: (start, end) =>
+        byteReader.range({ start: this.key(start), end: this.key(end) }, prefixBytes, options),
     };
   }
 

@@ -20,12 +20,13 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StorePlace } from '../../space/state-store.js';
 import type { ImportHead } from '../../snapshots/state-transfer.js';
 import { dataError } from '../../drivers/disk/data-error.js';
+import { ByteReader } from './lmdb-bytes.js';
 import { PageFile, type PageRecord } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
 import { isMetaKey, metaKey, type MetaName } from '../records/store-keys.js';
 import { damaged, isSound, openRecord, sealBytes } from '../records/store-records.js';
 
-export type Database = RootDatabase<string, Buffer>;
+export type Database = RootDatabase<string, Buffer> & { readonly byteReader: ByteReader };
 /** A record to write. Null deletes it. */
 export type KeyedRecord = readonly [key: Buffer, value: Buffer | null];
 /** Checks the records of one page or several. Errors: `store-damaged`. */
@@ -171,8 +172,10 @@ export const settingsOf = (path: string) => ({
   batchStartThreshold: Infinity,
 } as const);
 
-export const openDatabase = (path: string, options: { readonly noSync?: boolean } = {}): Database =>
-  open<string, Buffer>({ ...settingsOf(path), ...options });
+export function openDatabase(path: string, options: { readonly noSync?: boolean } = {}): Database {
+  const database = open<string, Buffer>({ ...settingsOf(path), ...options });
+  return Object.assign(database, { byteReader: new ByteReader(database) });
+}
 
 /** Checks the file's structure and every record. */
 async function checkFile(file: PageFile, layout: FileLayout, signal: AbortSignal): Promise<void> {

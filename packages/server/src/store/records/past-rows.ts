@@ -5,7 +5,7 @@
  * A large space is read page by page. Nothing is remembered between the pages: the rows of a past
  * moment never change, so each page can be read from the present state of the store.
  */
-import { decodeRows } from '@oxbow/sdk/protocol';
+import { decodeStoredRows } from '@oxbow/sdk/internal';
 import type { Effect } from '@oxbow/sdk/protocol';
 import type { PastAsk, PastFound } from '../../space/state-store.js';
 import { NO_ROW } from './former-rows.js';
@@ -78,7 +78,7 @@ function startOf(view: RecordView, number: number): number {
 }
 
 function decoded(texts: readonly string[], tables: readonly string[]): readonly Effect[] {
-  return decodeRows(`[${texts.join(',')}]`)
+  return decodeStoredRows(`[${texts.join(',')}]`)
     .map(([key, row], at) => ({ table: tables[at] ?? '', key, row }));
 }
 

@@ -18,7 +18,7 @@ export type MetaName =
 
 const KIND = { meta: 0, space: 1, ledger: 2, entry: 3, row: 4, word: 5, former: 6 } as const;
 /** Each key begins with its kind (one byte) and the number of its space (four bytes). */
-const PREFIX_BYTES = 5;
+export const PREFIX_BYTES = 5;
 const KEY_BYTES_MAX = 1024;
 const KEY_HEAD_BYTES = 992;
 

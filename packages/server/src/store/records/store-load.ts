@@ -6,13 +6,16 @@
  * Besides the rows, a space has a ledger. It says for each replica which of its updates was
  * executed last.
  */
-import { decodeRows, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeStoredRows } from '@oxbow/sdk/internal';
+import type { LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { SpaceTooLarge, type StoredSpace } from '../../space/state-store.js';
 import { StoredCommits } from '../../space/stored-commits.js';
-import { csnOf, spaceKey, spanOf, tableOf } from './store-keys.js';
+import { RowList } from './row-list.js';
+import { csnOf, spaceKey, spanOf } from './store-keys.js';
 import {
-  damaged, openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
+  bytesOfRecord, damaged, openRecord, readSpaceRecord, sealOf,
+  type RecordBytes, type RecordView, type SpaceRecord,
 } from './store-records.js';
 
 /** How much is parsed in one slice. That takes about a millisecond. */
@@ -67,26 +70,20 @@ class Reading {
   ): Generator<undefined, { readonly rows: StoredSpace['rows']; readonly bytes: number }> {
     const rows: StoredSpace['rows'][number][] = [];
     let bytes = 0;
-    let slice: { table: string; texts: string[]; chars: number } = { table: '', texts: [], chars: 0 };
-    const parse = (): void => {
-      for (const [key, row] of decodeRows(`[${slice.texts.join(',')}]`)) {
+    const list = new RowList((table, json) => {
+      for (const [key, row] of decodeStoredRows(json)) {
         bytes += rowBytes(row);
-        if (bytes <= bytesMax) rows.push({ table: slice.table, key, row });
+        if (bytes <= bytesMax) rows.push({ table, key, row });
       }
       if (bytes > bytesMax) rows.length = 0;
-    };
-    for (const { key, value } of this.#range('row')) {
-      const table = tableOf(key);
-      const isFull = slice.chars > SLICE_CHARS || slice.texts.length >= SLICE_ROWS;
-      if (table !== slice.table || isFull) {
-        parse();
-        slice = { table, texts: [], chars: 0 };
-        if (isFull) yield;
-      }
-      slice.texts.push(this.#counted(key, value));
-      slice.chars += value.length;
+    });
+    for (const record of this.#rowRecords()) {
+      this.#tally(list.add(record));
+      if (list.rows < SLICE_ROWS && list.bytes < SLICE_CHARS) continue;
+      list.flush();
+      yield;
     }
-    parse();
+    list.flush();
     return { rows, bytes };
   }
 
@@ -94,7 +91,8 @@ class Reading {
     const ledger: LedgerLine[] = [];
     for (const { key, value } of this.#range('ledger')) {
       // reason: the checksum proves that the store wrote this text.
-      ledger.push(JSON.parse(this.#counted(key, value)) as LedgerLine);
+      ledger.push(JSON.parse(openRecord(key, value)) as LedgerLine);
+      this.#tally(sealOf(value));
     }
     return ledger;
   }
@@ -122,15 +120,22 @@ class Reading {
     return commits;
   }
 
-  #counted(key: Buffer, value: string): string {
-    const text = openRecord(key, value);
+  #tally(seal: number): void {
     this.#count += 1;
-    this.#sum = (this.#sum + sealOf(value)) >>> 0;
-    return text;
+    this.#sum = (this.#sum + seal) >>> 0;
   }
 
-  #range(kind: 'ledger' | 'entry' | 'row') {
+  #rowRecords(): Iterable<RecordBytes> {
+    const { start, end } = spanOf('row', this.#record.number);
+    return this.#view.rangeOfBytes?.(start, end) ?? asBytes(this.#view.range(start, end));
+  }
+
+  #range(kind: 'ledger' | 'entry') {
     const { start, end } = spanOf(kind, this.#record.number);
     return this.#view.range(start, end);
   }
+}
+
+function* asBytes(records: ReturnType<RecordView['range']>): Generator<RecordBytes> {
+  for (const record of records) yield bytesOfRecord(record);
 }

@@ -54,6 +54,24 @@ export interface SpaceRecord extends SpaceHead {
 export interface RecordView {
   get(key: Buffer): string | undefined;
   range(start: Buffer, end: Buffer): Iterable<{ readonly key: Buffer; readonly value: string }>;
+  /** Like `range`, but faster. A record is valid only until the store is read again. */
+  rangeOfBytes?(start: Buffer, end: Buffer): Iterable<RecordBytes>;
+}
+
+/** Where the key and the value of a record are, in buffers that may be larger. */
+export interface RecordBytes {
+  readonly key: Uint8Array;
+  readonly keyFrom: number;
+  readonly keyTo: number;
+  readonly value: Uint8Array;
+  readonly valueBytes: number;
+}
+
+export function bytesOfRecord(
+  record: { readonly key: Buffer; readonly value: string },
+): RecordBytes {
+  const [key, value] = [record.key, Buffer.from(record.value)];
+  return { key, keyFrom: 0, keyTo: key.length, value, valueBytes: value.length };
 }
 
 /** Writes a record. `value` null deletes it. */

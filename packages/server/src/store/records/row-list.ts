@@ -1,0 +1,82 @@
+/**
+ * Collects the records of rows as the bytes of one JSON list, so that a thousand rows need only one
+ * string and one call of `JSON.parse`. It checks each record's checksum on the way.
+ */
+import { crcOf } from './short-crc.js';
+import { PREFIX_BYTES, tableOf } from './store-keys.js';
+import { damaged, SEAL_CHARS, sealOfBytes, type RecordBytes } from './store-records.js';
+
+const [OPENING, COMMA, CLOSING] = [0x5b, 0x2c, 0x5d];
+/** From this size on, it pays to make a view of the bytes in order to copy them natively. */
+const NATIVE_BYTES_MIN = 128;
+
+/** All lists share these bytes, because a new buffer for each space would cost what this saves. */
+let shared = Buffer.allocUnsafeSlow(0);
+
+/** Call `flush` before any other code gets a turn, because another list may overwrite the bytes. */
+export class RowList {
+  /** The number of rows and of bytes since the last `flush`. */
+  rows = 0;
+  bytes = 0;
+  #table = '';
+  /** How the present table is spelled in the keys, with the zero byte that ends it. */
+  #tableBytes: Uint8Array | undefined;
+  readonly #take: (table: string, json: string) => void;
+
+  /** `take` gets each list. All its rows belong to one table. */
+  constructor(take: (table: string, json: string) => void) {
+    this.#take = take;
+  }
+
+  /** Returns the record's checksum. Errors: `store-damaged`, and those of `take`. */
+  add(record: RecordBytes): number {
+    const { key, keyFrom, keyTo, value, valueBytes } = record;
+    const seal = crcOf(value, SEAL_CHARS, valueBytes, crcOf(key, keyFrom, keyTo, 0));
+    if (valueBytes < SEAL_CHARS || seal !== sealOfBytes(value)) {
+      throw damaged('a record does not match its checksum');
+    }
+    if (!this.#isSameTable(record)) {
+      this.flush();
+      this.#table = tableOf(Buffer.from(key.buffer, key.byteOffset + keyFrom, keyTo - keyFrom));
+      this.#tableBytes = Buffer.from(`${this.#table}\0`);
+    }
+    this.#append(value, valueBytes);
+    return seal;
+  }
+
+  flush(): void {
+    if (this.rows === 0) return;
+    shared[this.bytes] = CLOSING;
+    const json = shared.toString('utf8', 0, this.bytes + 1);
+    this.rows = this.bytes = 0;
+    this.#take(this.#table, json);
+  }
+
+  #isSameTable({ key, keyFrom, keyTo }: RecordBytes): boolean {
+    const known = this.#tableBytes;
+    const from = keyFrom + PREFIX_BYTES;
+    if (known === undefined || from + known.length > keyTo) return false;
+    for (let at = 0; at < known.length; at++) if (known[at] !== key[from + at]) return false;
+    return true;
+  }
+
+  #append(value: Uint8Array, valueBytes: number): void {
+    const textBytes = valueBytes - SEAL_CHARS;
+    const needed = this.bytes + textBytes + 2;
+    if (needed > shared.length) {
+      const larger = Buffer.allocUnsafeSlow(2 * needed);
+      shared.copy(larger, 0, 0, this.bytes);
+      shared = larger;
+    }
+    const out = shared;
+    out[this.bytes] = this.rows === 0 ? OPENING : COMMA;
+    const from = this.bytes + 1;
+    if (textBytes >= NATIVE_BYTES_MIN) {
+      out.set(new Uint8Array(value.buffer, value.byteOffset + SEAL_CHARS, textBytes), from);
+    } else {
+      for (let at = 0; at < textBytes; at++) out[from + at] = value[SEAL_CHARS + at] ?? 0;
+    }
+    this.bytes = from + textBytes;
+    this.rows += 1;
+  }
+}
