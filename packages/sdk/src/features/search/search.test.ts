@@ -72,6 +72,16 @@ describe('ranked', () => {
     expect(find(' ?', Infinity)).toEqual([['b', false], ['c', false]]);
   });
 
+  it('gives the beginning of the whole order for each limit, with equal scores in the order of their keys', async () => {
+    const pages = Array.from({ length: 50 }, (_, at) => ({ id: `k${10 + at}`, title: 'x', body: `fence${at % 3} `.repeat(1 + at * 7 % 5) }));
+    const { wiki } = await open(pages);
+    const find = (limit: number) => wiki.query((tx) => ranked(tx.page.index('byWord').search('fence'), { limit }));
+    const all = find(Infinity);
+    expect(all).toHaveLength(50);
+    expect(all).toEqual([...all].sort((a, b) => b.score - a.score || (a.row.id < b.row.id ? -1 : 1)));
+    for (const limit of [1, 2, 7, 24, 49]) expect(find(limit)).toEqual(all.slice(0, limit));
+  });
+
   it('runs a live query again only if a row with a typed word changes', async () => {
     const { wiki } = await open([{ id: 'a', title: 'x', body: 'green fence' }]);
     let runs = 0;

@@ -9,8 +9,7 @@ import type { ListPart } from '../rows/table-shape.js';
 import * as modelLimits from '../values/limits.js';
 import { eachWord, formerWordsOf, wordsOf } from '../values/words.js';
 import { hasAllStarts } from '../words/block-hits.js';
-import type { WordShape } from '../words/block.js';
-import { charsOf, COUNT_MAX, eachText, type WordFields } from '../words/texts.js';
+import { charsOf, COUNT_MAX, eachText, type WordFields, type WordShape } from '../words/texts.js';
 import { WordIndex } from '../words/word-index.js';
 
 /** What `each()` returns. */

@@ -79,31 +79,48 @@ export function wordsOf(text: string): string[] {
 /** After so many ASCII chars in a row, it pays to leave the rules again. */
 const ASCII_CHARS_MIN = 24;
 
-const isSmallOrDigit = (code: number): boolean =>
-  (code >= 0x61 && code <= 0x7a) || (code >= 0x30 && code <= 0x39);
-const isCapital = (code: number): boolean => code >= 0x41 && code <= 0x5a;
+/** Setting this bit turns an ASCII capital into its small letter, and changes no digit. */
+export const SMALL_BIT = 0x20;
+
+const isLetterOrDigit = (code: number): boolean =>
+  ((code | SMALL_BIT) >= 0x61 && (code | SMALL_BIT) <= 0x7a) || (code >= 0x30 && code <= 0x39);
+
+/** Calls `take` with each word of the text. */
+export function eachWord(text: string, take: (word: string) => void): void {
+  splitText(text, {
+    word: take,
+    asciiWord: (_, from, to) => take(text.slice(from, to).toLowerCase()),
+  });
+}
+
+/** Receives the words of a text in their order. */
+export interface WordSink {
+  word(word: string): void;
+  /**
+   * A word that is this part of the text in lower case. `hash` is the same for equal words, so a
+   * sink can recognize a word without making a string.
+   */
+  asciiWord(text: string, from: number, to: number, hash: number): void;
+}
 
 /**
- * Calls `take` with each word of the text. No rule looks beyond an ASCII separator, so only the
- * stretches with other chars need the regular expressions, which are slow.
+ * No rule looks beyond an ASCII separator, so only the stretches with other chars need the regular
+ * expressions, which are slow.
  */
-export function eachWord(text: string, take: (word: string) => void): void {
+export function splitText(text: string, sink: WordSink): void {
   const { length } = text;
   for (let at = 0; at < length; at++) {
     const from = at;
-    let hasCapital = false;
     let code = 0;
-    for (; at < length; at++) {
-      code = text.charCodeAt(at);
-      if (isCapital(code)) hasCapital = true;
-      else if (!isSmallOrDigit(code)) break;
+    let hash = 0;
+    for (; at < length && isLetterOrDigit(code = text.charCodeAt(at)); at++) {
+      hash = (Math.imul(hash, 31) + (code | SMALL_BIT)) | 0;
     }
     if (code >= 0x80) {
       at = endOfStretch(text, at);
-      for (const word of wordsByRules(text.slice(from, at))) take(word);
+      for (const word of wordsByRules(text.slice(from, at))) sink.word(word);
     } else if (at > from) {
-      const word = text.slice(from, Math.min(at, from + modelLimits.wordCharsMax));
-      take(hasCapital ? word.toLowerCase() : word);
+      sink.asciiWord(text, from, Math.min(at, from + modelLimits.wordCharsMax), hash);
     }
   }
 }
@@ -114,7 +131,7 @@ function endOfStretch(text: string, from: number): number {
   for (let at = from; at < text.length; at++) {
     const code = text.charCodeAt(at);
     asciiChars = code < 0x80 ? asciiChars + 1 : 0;
-    if (asciiChars > ASCII_CHARS_MIN && !isSmallOrDigit(code) && !isCapital(code)) return at;
+    if (asciiChars > ASCII_CHARS_MIN && !isLetterOrDigit(code)) return at;
   }
   return text.length;
 }

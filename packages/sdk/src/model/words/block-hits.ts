@@ -142,6 +142,25 @@ export class BlockHits extends Hits {
   }
 }
 
+/** Reads one block after the other. */
+export class UnorderedHits extends Hits {
+  readonly #cursors: Cursor[];
+
+  constructor(blocks: readonly BlockWithRows[], range: Range) {
+    super();
+    this.#cursors = blocks.map((block) => new Cursor(block, range, false));
+  }
+
+  take(): IndexHit | undefined {
+    const cursors = this.#cursors;
+    for (let cursor = cursors.at(-1); cursor !== undefined; cursor = cursors.at(-1)) {
+      if (cursor.advance() && cursor.row !== undefined) return new BlockHit(cursor, cursor.row);
+      cursors.pop();
+    }
+    return undefined;
+  }
+}
+
 /** Half a surrogate pair can begin a word, but its key text does not begin that of the word. */
 const ENDS_IN_HALF_A_PAIR = /[\ud800-\udbff]$/;
 

@@ -10,13 +10,9 @@
  */
 import type { KeyText, Row } from '../../protocol/index.js';
 import { firstAtOrAfter } from '../rows/ordered-map.js';
-import type { IndexShape } from '../rows/table-shape.js';
-import { afterPlace, fieldText, indexKey } from '../values/key.js';
-import * as modelLimits from '../values/limits.js';
-import { eachWord } from '../values/words.js';
-import { COUNT_MAX, eachText } from './texts.js';
-
-export type WordShape = Required<IndexShape>;
+import { afterPlace } from '../values/key.js';
+import { FoundWords, type Term } from './found-words.js';
+import { COUNT_MAX, type WordShape } from './texts.js';
 
 export interface BlockRow {
   readonly key: KeyText;
@@ -46,11 +42,14 @@ export class Block {
   readonly #heads: readonly KeyText[];
   readonly #headNumbers: Uint16Array | undefined;
 
-  /** `rows` must ascend by their tails, and there must be fewer than 65,536 of them. */
-  constructor(shape: WordShape, rows: readonly BlockRow[]) {
+  /**
+   * `rows` must ascend by their tails, and there must be fewer than 65,536 of them. `rowChars` is
+   * the size of their texts.
+   */
+  constructor(shape: WordShape, rows: readonly BlockRow[], rowChars: number) {
     this.keys = rows.map(({ key }) => key);
     this.tails = shape.fields.length === shape.list.at ? this.keys : rows.map(({ tail }) => tail);
-    const found = new FoundWords(shape);
+    const found = new FoundWords(shape, rowChars);
     this.wordCounts = Uint32Array.from(rows, ({ row }) => found.add(row));
     this.isCut = found.isCut;
 
@@ -87,7 +86,8 @@ export class Block {
 
   term(number: number): KeyText {
     const word = this.#words.slice(this.#wordStarts[number], this.#wordStarts[number + 1]);
-    return (this.#heads[this.#headNumbers?.[number] ?? 0] ?? '') + word;
+    const headNumber = this.#headNumbers?.[number];
+    return headNumber === undefined ? word : (this.#heads[headNumber] ?? '') + word;
   }
 
   /** Finds the first posting whose place is not below `place`. Undefined stands for the end. */
@@ -95,16 +95,14 @@ export class Block {
     const { starts, rowNumbers, tails } = this;
     const termCount = starts.length - 1;
     if (place === undefined) return [rowNumbers.length, termCount];
-    const number = firstThatIs(0, termCount, (at) => {
-      const term = this.term(at);
-      return term >= place || place.startsWith(term);
-    });
-    const first = starts[number] ?? 0;
-    const term = number === termCount ? undefined : this.term(number);
-    if (term === undefined || !place.startsWith(term)) return [first, number];
+    const next = firstThatIs(0, termCount, (at) => this.term(at) > place);
+    const end = starts[next] ?? 0;
+    // No term begins another one, so only the last term before `next` can begin the place.
+    const term = next === 0 ? undefined : this.term(next - 1);
+    if (term === undefined || !place.startsWith(term)) return [end, next];
     const rowNumber = firstAtOrAfter(tails, place.slice(term.length));
-    const end = starts[number + 1] ?? 0;
-    return [firstThatIs(first, end, (at) => (rowNumbers[at] ?? 0) >= rowNumber), number];
+    const isReached = (posting: number): boolean => (rowNumbers[posting] ?? 0) >= rowNumber;
+    return [firstThatIs(starts[next - 1] ?? 0, end, isReached), next - 1];
   }
 }
 
@@ -117,76 +115,4 @@ function firstThatIs(from: number, to: number, holds: (at: number) => boolean): 
     else low = middle + 1;
   }
   return low;
-}
-
-/** A term while its block is being built. */
-interface Term {
-  /** The word as key text. */
-  readonly text: KeyText;
-  rowCount: number;
-  /** The position of its latest posting in the lists of `FoundWords`. */
-  latest: number;
-  /** The position of its next posting in the lists of the block. */
-  nextPosting: number;
-}
-
-/** Splits rows into words, and collects the postings in the order of the rows. */
-class FoundWords {
-  readonly termsByHead = new Map<KeyText, Map<string | null, Term>>();
-  termCount = 0;
-  /** For each posting, its term and its count. */
-  readonly terms: Term[] = [];
-  readonly counts: number[] = [];
-  /** For each row, where its postings end. */
-  readonly rowEnds: number[] = [];
-  isCut = false;
-  readonly #list: WordShape['list'];
-  readonly #headFields: readonly string[];
-
-  constructor({ fields, list }: WordShape) {
-    this.#list = list;
-    this.#headFields = fields.slice(0, list.at);
-  }
-
-  /** Returns the number of words in the row. */
-  add(row: Row): number {
-    const head = indexKey(this.#headFields, row, '');
-    const known = this.termsByHead.get(head) ?? new Map<string | null, Term>();
-    this.termsByHead.set(head, known);
-    let wordCount = 0;
-    const first = this.terms.length;
-    eachText(this.#list, row, (text, weight) => eachWord(text, (word) => {
-      wordCount += 1;
-      this.#count(known, word, weight, first);
-    }));
-    // A row without words is found by null.
-    if (wordCount === 0) this.#count(known, null, 1, first);
-    this.rowEnds.push(this.terms.length);
-    return wordCount;
-  }
-
-  /** `first` is the first posting of the present row. */
-  #count(
-    known: Map<string | null, Term>, word: string | null, weight: number, first: number,
-  ): void {
-    const { terms, counts } = this;
-    let term = known.get(word);
-    if (term !== undefined && term.latest >= first) {
-      counts[term.latest] = (counts[term.latest] ?? 0) + weight;
-      return;
-    }
-    if (terms.length - first === modelLimits.wordsPerRowMax) {
-      this.isCut = true;
-      return;
-    }
-    if (term === undefined) {
-      term = { text: fieldText(word), rowCount: 0, latest: 0, nextPosting: 0 };
-      known.set(word, term);
-      this.termCount += 1;
-    }
-    term.rowCount += 1;
-    term.latest = terms.length;
-    terms.push(term);
-    counts.push(weight);
-  }
 }

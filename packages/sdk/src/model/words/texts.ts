@@ -1,6 +1,8 @@
 /** The texts of a row that a `words()` index reads, and the words that it counts in them. */
 import type { Row } from '../../protocol/index.js';
-import type { ListPart } from '../rows/table-shape.js';
+import type { IndexShape, ListPart } from '../rows/table-shape.js';
+
+export type WordShape = Required<IndexShape>;
 
 /** What `words()` was given: its fields, and how often a word of each one counts in a ranking. */
 export type WordFields = Pick<ListPart, 'fields' | 'weights'>;

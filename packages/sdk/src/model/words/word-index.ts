@@ -15,9 +15,9 @@ import type { Hits, Range } from '../rows/reader.js';
 import { samePlace } from '../rows/table-shape.js';
 import type { ListIndex } from '../rows/table-shape.js';
 import { afterPlace, indexKey } from '../values/key.js';
-import { BlockHits, type BlockWithRows } from './block-hits.js';
-import { Block, type BlockRow, type WordShape } from './block.js';
-import { charsOf } from './texts.js';
+import { BlockHits, UnorderedHits, type BlockWithRows } from './block-hits.js';
+import { Block, type BlockRow } from './block.js';
+import { charsOf, type WordShape } from './texts.js';
 
 /** A block of English text of this size is built in about 15 ms. */
 export const BLOCK_CHARS = 384 * 1024;
@@ -34,6 +34,11 @@ export class Slice implements Range {
   readonly to = '';
   /** If this is still positive after the scan, all these indexes are complete. */
   charsLeft = BLOCK_CHARS / 2;
+}
+
+/** A range whose hits may come in any order, which saves merging the blocks. */
+export interface UnorderedRange extends Range {
+  readonly isAnyOrder: true;
 }
 
 /** Only the index that has this `owner` token may change `rows` and `chars`. */
@@ -92,7 +97,9 @@ export class WordIndex implements ListIndex {
       return new BlockHits([], range, reverse);
     }
     while (!this.#isComplete) this.#buildBlock(rows);
-    return new BlockHits(this.#state.blocks, range, reverse);
+    const { blocks } = this.#state;
+    return 'isAnyOrder' in range
+      ? new UnorderedHits(blocks, range) : new BlockHits(blocks, range, reverse);
   }
 
   clone(): WordIndex {
@@ -171,7 +178,7 @@ export class WordIndex implements ListIndex {
 
   #blockOf(rows: BlockRow[], chars: number): OwnedBlock {
     rows.sort((a, b) => (a.tail < b.tail ? -1 : 1));
-    const block = new Block(this.#shape, rows);
+    const block = new Block(this.#shape, rows, chars);
     const owner = this.#owner;
     return { owner, block, rows: rows.map(({ row }) => row), chars, builtChars: chars };
   }

@@ -7,8 +7,6 @@ import { PREFIX_BYTES, tableOf } from './store-keys.js';
 import { damaged, SEAL_CHARS, sealOfBytes, type RecordBytes } from './store-records.js';
 
 const [OPENING, COMMA, CLOSING] = [0x5b, 0x2c, 0x5d];
-/** From this size on, it pays to make a view of the bytes in order to copy them natively. */
-const NATIVE_BYTES_MIN = 128;
 
 /** All lists share these bytes, because a new buffer for each space would cost what this saves. */
 let shared = Buffer.allocUnsafeSlow(0);
@@ -68,15 +66,10 @@ export class RowList {
       shared.copy(larger, 0, 0, this.bytes);
       shared = larger;
     }
-    const out = shared;
-    out[this.bytes] = this.rows === 0 ? OPENING : COMMA;
-    const from = this.bytes + 1;
-    if (textBytes >= NATIVE_BYTES_MIN) {
-      out.set(new Uint8Array(value.buffer, value.byteOffset + SEAL_CHARS, textBytes), from);
-    } else {
-      for (let at = 0; at < textBytes; at++) out[from + at] = value[SEAL_CHARS + at] ?? 0;
-    }
-    this.bytes = from + textBytes;
+    shared[this.bytes] = this.rows === 0 ? OPENING : COMMA;
+    const text = new Uint8Array(value.buffer, value.byteOffset + SEAL_CHARS, textBytes);
+    shared.set(text, this.bytes + 1);
+    this.bytes += textBytes + 1;
     this.rows += 1;
   }
 }

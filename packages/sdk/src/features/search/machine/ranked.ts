@@ -8,10 +8,11 @@ import type { ScanOf } from '../../../model/index.js';
 import type { IndexHit } from '../../../model/rows/reader.js';
 import type { Scan, Search } from '../../../model/rows/scan.js';
 import { freezeValue } from '../../../model/values/freeze.js';
-import { fieldText, startBounds } from '../../../model/values/key.js';
+import { compareTexts, fieldText, startBounds } from '../../../model/values/key.js';
 import { eachWord } from '../../../model/values/words.js';
 import { BlockHit } from '../../../model/words/block-hits.js';
 import { COUNT_MAX, eachText } from '../../../model/words/texts.js';
+import type { UnorderedRange } from '../../../model/words/word-index.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
 
@@ -62,43 +63,64 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
     throw badQuery('scores can differ between devices, so only a query may use them. Use search(…) alone here');
   }
 
-  const best: RankedRow<Row>[] = [];
-  for (const { row, score } of search.words.length === 0 ? unscored(scan) : scored(search)) {
-    if (best.length + 1 > limit) break;
-    if (transaction.dev) freezeValue(row);
-    if (where(row)) best.push({ row, score });
-  }
-  return best;
+  const isWanted = (row: Row): boolean => where(transaction.dev ? freezeValue(row) : row);
+  const count = Math.floor(limit);
+  if (count === 0) return [];
+  if (search.words.length === 0) return firstRows(scan, count, isWanted);
+  return bestOf(scored(search), count, isWanted).map(({ hit: { row }, score }) => ({ row, score }));
 }
 
 const badQuery = (problem: string): OxbowError =>
   new OxbowError('bad-query', `Cannot call ranked: ${problem}.`);
 
-function* unscored(rows: Iterable<Row>): Generator<RankedRow<Row>> {
-  for (const row of rows) yield { row, score: 0 };
+function firstRows(scan: Scan, count: number, isWanted: (row: Row) => boolean): RankedRow<Row>[] {
+  const first: RankedRow<Row>[] = [];
+  for (const row of scan) if (isWanted(row) && first.push({ row, score: 0 }) === count) break;
+  return first;
 }
 
-/** A row that has all typed words which were looked up so far. */
+/** A row that has the longest typed word. */
 interface Candidate {
-  readonly row: Row;
+  readonly hit: IndexHit;
+  /** Where the word ends in the place of that hit. */
+  readonly wordEnd: number;
   readonly wordCount: number;
-  /** How often each of these words counts in the row. */
+  /** How often each typed word counts in the row. The list ends before the first one it lacks. */
   readonly counts: number[];
   score: number;
 }
 
+/** Sorts only those candidates that can still be among the best, because most cannot. */
+function bestOf(all: Candidate[], count: number, isWanted: (row: Row) => boolean): Candidate[] {
+  let best: Candidate[] = [];
+  let lowest = 0;
+  for (const candidate of all) {
+    if (candidate.score < lowest || !isWanted(candidate.hit.row)) continue;
+    if (best.push(candidate) < 2 * count) continue;
+    best = best.sort(byScore).slice(0, count);
+    lowest = best.at(-1)?.score ?? 0;
+  }
+  return best.sort(byScore).slice(0, count);
+}
+
+/** Rows with equal scores are ordered by the fields after `words()`, and then by their keys. */
+const byScore = (a: Candidate, b: Candidate): number =>
+  b.score - a.score || compareTexts(a.hit.place.slice(a.wordEnd), b.hit.place.slice(b.wordEnd));
+
+/** The rows that have all typed words, in any order. */
 function scored(search: Search): Candidate[] {
   const candidates = new Map<Row, Candidate>();
   const entryCounts: number[] = [];
   const counter = new Counter(search);
+  let found: Candidate[] = [];
   for (const typed of search.words.keys()) {
     entryCounts.push(lookUp(search, typed, candidates, counter));
-    for (const [row, { counts }] of candidates) if (counts.length === typed) candidates.delete(row);
+    found = (typed === 0 ? [...candidates.values()] : found)
+      .filter(({ counts }) => counts.length > typed);
     // Whatever happens in the ranges of the other words, the result stays empty.
-    if (candidates.size === 0) return [];
+    if (found.length === 0) return [];
   }
 
-  const found = [...candidates.values()];
   const meanWordCount = found.reduce((sum, { wordCount }) => sum + wordCount, 0) / found.length;
   // We assume that half of all rows have the most common of the typed words.
   const tableSize = 2 * entryCounts.reduce((most, count) => Math.max(most, count));
@@ -108,8 +130,7 @@ function scored(search: Search): Candidate[] {
     candidate.score = candidate.counts.reduce((score, count, typed) =>
       score + (rarities[typed] ?? 0) * count / (count + SATURATION * length), 0);
   }
-  // The sort is stable, so rows with equal scores keep the order of `search`.
-  return found.sort((a, b) => b.score - a.score);
+  return found;
 }
 
 /**
@@ -123,20 +144,21 @@ function lookUp(
   const [from, to] = startBounds([...head, search.words[typed]]);
   transaction.step();
   transaction.readRange({ range: () => ({ table, index, from, to }) });
-  const hits = transaction.reader.scan(table, index, { from, to }, false);
+  const range: UnorderedRange = { from, to, isAnyOrder: true };
+  const hits = transaction.reader.scan(table, index, range, false);
   let entryCount = 0;
   for (let hit = hits.take(); hit !== undefined; hit = hits.take()) {
     entryCount += 1;
-    let candidate = candidates.get(hit.row);
-    if (candidate === undefined && typed > 0) continue;
+    const candidate = candidates.get(hit.row);
+    if (typed > (candidate?.counts.length ?? 0)) continue;
     const { count, wordCount, wordEnd } = hit instanceof BlockHit ? hit : counter.of(hit);
+    const added = wordEnd === from.length ? count : PREFIX_SHARE * count;
     if (candidate === undefined) {
       transaction.step();
-      candidate = { row: hit.row, wordCount, counts: [], score: 0 };
-      candidates.set(hit.row, candidate);
+      candidates.set(hit.row, { hit, wordEnd, wordCount, counts: [added], score: 0 });
+    } else {
+      candidate.counts[typed] = (candidate.counts[typed] ?? 0) + added;
     }
-    const share = wordEnd === from.length ? 1 : PREFIX_SHARE;
-    candidate.counts[typed] = (candidate.counts[typed] ?? 0) + share * count;
   }
   return entryCount;
 }
