@@ -20,6 +20,7 @@ import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
+import { measureSearch } from './search.js';
 import { documented } from './server-docs.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
@@ -65,6 +66,7 @@ const benches: Readonly<Record<string, Bench>> = {
   transactions: documented('transactions', measureTransactions),
   transfers: measureTransfers,
   visits: measureVisits,
+  search: documented('search', measureSearch),
   lists: documented('lists', measureLists),
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
@@ -96,7 +98,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 end-to-end takes both, too, and:
   --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus

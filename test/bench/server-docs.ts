@@ -54,6 +54,10 @@ function ofBytes(title: string, way: string, figure: string): [string, ...Cell[]
   return [title, ...both, both];
 }
 
+const ofSearch = (title: string, figure: string): [string, ...Cell[]] => [
+  title, ...['oxbow', 'minisearch', 'flexsearch'].map((name) => `${name}.${figure}`), [`oxbow.${figure}`, `minisearch.${figure}`],
+];
+
 export const TABLES = {
   'end-to-end': [[
     ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
@@ -88,6 +92,25 @@ export const TABLES = {
   ], [
     ['a count by project over all rows', 'a live query', 'TanStack DB alone', 'with `table`', 'with `query`'],
     ['one change, ms', ...['scan', 'tanstack', 'table', 'query'].map((way) => `${way}_count.shown_ms`)],
+  ]],
+  search: [[
+    ['', 'Oxbow', 'MiniSearch', 'FlexSearch', 'ratio to MiniSearch'],
+    ['number of pages', 'pages', 'pages', 'pages', ''],
+    ofSearch('build their index, ms', 'pages_build_ms'),
+    ofSearch('its memory, MiB', 'pages_mib'),
+    ofSearch('search for one word, ms', 'one_word_ms'),
+    ofSearch('for two common words, ms', 'common_words_ms'),
+    ofSearch('for two words without a hit, ms', 'no_hit_ms'),
+    ofSearch('for two letters, ms', 'two_letters_ms'),
+    ofSearch('quality with two words of the title', 'title_quality'),
+    ofSearch('quality with three words of the text', 'body_quality'),
+    ['number of titles', 'titles', 'titles', 'titles', ''],
+    ofSearch('build their index, ms', 'titles_build_ms'),
+    ofSearch('its memory, MiB', 'titles_mib'),
+  ], [
+    ['`prepareSearch` and a search in Chromium', 'longest task, ms', 'most processor time of a task, ms', 'all tasks, processor time, ms'],
+    ...([['the pages were just opened from IndexedDB', 'stored'], ['all pages are unsent', 'unsent']] as const)
+      .map(([title, name]): [string, ...Cell[]] => [title, `${name}.longest_ms`, `${name}.longest_cpu_ms`, `${name}.cpu_ms`]),
   ]],
   text: [[
     ['', 'Oxbow', 'Yjs', 'ratio'],

@@ -5,6 +5,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { liveReport, runReport } from '@oxbow/sdk/backend';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import pg from 'pg';
@@ -12,6 +13,7 @@ import { Nodes } from '../../cluster/nodes.js';
 import { bundle } from '../bundle.js';
 import { MISSING, Postgres } from '../postgres.js';
 import { startClock } from '../processor-time.js';
+import { metricAt } from '../server-metrics.js';
 import app, { ROOMS } from './reports-app.js';
 import { scratch } from './served.js';
 
@@ -73,6 +75,8 @@ async function ofOxbow(spaces: number): Promise<Figures> {
   try {
     await fill(replica, spaces, 0, ROWS);
     await replica.close();
+    // Otherwise the next start would first have to apply the rest of the log to the store.
+    while (await metricAt(nodes.http(0, '/metrics'), 'oxbow_slots_unapplied') > 0) await sleep(200);
     await nodes.signal(0, 'SIGTERM');
     nodes.spawn(0);
     await nodes.ready();
