@@ -1,4 +1,7 @@
-/** Version 0.3 splits some texts into other words. Its clients still agree with today's server. */
+/**
+ * Version 0.3 splits some texts into other words, and 0.4 indexes only 2,000 words of a row. Their
+ * clients still agree with today's server.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,25 +24,25 @@ const appOf = ({ defineApp, mutation, table, unchecked, words }: typeof today) =
   },
 });
 
-/** Opens a space with a client of 0.3. Only today's build finds its note by 'カフェ'. */
-async function withNote() {
+/** Opens a space with a released client. Version 0.3 does not find the default note by 'カフェ'. */
+async function withNote(build = 'c37881b0', text = '駅前のカフェ') {
   // reason: the module has the SDK of that build.
-  const sdk = await import(fileURLToPath(new URL('c37881b0/client.mjs', import.meta.url))) as typeof today;
+  const sdk = await import(fileURLToPath(new URL(`${build}/client.mjs`, import.meta.url))) as typeof today;
   const data = mkdtempSync(join(tmpdir(), 'oxbow-words-'));
   const node = createServer({
     app: appOf(today), data, port: 0, logger: silentLogger,
     auth: { authorize: () => ({ user: 'ann', spaces: { '*': 'all' } }) },
   });
   const sync = [sdk.server((await node.listen()).url, { token: 'ann' })];
-  const replica = await sdk.openReplica({ app: appOf(sdk), storage: sdk.memory(), sync });
+  const replica = await sdk.openReplica({ app: appOf(sdk), storage: sdk.memory(), sync, dev: false });
   onTestFinished(async () => {
     await replica.close();
     await node.close();
     rmSync(data, { recursive: true });
   });
   const space = await replica.open('notes');
-  await space.mutate.add({ id: 'a', text: '駅前のカフェ' }).until('committed');
-  return { replica, space };
+  const receipt = space.mutate.add({ id: 'a', text });
+  return { replica, space, outcomes: [receipt.outcome.kind, (await receipt.until('committed')).kind] };
 }
 
 test('a client of 0.3 takes the outcome of the server if its own check finds other rows', async () => {
@@ -59,4 +62,17 @@ test.each([['カフェ', 0], ['のカフェ', 1], ['', 1]])('a backend of 0.3 co
     return found;
   });
   expect(done).toMatchObject({ kind: 'applied', result: count });
+});
+
+test.each(['c37881b0', '1311e094'])('a client of %s gets a row of 3,000 words, and its backend commits work that searches it', async (build) => {
+  const { replica, space, outcomes } = await withNote(build, Array.from({ length: 3_000 }, (_, at) => `w${at}x`).join(' '));
+  expect(outcomes).toEqual(['rejected', 'applied']);
+  expect(space.query((tx) => tx.note.has('a'))).toBe(true);
+  const done = await replica.transact(['notes'], { id: 'count' }, (tx) => {
+    const { note } = tx.in('notes');
+    const found = ['w1999x', 'w2000x', 'w2'].map((text) => note.index('byWord').search(text).count());
+    note.put({ id: 'count', text: '' });
+    return found;
+  });
+  expect(done).toMatchObject({ kind: 'applied', result: [1, 0, 1] });
 });

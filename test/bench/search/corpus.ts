@@ -1,4 +1,4 @@
-/** Collects English prose from the documentation on this machine, and cuts it into pages and titles. */
+/** Collects English prose from the documentation on this machine, as pages and as titles. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

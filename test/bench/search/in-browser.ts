@@ -1,4 +1,4 @@
-/** Finds the longest task of a page's main thread during `prepareSearch`, in Chromium's own trace. */
+/** Finds the longest task of a page during `prepareSearch`, in Chromium's own trace. */
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { bundleForPage, findChromium, launchBrowser, servePage } from '../../e2e/browser.js';
 import { withServer } from '../own-server.js';

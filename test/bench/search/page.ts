@@ -23,7 +23,7 @@ const searchPage = {
     wiki = await replica.open('wiki');
     for (let at = 0; at < pages.length; at += 100) await wiki.mutate.put(pages.slice(at, at + 100)).until('saved');
   },
-  /** Returns the number of pages. It searches once, because that would build whatever is missing. */
+  /** Returns the number of pages. The search would build whatever is still missing. */
   async prepareAndSearch(): Promise<number> {
     await prepareSearch(wiki, 'page', 'byWord');
     await new Promise((resolve) => setTimeout(resolve));

@@ -145,3 +145,34 @@ test('the number of blocks stays small, however the rows arrive and leave', () =
   for (let id = 0; id < 500; id++) if (id % 10 !== 0) write(id, undefined);
   expect(blocks()).toBeLessThan(13);
 });
+
+test('a scan that is stopped while it builds leaves the index intact', () => {
+  let readsLeft = Infinity;
+  const rowOf = (id: string): Row => ({
+    id, tags: [' '.repeat(BLOCK_CHARS / 3)],
+    get title() {
+      if (--readsLeft < 0) throw new Error('stopped');
+      return `word ${id}`;
+    },
+  });
+  const keys = [...'abcdefgh'];
+  for (let reads = 0; reads < 12; reads++) {
+    const tables = new Tables(apps[1]);
+    const scan = (): string[] => Array.from(tables.scan('note', 'all', { from: 'word', to: undefined }, false), ({ key }) => key);
+    tables.load('note', keys.map((key) => [key, rowOf(key)]));
+    for (const changed of [[], ['b', 'g']]) {
+      tables.apply(changed.map((key) => ({ table: 'note', key, row: rowOf(key) })));
+      readsLeft = changed.length === 0 ? reads : reads % 2;
+      expect(scan).toThrow('stopped');
+      readsLeft = Infinity;
+      expect(scan()).toEqual(keys);
+    }
+  }
+});
+
+test('words with equal hashes, and equal words under other fields, stay apart', () => {
+  const tables = new Tables(apps[1]);
+  tables.load('note', [['a', { id: 'a', site: 's', title: 'an C0 An' }], ['b', { id: 'b', site: 't', title: 'c0' }]]);
+  expect(Array.from(tables.scan('note', 'inSite', ALL, false), ({ place }) => place.split('\0', 2).join(' ')))
+    .toEqual(['s an', 's c0', 't c0']);
+});
