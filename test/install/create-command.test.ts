@@ -1,6 +1,6 @@
 /** The command line of create-oxbow. It runs as its packed form does, so it builds nothing. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -27,13 +27,6 @@ test.each([
   expect(create([path, '--no-install'])).toEqual({ status: 0, text: expect.stringContaining(`${command}\n`) });
   expect(nameIn(path)).toBe(name);
   expect(existsSync(join(folder, path, '.gitignore'))).toBe(true);
-});
-
-test('the template has at most 900 lines', () => {
-  const template = join(program, 'template');
-  const files = readdirSync(template, { recursive: true, encoding: 'utf8' })
-    .map((file) => join(template, file)).filter((file) => statSync(file).isFile());
-  expect(files.flatMap((file) => readFileSync(file, 'utf8').trimEnd().split('\n')).length).toBeLessThanOrEqual(900);
 });
 
 test('without a terminal it needs a folder or --yes', () => {

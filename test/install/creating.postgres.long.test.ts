@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { onTestFinished, test } from 'vitest';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
+import { liveWholeLife } from './account-life.js';
 import { fuzzWithoutCheck, makeShoppingList, mustWork, newWorkplace, produceOn } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
 
@@ -13,6 +14,7 @@ test('the command in the README makes an app that works with npm and on PostgreS
   const app = { bench, browser, folder: join(bench.folder, 'with npm/My App'), manager: 'npm' };
   await bench.run(root, 'npm', 'run', 'create', app.folder);
   await mustWork(app, 'package-lock.json');
+  await liveWholeLife(app);
 
   const database = await SharedPostgres.join();
   onTestFinished(() => database.close());

@@ -1,24 +1,17 @@
-/** What people do with an app from create-oxbow. OXBOW_SHOTS names a folder for screenshots. */
+/** What people do with an app from create-oxbow. */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Locator, Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
 import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
-
-export interface MadeApp {
-  readonly bench: Workbench;
-  readonly browser: Browser;
-  readonly folder: string;
-  readonly manager: string;
-}
+import {
+  accept, add, click, createAccount, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
+  pressAndAnswer, production, shoot, signUp, stored, submit, titles, visit, type MadeApp,
+} from './starter-page.js';
 
 const chromium = chromiumFor('the app that create-oxbow makes');
-const PASSWORD = 'a long password';
-/** Two chunks. */
-const PLAN = { name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Chairs to the left. '.repeat(60_000)) };
-
 export async function newWorkplace(): Promise<Pick<MadeApp, 'bench' | 'browser'>> {
   const bench = new Workbench();
   onTestFinished(() => bench.close());
@@ -33,6 +26,7 @@ export async function mustWork(app: MadeApp, lockFile: string): Promise<void> {
   const locked = readFileSync(join(folder, lockFile), 'utf8');
   expect(locked).toContain('file:vendor/oxbow-sdk.tgz');
   expect(locked).not.toContain(root.slice(0, -1));
+  await bench.run(folder, manager, 'exec', '--', 'prettier', '--check', '.');
   await bench.run(folder, manager, 'test');
   await bench.run(folder, manager, 'run', 'build');
   expect(existsSync(join(folder, '.data'))).toBe(false);
@@ -57,7 +51,16 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   const dev = bench.start(folder, [manager, 'run', 'dev', ...(manager === 'npm' ? ['--'] : []), '--port', String(port)]);
   onTestFinished(dev.stop);
   const [origin] = await printed(dev.child, /http:\/\/localhost:\d+/);
-  const ann = await signUp(await visit(browser, origin), 'Ann');
+  async function signUpByPrintedLink(name: string, email: string): Promise<Page> {
+    const page = await visit(browser, origin);
+    const mailed = printed(dev.child, /http:\S+#verify=\S+(?=\s)/);
+    await createAccount(page, name, email);
+    await page.goto((await mailed)[0]);
+    await press(page, 'Confirm');
+    await submit(page, email, 'Sign in');
+    return page;
+  }
+  const ann = await signUpByPrintedLink('Ann', 'ann@example.com');
   await found(ann, 'Summer party');
   await add(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
@@ -74,26 +77,24 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   ];
   await reloaded;
   await add(ann, 'Bake a cake');
-  const announced = printed(dev.child, /Hear ye: "“BAKE A CAKE” is taken/);
+  const announced = printed(dev.child, /Hear ye: the job .* is taken/);
   await click(ann, 'Bake a cake', 'Take');
   await announced;
   await mustShow(ann, 'Ann · Online');
   expect(await titles(ann)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ann.context().close();
+
+  const cid = await signUpByPrintedLink('Cid', 'cid@example.com');
+  await found(cid, 'Choir');
+  await mustShow(cid, 'Cid · Online');
+  await mustAddOverHttp(cid);
+  await cid.getByRole('link', { name: 'Account' }).click();
+  await cid.getByLabel('Password').fill(PASSWORD);
+  await press(cid, 'Delete my account');
+  await cid.getByRole('heading', { name: 'Sign in' }).waitFor();
+  await cid.context().close();
   await dev.stop();
   for (const step of undo) step();
-}
-
-/** `npm start`, on the same port each time. */
-async function production({ bench, folder, manager }: MadeApp, variables = {}) {
-  const port = await freePort();
-  async function start() {
-    const server = bench.start(folder, [manager, 'start'], { PORT: String(port), ...variables });
-    onTestFinished(server.stop);
-    await printed(server.child, /The app runs at/);
-    return server;
-  }
-  return { origin: `http://localhost:${port}`, start };
 }
 
 /** Goes on with the data of `develop`. Ann invites Ben, both work offline, and Ann removes him. */
@@ -118,9 +119,7 @@ async function produce(app: MadeApp): Promise<void> {
   await mustShow(ben, 'Ben · Offline · 4 waiting');
   await ben.reload();
   await mustShow(ben, 'Ben · Offline · 4 waiting');
-  const asked = ben.waitForEvent('dialog').then((dialog) => dialog.dismiss().then(() => dialog.message()));
-  await ben.getByRole('button', { name: 'Sign out' }).click();
-  expect(await asked).toContain('not sent yet: 4');
+  await expect.poll(() => pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 4 unsent changes.');
   await ben.getByLabel('Work offline').check();
   await ben.getByRole('button', { name: 'Move Hang the lights up' }).click();
   await (await opened(ben, 'Book the hall')).getByLabel('Description').fill('For 40 people. ');
@@ -135,6 +134,7 @@ async function produce(app: MadeApp): Promise<void> {
   await ben.getByLabel('Work offline').uncheck();
   await ben.getByText('Your change was undone. Somebody else took “Book the hall” first.').waitFor();
   await mustShow(ben, 'Ben · Online');
+  expect(await pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 1 unread conflict.');
   const description = (page: Page) => page.getByLabel('Description').inputValue();
   await expect.poll(() => description(ann)).toMatch(/^(For 40 people. From six on. |From six on. For 40 people. )$/);
   expect(await description(ben)).toBe(await description(ann));
@@ -144,6 +144,7 @@ async function produce(app: MadeApp): Promise<void> {
   }
   await mustDownload(ann, 'Hang the lights');
   await shoot(ben, 'member');
+  await press(ben, 'OK');
   await invite(ann);
   await shoot(ann, 'admin');
 
@@ -152,7 +153,7 @@ async function produce(app: MadeApp): Promise<void> {
   await other.getByRole('button', { name: 'Join' }).click();
   await other.getByText('This link was used').waitFor();
   await shoot(other, 'invitation');
-  await other.getByRole('link', { name: 'go back' }).click();
+  await other.getByRole('link', { name: 'Go back' }).click();
   await other.getByRole('heading', { name: 'A new workspace' }).waitFor();
 
   await ann.getByLabel('Role of Ben').selectOption('viewer');
@@ -161,6 +162,7 @@ async function produce(app: MadeApp): Promise<void> {
   await ann.getByRole('button', { name: 'Remove Ben' }).click();
   await ben.getByRole('heading', { name: 'A new workspace' }).waitFor();
   await expect.poll(() => stored(ben)).not.toContain('BAKE A CAKE');
+  await ben.getByText('You were removed from “Summer party”.').waitFor();
   await shoot(ben, 'removed');
   await ben.getByRole('button', { name: 'Sign out' }).click();
   await ben.getByRole('heading', { name: 'Sign in' }).waitFor();
@@ -180,9 +182,10 @@ export async function produceOn(engine: string, app: MadeApp): Promise<void> {
   await add(ann, 'Book the hall');
   await (await opened(ann, 'Book the hall')).getByLabel('Attachment').setInputFiles(PLAN);
   await ann.getByRole('link', { name: PLAN.name }).waitFor();
-  const announced = printed(first.child, /Announcement: "“Book the hall” is taken/);
+  const announced = printed(first.child, /Announcement: the job .* is taken/);
   await click(ann, 'Book the hall', 'Take');
   await announced;
+  await mustAddOverHttp(ann);
   const link = await invite(ann);
   await ann.context().close();
   await first.stop();
@@ -231,6 +234,17 @@ export async function makeShoppingList(app: MadeApp): Promise<void> {
   await shoot(ann, 'shopping');
 }
 
+/** Does what the app's README shows with curl. */
+async function mustAddOverHttp(page: Page): Promise<void> {
+  const { origin, hash } = new URL(page.url());
+  const { request } = page.context();
+  const { token } = await (await request.get(`${origin}/api/auth/token`)).json() as { token: string };
+  const data = { space: `{${hash.slice('#workspace='.length)}}/team`, args: { id: 'job-1', title: 'Order the cake' } };
+  await expect.poll(async () =>
+    (await request.post(`${origin}/sync/call/add`, { data, headers: { authorization: `Bearer ${token}` } })).status()).toBe(200);
+  await job(page, 'Order the cake').waitFor();
+}
+
 async function mustServeWell(origin: string): Promise<void> {
   const index = await fetch(origin);
   expect(index.headers.get('cache-control')).toBe('no-cache');
@@ -242,6 +256,8 @@ async function mustServeWell(origin: string): Promise<void> {
   }
   const statusOf = async (path: string) => (await fetch(origin + path)).status;
   expect(await Promise.all(['/healthz', '/metrics', '/api/auth/token'].map(statusOf))).toEqual([200, 404, 401]);
+  const { headers } = await fetch(`${origin}/api/auth/token`);
+  expect(Object.fromEntries(headers)).toMatchObject({ 'cache-control': 'no-store', 'keep-alive': 'timeout=620' });
 }
 
 /**
@@ -286,95 +302,4 @@ async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): 
   const answers: number[] = [];
   for (let attempt = 0; attempt < 11; attempt++) answers.push(await signIn('a wrong password', attempt));
   expect(new Set(answers)).toEqual(new Set([401, 429]));
-}
-
-async function visit(browser: Browser, url: string): Promise<Page> {
-  const context = await browser.newContext();
-  onTestFinished(() => context.close());
-  context.setDefaultTimeout(60_000);
-  const page = await context.newPage();
-  await page.goto(url);
-  return page;
-}
-
-async function submit(page: Page, email: string, button: string): Promise<void> {
-  await page.getByLabel('Email').fill(email);
-  await page.getByLabel('Password').fill(PASSWORD);
-  await page.getByRole('button', { name: button }).click();
-}
-
-async function signUp(page: Page, name: string, email = `${name.toLowerCase()}@example.com`): Promise<Page> {
-  if (!page.url().includes('#invitation')) await page.getByRole('button', { name: 'Create an account' }).click();
-  await page.getByLabel('Name').fill(name);
-  await submit(page, email, 'Create an account');
-  await mustShow(page, `${name} · Online`);
-  return page;
-}
-
-async function found(page: Page, name: string): Promise<void> {
-  await page.getByLabel('Its name').fill(name);
-  await page.getByRole('button', { name: 'Create' }).click();
-}
-
-/** Returns the link when the server has the invitation, and all that came before. */
-async function invite(page: Page): Promise<string> {
-  await page.getByRole('button', { name: 'Invite' }).click();
-  await page.getByRole('button', { name: 'Revoke' }).waitFor();
-  await mustShow(page, 'Ann · Online');
-  return page.getByLabel('This link').inputValue();
-}
-
-async function accept(browser: Browser, invitation: string, name: string): Promise<Page> {
-  const page = await signUp(await visit(browser, invitation), name);
-  await page.getByRole('button', { name: 'Join' }).click();
-  return page;
-}
-
-async function add(page: Page, title: string): Promise<void> {
-  await page.getByLabel('New job').fill(title);
-  await page.getByRole('button', { name: 'Add' }).click();
-  await job(page, title).waitFor();
-}
-
-async function opened(page: Page, title: string): Promise<Locator> {
-  await job(page, title).locator('summary').click();
-  return job(page, title);
-}
-
-async function mustDownload(page: Page, title: string): Promise<void> {
-  const link = (await opened(page, title)).getByRole('link', { name: PLAN.name });
-  const [download] = await Promise.all([page.waitForEvent('download'), link.click()]);
-  expect(readFileSync(await download.path()).equals(PLAN.buffer)).toBe(true);
-}
-
-/** Everything in the page's IndexedDB, as one text. */
-const stored = (page: Page): Promise<string> => page.evaluate(async () => {
-  const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
-    Object.assign(request, { onsuccess: () => resolve(request.result), onerror: () => reject(request.error) });
-  });
-  const values: unknown[] = [];
-  for (const { name = '' } of await indexedDB.databases()) {
-    const database = await done(indexedDB.open(name));
-    for (const store of Array.from(database.objectStoreNames)) {
-      values.push(await done(database.transaction(store).objectStore(store).getAll()));
-    }
-    database.close();
-  }
-  return JSON.stringify(values);
-});
-
-const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
-const click = (page: Page, title: string, name: string): Promise<void> => job(page, title).getByRole('button', { name, exact: true }).click();
-const titles = (page: Page): Promise<string[]> => page.locator('li summary').allTextContents();
-const mustShow = (page: Page, status: string): Promise<void> =>
-  page.getByRole('status').filter({ hasText: new RegExp(`^${status}$`) }).waitFor();
-
-async function shoot(page: Page, name: string): Promise<void> {
-  const folder = process.env['OXBOW_SHOTS'];
-  if (folder === undefined) return;
-  for (const [width, colorScheme] of [[375, 'light'], [375, 'dark'], [1100, 'dark'], [1100, 'light']] as const) {
-    await page.setViewportSize({ width, height: 720 });
-    await page.emulateMedia({ colorScheme });
-    await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`), fullPage: true });
-  }
 }

@@ -1,69 +1,100 @@
-/** Sign-in by better-auth. Its JWT plugin turns a session into a token for the sync server. */
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { join } from 'node:path';
-import type { Authorize } from '@oxbow/server';
-import { betterAuth, type BetterAuthOptions } from 'better-auth';
+/** Accounts by better-auth. Its JWT plugin turns a session into a token for the sync server. */
+import { OxbowError, type Authorize } from '@oxbow/server';
+import { APIError, betterAuth, type BetterAuthOptions } from 'better-auth';
 import { getMigrations } from 'better-auth/db/migration';
-import { toNodeHandler } from 'better-auth/node';
 import { jwt } from 'better-auth/plugins/jwt';
 import { createLocalJWKSet, jwtVerify } from 'jose';
-import { PostgresDialect, SqliteDialect } from 'kysely';
-import Sqlite from 'libsql';
-import pg from 'pg';
 import { rightsOf } from '../src/base.ts';
+import type { AccountStore } from './account-store.ts';
+import { MAILS, type SendMail } from './mail.ts';
 
-type Place = { data: string; engine?: string; secret?: string };
-const TOKENS = { issuer: 'oxbow-app', audience: 'oxbow-app-sync' };
-
-export async function openAccounts(baseURL: BetterAuthOptions['baseURL'], place: Place) {
-  const options = {
-    baseURL,
-    ...storeOf(place),
-    emailAndPassword: { enabled: true },
-    session: { expiresIn: 90 * 86_400 },
-    rateLimit: { enabled: true, customRules: { '/sign-*/email': { window: 60, max: 10 } } },
-    advanced: { cookiePrefix: 'oxbow-app' },
-    telemetry: { enabled: false },
-    plugins: [jwt({ jwt: { ...TOKENS, definePayload: () => ({}) } })],
-  } satisfies BetterAuthOptions;
-  await (await getMigrations(options)).runMigrations();
-  const auth = betterAuth(options);
-  const handle = toNodeHandler(auth);
-
-  const authorize: Authorize = async (token = '') => {
-    const keys = createLocalJWKSet(await auth.api.getJwks());
-    const { sub, exp } = (await jwtVerify(token, keys, TOKENS)).payload;
-    return sub && exp ? { user: sub, spaces: rightsOf(sub), expiresAtMs: exp * 1000 } : undefined;
-  };
-
-  function routes(request: IncomingMessage, response: ServerResponse, next: () => void): void {
-    const { url, headers, socket } = request;
-    if (!url?.startsWith('/api/auth/')) return next();
-    if (headers['transfer-encoding'] || Number(headers['content-length']) > 10_000) return void response.writeHead(413).end();
-    // The rate limit counts by this header. Trust only the entry that an HTTPS proxy has added.
-    const proxied = typeof baseURL === 'string' && baseURL.startsWith('https:') && headers['x-forwarded-for'];
-    headers['x-forwarded-for'] = proxied ? String(proxied).split(',').at(-1) : socket.remoteAddress;
-    handle(request, response).catch((error: unknown) => {
-      console.error('Sign-in has failed:', error);
-      response.destroy();
-    });
-  }
-  return { authorize, routes };
+export interface AccountsOptions {
+  baseURL: BetterAuthOptions['baseURL'];
+  store: AccountStore;
+  sendMail: SendMail;
+  /** Whether users must confirm their address before they can sign in. */
+  verifiesEmail: boolean;
+  /** Makes the sync server check the user's open connections again. */
+  reauthorize: (user: string) => Promise<void>;
+  /** Erases the user's data on the sync server. */
+  eraseData: (user: string) => Promise<void>;
 }
 
-/** The secret signs the cookies and encrypts the key of the tokens. */
-function storeOf({ data, engine, secret }: Place): Pick<BetterAuthOptions, 'secret' | 'database'> {
-  if (engine) {
-    if (!secret || secret.length < 32) throw new Error('With ENGINE, set SECRET to at least 32 random characters.');
-    const pool = new pg.Pool({ connectionString: engine }).on('error', ({ message }) => console.warn(message));
-    const dialect = new PostgresDialect({ pool });
-    return { secret, database: { dialect, type: 'postgres', schemaName: 'accounts', transaction: true } };
+export type Auth = Awaited<ReturnType<typeof openAccounts>>['auth'];
+
+const TOKENS = { issuer: 'oxbow-app', audience: 'oxbow-app-sync' };
+const SESSION_SECONDS = 90 * 24 * 60 * 60;
+const TEN_A_MINUTE = { window: 60, max: 10 };
+
+export async function openAccounts(options: AccountsOptions) {
+  const { sendMail, reauthorize, eraseData } = options;
+
+  async function eraseOrRefuse(user: string): Promise<void> {
+    try {
+      await eraseData(user);
+    } catch (error) {
+      const isLastAdmin = error instanceof OxbowError && error.code === 'last-manager';
+      throw isLastAdmin ? new APIError('CONFLICT', { message: error.message }) : error;
+    }
   }
-  mkdirSync(data, { recursive: true, mode: 0o700 });
-  const file = join(data, 'secret');
-  if (!existsSync(file)) writeFileSync(file, randomBytes(32).toString('hex'), { mode: 0o600, flush: true });
-  const dialect = new SqliteDialect({ database: new Sqlite(join(data, 'accounts.sqlite')) });
-  return { secret: readFileSync(file, 'utf8'), database: { dialect, type: 'sqlite', transaction: true } };
+
+  const config = {
+    baseURL: options.baseURL,
+    ...options.store,
+    emailAndPassword: {
+      enabled: true,
+      requireEmailVerification: options.verifiesEmail,
+      // The form does not reveal that an address has an account, so its owner is told by mail.
+      onExistingUserSignUp: async ({ user }) => sendMail(user.email, MAILS.accountExists()),
+      sendResetPassword: async ({ user, url, token }) =>
+        sendMail(user.email, MAILS.resetPassword(new URL(`/#reset=${token}`, url))),
+      revokeSessionsOnPasswordReset: true,
+      onPasswordReset: ({ user }) => reauthorize(user.id),
+    },
+    emailVerification: {
+      sendOnSignIn: true,
+      sendVerificationEmail: async ({ user, url, token }) =>
+        sendMail(user.email, MAILS.verifyEmail(new URL(`/#verify=${token}`, url))),
+    },
+    user: {
+      deleteUser: {
+        enabled: true,
+        // The data goes first, so that after a failure the user still exists and can try again.
+        beforeDelete: (user) => eraseOrRefuse(user.id),
+        // Until now the user's other devices could write, so cut them off and erase once more.
+        afterDelete: async (user) => {
+          await reauthorize(user.id);
+          await eraseData(user.id);
+        },
+      },
+    },
+    session: { expiresIn: SESSION_SECONDS },
+    rateLimit: {
+      enabled: true,
+      customRules: { '/sign-*/email': TEN_A_MINUTE, '/delete-user': TEN_A_MINUTE },
+    },
+    advanced: { cookiePrefix: 'oxbow-app' },
+    telemetry: { enabled: false },
+    plugins: [jwt({ jwt: { ...TOKENS, definePayload: ({ session }) => ({ sid: session.id }) } })],
+  } satisfies BetterAuthOptions;
+
+  const { runMigrations } = await getMigrations(config);
+  await runMigrations();
+  const auth = betterAuth(config);
+  const { adapter } = await auth.$context;
+
+  /** The sync server calls this for each connection. A token ends together with its session. */
+  const authorize: Authorize = async (token = '') => {
+    const keys = createLocalJWKSet(await auth.api.getJwks());
+    const { payload } = await jwtVerify<{ sid: string }>(token, keys, TOKENS);
+    const { sub: user, sid, exp } = payload;
+    const session = await adapter.findOne({
+      model: 'session',
+      where: [{ field: 'id', value: sid }],
+    });
+    if (!session || !user || !exp) return undefined;
+    return { user, spaces: rightsOf(user), expiresAtMs: exp * 1000 };
+  };
+
+  return { auth, authorize };
 }

@@ -1,14 +1,43 @@
-/** Work that follows a commit. A handler that throws is tried again. */
-import { work } from '@oxbow/sdk/backend';
+/** Work that needs more rights than a user has, or that follows a commit. */
+import { eraseUser, maintainWorkspaces, work, type ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import type { BackendContext } from '@oxbow/server';
 import app from '../src/app.ts';
-import { OUTBOX } from '../src/base.ts';
+import { OUTBOX, ROLES } from '../src/base.ts';
 
-export default async function backend({ url, token, signal }: BackendContext): Promise<void> {
-  const replica = await openReplica({ app, user: 'backend', storage: memory(), sync: [server(url, { token })] });
-  await work(await replica.open(OUTBOX), {
-    // This is the place to send a mail, or to call another service.
-    announce: (text: string) => console.log('Announcement:', JSON.stringify(text)),
-  }, { signal }).finally(() => replica.close());
+/** The handlers of the work in the outbox. One that throws is tried again. */
+const handlers = {
+  // This is the place to send a mail, or to call another service.
+  announce({ space, id }: { space: string; id: string }) {
+    console.log(`Announcement: the job ${JSON.stringify(id)} in ${space} is taken.`);
+  },
+};
+
+function connect({ url, token }: ServerAccess) {
+  return openReplica({ app, user: 'backend', storage: memory(), sync: [server(url, { token })] });
+}
+
+/** Runs beside the server until `context.signal` aborts. */
+export default async function backend(context: BackendContext): Promise<void> {
+  const replica = await connect(context);
+  try {
+    const outbox = await replica.open(OUTBOX);
+    await Promise.all([
+      work(outbox, handlers, { signal: context.signal }),
+      // This erases deleted workspaces, and keeps each user's list of workspaces right.
+      maintainWorkspaces(replica, context),
+    ]);
+  } finally {
+    await replica.close();
+  }
+}
+
+/** Called when a user deletes their account. If your app keeps more about users, erase it here. */
+export async function eraseData(access: ServerAccess, user: string): Promise<void> {
+  const replica = await connect(access);
+  try {
+    await eraseUser(replica, user, { ...access, roles: ROLES });
+  } finally {
+    await replica.close();
+  }
 }

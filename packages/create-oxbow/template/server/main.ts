@@ -1,59 +1,73 @@
-/** `npm start`: serves the built page, sign-in and sync on one port, and runs the backend. */
+/** `npm start`: runs sync, the accounts and the backend. README.md explains the variables. */
 import { randomUUID } from 'node:crypto';
-import { createServer as createWebServer } from 'node:http';
 import { join } from 'node:path';
 import { createLogger, createServer } from '@oxbow/server';
-import sirv from 'sirv';
 import app from '../src/app.ts';
+import { accountRoutes } from './account-routes.ts';
+import { storeInFolder, storeInPostgres } from './account-store.ts';
 import { openAccounts } from './accounts.ts';
-import backend from './backend.ts';
+import backend, { eraseData } from './backend.ts';
+import { behindProxies, withoutProxy } from './client-address.ts';
+import { limits } from './limits.ts';
+import { printMail, smtpSender } from './mail.ts';
+import { createWebServer } from './web.ts';
 
-const { PORT = '3000', HOST = 'localhost', DATA = '.data', ENGINE, SECRET } = process.env;
-const { ORIGIN = `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}` } = process.env;
+const { PORT = '3000', HOST = 'localhost', DATA = '.data' } = process.env;
+const { ENGINE, SECRET, SMTP_URL, MAIL_FROM, PROXIES } = process.env;
+const ORIGIN = process.env.ORIGIN ?? `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}`;
 
-const place = { data: DATA, engine: ENGINE, secret: SECRET };
-const { authorize, routes } = await openAccounts(ORIGIN, place).catch(fail);
-const token = randomUUID();
-const sync = createServer({
-  app, port: 0, auth: { authorize }, backendToken: token,
-  ...(ENGINE ? { engine: ENGINE } : { data: join(DATA, 'sync') }),
-  dev: false, logger: createLogger({ level: 'warn' }), onFailure: fail,
-});
-const { url } = await sync.listen().catch(fail);
-const stopping = new AbortController();
-const working = backend({ url, token, signal: stopping.signal }).catch(fail);
-
-// The build has compressed the files. The name of an asset changes with its content.
-const page = sirv(join(import.meta.dirname, '../page'), {
-  etag: true, brotli: true, gzip: true,
-  setHeaders: (response, path) =>
-    response.setHeader('cache-control', path.startsWith('/assets/') ? 'max-age=31536000, immutable' : 'no-cache'),
-});
-const health = () => fetch(new URL('/readyz', url.replace('ws', 'http')), { method: 'HEAD' })
-  .then(({ status }) => status, () => 503);
-
-// `handleRequest` serves /sync/files/. The routes for operators stay on the sync server's own port.
-const web = createWebServer((request, response) => {
-  if (sync.handleRequest(request, response)) return;
-  if (request.url === '/healthz') return void health().then((status) => response.writeHead(status).end());
-  // The page needs no ranges, and sirv would throw at one that runs backwards.
-  delete request.headers.range;
-  try {
-    routes(request, response, () => page(request, response));
-  } catch (error) {
-    console.error(error);
-    response.destroy();
+async function start(): Promise<void> {
+  // This server has no HTTPS of its own, so such an origin means that a proxy is in front.
+  const hasProxy = ORIGIN.startsWith('https:') || PROXIES !== undefined;
+  const addressOf = hasProxy ? behindProxies(PROXIES?.split(',')) : withoutProxy;
+  if (!SMTP_URL) {
+    console.warn('SMTP_URL is not set, so addresses are not verified and mails are printed here.');
   }
-});
-web.on('upgrade', (request, socket, head) => sync.handleUpgrade(request, socket, head) || socket.destroy());
-web.on('error', fail).listen(Number(PORT), HOST, () => console.log(`The app runs at ${ORIGIN}`));
-// Ctrl-C just ends the process, which loses nothing. A listener for SIGINT would slow down updates.
-process.once('SIGTERM', () => {
-  stopping.abort();
-  void working.then(() => sync.close()).then(() => process.exit());
-});
+
+  const token = randomUUID();
+  const { auth, authorize } = await openAccounts({
+    baseURL: ORIGIN,
+    store: ENGINE ? storeInPostgres(ENGINE, SECRET) : storeInFolder(DATA),
+    sendMail: SMTP_URL ? smtpSender(SMTP_URL, MAIL_FROM) : printMail,
+    verifiesEmail: Boolean(SMTP_URL),
+    reauthorize: (user) => sync.reauthorize(user),
+    eraseData: (user) => eraseData({ url, token }, user),
+  });
+
+  const sync = createServer({
+    app,
+    ...(ENGINE ? { engine: ENGINE } : { data: join(DATA, 'sync') }),
+    port: 0,
+    auth: { authorize },
+    backendToken: token,
+    calls: true,
+    limits,
+    dev: false,
+    logger: createLogger({ level: 'warn' }),
+    onFailure: fail,
+  });
+  const { url } = await sync.listen();
+
+  const stopping = new AbortController();
+  const backendEnded = backend({ url, token, signal: stopping.signal }).catch(fail);
+
+  const web = createWebServer(sync, accountRoutes(auth, addressOf));
+  web.on('error', fail);
+  web.listen(Number(PORT), HOST, () => console.log(`The app runs at ${ORIGIN}`));
+
+  // Ctrl-C just ends the process, which loses nothing. Listening for SIGINT would slow updates.
+  process.once('SIGTERM', async () => {
+    stopping.abort();
+    await backendEnded;
+    await sync.close();
+    process.exit();
+  });
+}
 
 function fail(error: Error): never {
-  console.error(`The app stops (PORT=${PORT}, ${ENGINE ? 'with ENGINE' : `DATA=${DATA}`}): ${error.message || error}`);
+  const place = ENGINE ? 'with ENGINE' : `DATA=${DATA}`;
+  console.error(`The app stops (PORT=${PORT}, ${place}): ${error.message || error}`);
   process.exit(1);
 }
+
+start().catch(fail);

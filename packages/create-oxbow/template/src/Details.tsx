@@ -7,30 +7,39 @@ import { useCallback, useState } from 'react';
 import type app from './app.ts';
 import type { Space } from './session.ts';
 
-type Props = { team: Space } & Pick<RowOf<typeof app, 'job'>, 'id' | 'title' | 'attachment'>;
+interface JobProps {
+  team: Space;
+  job: RowOf<typeof app, 'job'>;
+}
 
-export function Details(props: Props) {
+export function Details({ team, job }: JobProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>{props.title}</summary>
-      {isOpen && <><Description {...props} /><Attachment {...props} /></>}
+      <summary>{job.title}</summary>
+      {isOpen && <Description team={team} job={job} />}
+      {isOpen && <Attachment team={team} job={job} />}
     </details>
   );
 }
 
-function Description({ team, id }: Props) {
-  const bind = useCallback((element: HTMLTextAreaElement) => {
-    const text = openText(team, 'describe', id);
-    bindTextarea(text, element);
-    return () => text.close();
-  }, [team, id]);
+function Description({ team, job }: JobProps) {
+  const bind = useCallback(
+    (element: HTMLTextAreaElement) => {
+      const text = openText(team, 'describe', job.id);
+      bindTextarea(text, element);
+      return () => text.close();
+    },
+    [team, job.id],
+  );
   return <textarea ref={bind} aria-label="Description" placeholder="Description" rows={3} />;
 }
 
-function Attachment({ team, id, attachment }: Props) {
+function Attachment({ team, job }: JobProps) {
+  const { id, attachment } = job;
   const { url } = useFile(files(team), attachment?.file);
   const [error, setError] = useState<Error>();
+
   async function attach(chosen: File | undefined) {
     if (chosen === undefined) return;
     setError(undefined);
@@ -38,10 +47,22 @@ function Attachment({ team, id, attachment }: Props) {
     const file = await files(team).add(chosen);
     team.mutate.attach({ id, attachment: { file, name: chosen.name } });
   }
+
   return (
     <>
-      {attachment && <p><a href={url} download={attachment.name}>{attachment.name}</a>{!url && ' (not here yet)'}</p>}
-      <input type="file" aria-label="Attachment" onChange={({ target }) => attach(target.files?.[0]).catch(setError)} />
+      {attachment && (
+        <p>
+          <a href={url} download={attachment.name}>
+            {attachment.name}
+          </a>
+          {!url && ' (not here yet)'}
+        </p>
+      )}
+      <input
+        type="file"
+        aria-label="Attachment"
+        onChange={({ target }) => attach(target.files?.[0]).catch(setError)}
+      />
       {error && <p role="alert">{error.message}</p>}
     </>
   );

@@ -22,10 +22,21 @@ test('if two people take the same job, the first keeps it and the second is told
 }, 60_000);
 
 // Three devices add and take jobs, and go offline and online, in random order.
-const job = fc.record({ id: fc.constantFrom('hall', 'food') });
-test('a job has one owner', () => fuzz({
-  app, rights: rightsOf, setup: addMembers, runs: 20,
-  spaces: { [TEAM]: { add: job.map(({ id }) => ({ id, title: id })), take: job } },
-  invariant: (tx, { committed }) => committed.every(({ name, args, user, outcome }) =>
-    name !== 'take' || outcome.kind === 'rejected' || tx.job.get(args.id)?.owner === user),
-}), 120_000);
+test('a job has one owner', async () => {
+  const job = fc.record({ id: fc.constantFrom('hall', 'food') });
+  await fuzz({
+    app,
+    rights: rightsOf,
+    setup: addMembers,
+    runs: 20,
+    spaces: {
+      [TEAM]: { add: job.map(({ id }) => ({ id, title: id })), take: job },
+    },
+    // Everybody who was told that they got a job must still be its owner.
+    invariant: (tx, { committed }) =>
+      committed.every(({ name, args, user, outcome }) => {
+        if (name !== 'take' || outcome.kind === 'rejected') return true;
+        return tx.job.get(args.id)?.owner === user;
+      }),
+  });
+}, 120_000);

@@ -3,6 +3,8 @@ import { coordination } from '@oxbow/sdk/backend';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
 
 export const ROLES = { admin: 'manage', member: 'rw', viewer: 'r' } as const;
+export type Role = keyof typeof ROLES;
+
 const workspaces = defineWorkspaces({ roles: ROLES });
 
 export const base = {
@@ -10,11 +12,18 @@ export const base = {
   tables: { ...workspaces.tables, ...coordination.tables },
   mutations: { ...workspaces.mutations, ...coordination.mutations },
   access: workspaces.access,
-  files: { bytesMax: 10e6 },
+  files: { bytesMax: 10_000_000 },
 };
 
-/** A space is the data that is shared as a whole. This one has the app's rows of a workspace. */
-export const teamSpace = (workspace: string) => workspaceSpace(workspace, 'team');
+/** A space is data that is shared as a whole. This one has the app's rows of a workspace. */
+export function teamSpace(workspace: string): string {
+  return workspaceSpace(workspace, 'team');
+}
+
 /** Mutations add the backend's work to this space. Users cannot read it. */
 export const OUTBOX = 'outbox';
-export const rightsOf = (user: string) => ({ ...workspaceRights(user), [OUTBOX]: 'w' as const });
+
+/** The rights in a user's token. The rows of each workspace decide about its spaces. */
+export function rightsOf(user: string) {
+  return { ...workspaceRights(user), [OUTBOX]: 'w' as const };
+}

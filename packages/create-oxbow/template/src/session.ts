@@ -1,76 +1,94 @@
 /** The signed-in user and their replica. The page remembers the user, so that it starts offline. */
-import { destroyStorage, indexedDb, openReplica, server, tabs, type Replica, type ReplicaHealth } from '@oxbow/sdk';
+import { destroyStorage, indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
-import { createAuthClient } from 'better-auth/client';
-import { jwtClient } from 'better-auth/client/plugins';
-import { useSyncExternalStore } from 'react';
+import { callAuth, UnverifiedError } from './account/auth.ts';
+import { setExpired } from './account/expiry.ts';
 import app from './app.ts';
+import { restart } from './frame/hash.ts';
 
-/** The id never changes, and is `tx.user` in mutations. The name is only for display. */
-export type User = { id: string; name: string };
+export interface User {
+  /** It never changes, and is `tx.user` in mutations. */
+  id: string;
+  /** Only for display, because two users can choose the same name. */
+  name: string;
+  email: string;
+}
 export type Session = Awaited<ReturnType<typeof openSession>>;
 export type Space = Session['home'];
 
-const KEY = 'oxbow-app-user';
-const auth = createAuthClient({ plugins: [jwtClient()] });
+const USER_KEY = 'oxbow-app-user';
+const SIGN_OUT_KEY = 'oxbow-app-signing-out';
+const SIGN_OUT_RETRY_MS = 10_000;
+
 const storageOf = (user: User) => indexedDb(`oxbow-app-${user.id}`);
 
-export const rememberedUser = (): User | null => JSON.parse(localStorage.getItem(KEY) ?? 'null');
-/** How many changes and files are only on this device. */
-export const unsentOf = ({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>) => unsynced + (files?.unsynced ?? 0);
-
-export async function openSession(user: User) {
-  const sync = [server('/sync', { token }), tabs()];
-  const replica = await openReplica({ app, user: user.id, storage: storageOf(user), sync });
-  return { user, replica, home: await replica.open(homeSpace(user.id)) };
-}
-
-async function token(): Promise<string> {
-  const answer = await auth.token();
-  // The session has ended. The store stays, so waiting changes are sent after the next sign-in.
-  if (answer.error?.status === 401) remember(null);
-  return (await dataOf(answer)).token;
-}
-
-/** A form with a name makes a new account. */
-export async function signIn(form: FormData): Promise<void> {
-  const login = { email: String(form.get('email')), password: String(form.get('password')) };
-  const { user } = form.has('name')
-    ? await dataOf(auth.signUp.email({ ...login, name: String(form.get('name')) }))
-    : await dataOf(auth.signIn.email(login));
-  remember({ id: user.id, name: user.name });
-}
-
-/** Deletes the data on this device. */
-export async function signOut(user: User, replica: Replica<typeof app>): Promise<void> {
-  const unsent = unsentOf(replica.health);
-  if (unsent > 0 && !confirm(`Changes and files that are not sent yet: ${unsent}. Discard them?`)) return;
-  await dataOf(auth.signOut());
-  await replica.close();
-  await destroyStorage(storageOf(user));
-  remember(null);
-}
-
-type Answer<Data> = { data: Data | null; error: { message?: string } | null };
-async function dataOf<Data>(asked: Answer<Data> | Promise<Answer<Data>>): Promise<Data> {
-  const { data, error } = await Promise.resolve(asked).catch((cause: unknown) => {
-    throw new Error('The server cannot be reached.', { cause });
-  });
-  if (data === null) throw new Error(error?.message ?? 'The server has failed.');
-  return data;
+export function rememberedUser(): User | null {
+  return JSON.parse(localStorage.getItem(USER_KEY) ?? 'null');
 }
 
 function remember(user: User | null): void {
-  localStorage.setItem(KEY, JSON.stringify(user));
-  location.reload();
+  setExpired(false);
+  localStorage.setItem(USER_KEY, JSON.stringify(user));
+  restart();
 }
-// Follow another tab that signs in or out.
-addEventListener('storage', ({ key }) => key === KEY && location.reload());
 
-function onHashChange(listener: () => void) {
-  addEventListener('hashchange', listener);
-  return () => removeEventListener('hashchange', listener);
+// Follow another tab that signs in or out.
+addEventListener('storage', ({ key }) => {
+  if (key === USER_KEY) restart();
+});
+
+export async function openSession(user: User) {
+  const replica = await openReplica({
+    app,
+    user: user.id,
+    storage: storageOf(user),
+    sync: [server('/sync', { token: fetchToken }), tabs()],
+  });
+  const home = await replica.open(homeSpace(user.id));
+  return { user, replica, home };
 }
-/** A value of the address, as in `#workspace=…`. Browsers do not send this part to a server. */
-export const useHash = (name: string) =>
-  useSyncExternalStore(onHashChange, () => new URLSearchParams(location.hash.slice(1)).get(name));
+
+/** The replica calls this for each connection. While it fails, changes wait on the device. */
+async function fetchToken(): Promise<string> {
+  const response = await fetch('/api/auth/token');
+  if (response.status === 401) setExpired(true);
+  if (!response.ok) throw new Error(`The server gave no token (status ${response.status}).`);
+  setExpired(false);
+  const { token } = await response.json();
+  return token;
+}
+
+/**
+ * Signs in, and first creates the account if the form has a name. Throws an `UnverifiedError` if
+ * the user must confirm their address, in which case the server has sent them a link.
+ */
+export async function signIn(form: FormData): Promise<void> {
+  await finishSignOut();
+  const login = { email: String(form.get('email')), password: String(form.get('password')) };
+  const name = form.get('name');
+  const { user, token } =
+    name === null
+      ? await callAuth((auth) => auth.signIn.email(login))
+      : await callAuth((auth) => auth.signUp.email({ ...login, name: String(name) }));
+  if (token === null) throw new UnverifiedError();
+  remember({ id: user.id, name: user.name, email: user.email });
+}
+
+/** Deletes the user's data on this device, including unsent changes. It works offline. */
+export async function signOut({ user, replica }: Session): Promise<void> {
+  await replica.close();
+  await destroyStorage(storageOf(user));
+  // Only the server can end the session and remove its cookie, and it may be out of reach now.
+  localStorage.setItem(SIGN_OUT_KEY, 'true');
+  remember(null);
+}
+
+async function finishSignOut(): Promise<void> {
+  if (localStorage.getItem(SIGN_OUT_KEY) === null) return;
+  await callAuth((auth) => auth.signOut());
+  localStorage.removeItem(SIGN_OUT_KEY);
+}
+
+export function finishSignOutWhenOnline(): void {
+  finishSignOut().catch(() => setTimeout(finishSignOutWhenOnline, SIGN_OUT_RETRY_MS));
+}

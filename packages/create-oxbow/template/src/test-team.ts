@@ -5,11 +5,15 @@ import { onTestFinished } from 'vitest';
 import app from './app.ts';
 import { rightsOf, teamSpace } from './base.ts';
 
-export const [PEOPLE, TEAM] = [workspaceSpace('test'), teamSpace('test')];
+export const PEOPLE = workspaceSpace('test');
+export const TEAM = teamSpace('test');
 
 export async function addMembers(devices: Devices<typeof app>) {
-  await (await devices.backend()).transact([PEOPLE], { id: 'members' }, (tx) => {
-    for (const user of ['ann', 'bob', 'cid']) tx.in(PEOPLE).member.put({ user, name: user, role: 'member' });
+  const backend = await devices.backend();
+  await backend.transact([PEOPLE], { id: 'members' }, (tx) => {
+    for (const user of ['ann', 'bob', 'cid']) {
+      tx.in(PEOPLE).member.put({ user, name: user, role: 'member' });
+    }
   });
 }
 
@@ -18,9 +22,16 @@ export async function startTeam() {
   const server = await testServer({ app, rights: rightsOf });
   onTestFinished(server.close);
   await addMembers(server);
+
   async function device(user: string) {
     const replica = await server.device(user);
     return { replica, team: await replica.open(TEAM) };
   }
-  return { ann: await device('ann'), bob: await device('bob'), stranger: await device('eve'), settle: server.settle };
+
+  return {
+    ann: await device('ann'),
+    bob: await device('bob'),
+    stranger: await device('eve'),
+    settle: server.settle,
+  };
 }

@@ -1,0 +1,42 @@
+/** The mails about accounts, and the two ways to deliver them. */
+import { createTransport } from 'nodemailer';
+
+interface Mail {
+  subject: string;
+  text: string;
+}
+
+/** It does not wait, because the time of an answer would reveal which addresses have accounts. */
+export type SendMail = (to: string, mail: Mail) => void;
+
+const IF_NOT_YOU = 'If that was not you, you can ignore this mail.';
+
+export const MAILS = {
+  verifyEmail: (link: URL): Mail => ({
+    subject: 'Confirm your address for oxbow-app',
+    text: `To finish creating your account, open this link:\n\n${link}\n\n${IF_NOT_YOU}`,
+  }),
+  resetPassword: (link: URL): Mail => ({
+    subject: 'Choose a new password for oxbow-app',
+    text: `You have asked for a new password. Choose it here:\n\n${link}\n\n${IF_NOT_YOU}`,
+  }),
+  accountExists: (): Mail => ({
+    subject: 'You have an account for oxbow-app',
+    text: `You tried to create an account, but this address has one. Sign in, or ask for a new password there.\n\n${IF_NOT_YOU}`,
+  }),
+};
+
+export const printMail: SendMail = (to, { subject, text }) => {
+  console.log(`Mail to ${to}: ${subject}\n\n${text}\n`);
+};
+
+export function smtpSender(url: string, from: string | undefined): SendMail {
+  if (!/^smtps?:\/\//.test(url)) throw new Error('SMTP_URL must begin with smtp:// or smtps://.');
+  if (!from) throw new Error('With SMTP_URL, set MAIL_FROM to the address of the sender.');
+  const transport = createTransport(url);
+  return (to, mail) => {
+    transport.sendMail({ from, to, ...mail }).catch((error: Error) => {
+      console.error(`The mail “${mail.subject}” was not sent: ${error.message}`);
+    });
+  };
+}

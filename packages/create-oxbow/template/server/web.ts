@@ -1,0 +1,59 @@
+/** The public port in production: sync, the accounts, a health check and the built page. */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { join } from 'node:path';
+import type { OxbowServer } from '@oxbow/server';
+import sirv from 'sirv';
+
+type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => void) => void;
+
+/**
+ * A proxy reuses idle connections for up to ten minutes. If we closed them sooner, a request would
+ * now and then meet a closing connection and fail with 502.
+ */
+const KEEP_ALIVE_MS = 620_000;
+
+export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): Server {
+  const page = sirv(join(import.meta.dirname, '../page'), {
+    etag: true,
+    // The build has compressed the files.
+    brotli: true,
+    gzip: true,
+    setHeaders(response, path) {
+      // The name of an asset changes with its content.
+      const isAsset = path.startsWith('/assets/');
+      response.setHeader('cache-control', isAsset ? 'max-age=31536000, immutable' : 'no-cache');
+    },
+  });
+
+  async function route(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // This serves files and calls. The routes for operators stay on the sync server's own port.
+    if (sync.handleRequest(request, response)) return;
+    if (request.url === '/healthz') {
+      response.writeHead(await healthOf(sync)).end();
+      return;
+    }
+    // The page needs no ranges, and sirv would throw at one that runs backwards.
+    delete request.headers.range;
+    accountRoutes(request, response, () => page(request, response));
+  }
+
+  const web = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+    route(request, response).catch((error: unknown) => {
+      console.error(error);
+      response.destroy();
+    });
+  });
+  web.on('upgrade', (request, socket, head) => {
+    if (!sync.handleUpgrade(request, socket, head)) socket.destroy();
+  });
+  return web;
+}
+
+async function healthOf({ address }: OxbowServer): Promise<number> {
+  try {
+    const { status } = await fetch(`http://127.0.0.1:${address?.port}/readyz`, { method: 'HEAD' });
+    return status;
+  } catch {
+    return 503;
+  }
+}

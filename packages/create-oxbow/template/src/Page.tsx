@@ -1,0 +1,42 @@
+/** Chooses the screen by the address, and by whether somebody is signed in. */
+import { Account } from './account/Account.tsx';
+import { ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
+import { SignIn } from './account/SignIn.tsx';
+import { Frame } from './frame/Frame.tsx';
+import { useHash } from './frame/hash.ts';
+import { NewVersion } from './frame/NewVersion.tsx';
+import type { Session } from './session.ts';
+import { Invitation } from './workspaces/Invitation.tsx';
+import { Workspaces } from './workspaces/Workspaces.tsx';
+
+export function Page({ session }: { session: Session | null }) {
+  return (
+    <>
+      <NewVersion />
+      <Screen session={session} />
+    </>
+  );
+}
+
+function Screen({ session }: { session: Session | null }) {
+  const verifyToken = useHash('verify');
+  const resetToken = useHash('reset');
+  if (verifyToken !== null) return <VerifyEmail token={verifyToken} />;
+  if (resetToken !== null) return <ResetPassword token={resetToken} />;
+  if (session === null) return <SignIn />;
+  return (
+    <Frame session={session}>
+      <SignedInScreen session={session} />
+    </Frame>
+  );
+}
+
+function SignedInScreen({ session }: { session: Session }) {
+  const screen = useHash('screen');
+  const invitation = useHash('invitation');
+  if (screen === 'account') return <Account session={session} />;
+  if (screen === 'sign-in') return <SignIn email={session.user.email} />;
+  if (invitation !== null)
+    return <Invitation key={invitation} session={session} code={invitation} />;
+  return <Workspaces session={session} />;
+}

@@ -1,0 +1,29 @@
+import { Card, Form } from '../frame/Form.tsx';
+import { signOut, type Session } from '../session.ts';
+import { callAuth } from './auth.ts';
+import { PasswordField } from './fields.tsx';
+
+export function Account({ session }: { session: Session }) {
+  const { name, email } = session.user;
+
+  async function deleteAccount(form: FormData) {
+    await callAuth((auth) => auth.deleteUser({ password: String(form.get('password')) }));
+    await signOut(session);
+  }
+
+  return (
+    <Card title="Your account" hint={`${name} · ${email}`}>
+      <h2>Delete it</h2>
+      <p className="hint">
+        This also deletes the workspaces in which you are the only member, and it cannot be undone.
+        What you have added to shared workspaces stays there, without your name.
+      </p>
+      <Form button="Delete my account" isDangerous onSubmit={deleteAccount}>
+        <PasswordField />
+      </Form>
+      <a className="link" href="#">
+        Go back
+      </a>
+    </Card>
+  );
+}

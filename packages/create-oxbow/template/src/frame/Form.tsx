@@ -1,0 +1,70 @@
+/** The parts of which the small screens are made. */
+import { useState, type ComponentProps, type ReactNode, type SubmitEvent } from 'react';
+
+interface CardProps {
+  title: string;
+  hint?: ReactNode;
+  children?: ReactNode;
+}
+
+export function Card({ title, hint, children }: CardProps) {
+  return (
+    <section className="card">
+      <h1>{title}</h1>
+      {hint && <p className="hint">{hint}</p>}
+      {children}
+    </section>
+  );
+}
+
+interface FormProps {
+  button: string;
+  isDangerous?: boolean;
+  /** If it throws, the form shows the message and keeps what the user has typed. */
+  onSubmit: (form: FormData) => unknown;
+  children?: ReactNode;
+}
+
+export function Form({ button, isDangerous, onSubmit, children }: FormProps) {
+  const [isBusy, setBusy] = useState(false);
+  const [problem, setProblem] = useState('');
+
+  async function submit(event: SubmitEvent<HTMLFormElement>) {
+    event.preventDefault();
+    setProblem('');
+    setBusy(true);
+    try {
+      await onSubmit(new FormData(event.currentTarget));
+    } catch (error) {
+      setProblem(error instanceof Error ? error.message : String(error));
+    } finally {
+      setBusy(false);
+    }
+  }
+
+  return (
+    <form onSubmit={submit}>
+      {children}
+      {problem && <p role="alert">{problem}</p>}
+      <button className={isDangerous ? 'danger' : 'primary'} disabled={isBusy}>
+        {button}
+      </button>
+    </form>
+  );
+}
+
+type FieldProps = ComponentProps<'input'> & { label: string };
+
+export function Field({ label, ...input }: FieldProps) {
+  return (
+    <label className="field">
+      {label}
+      <input required {...input} />
+    </label>
+  );
+}
+
+/** For the name of a user or a workspace, which must have more than blanks. */
+export function NameField(props: FieldProps) {
+  return <Field name="name" pattern=".*\S.*" maxLength={100} {...props} />;
+}

@@ -1,0 +1,30 @@
+/** Registers the service worker, and tells the user when it has fetched a new version. */
+import { useRegisterSW } from 'virtual:pwa-register/react';
+import { Notice } from './Notice.tsx';
+
+const CHECK_EVERY_MS = 5 * 60_000;
+
+/** Browsers look for a new version only when a page loads, but this app stays open for days. */
+function keepChecking(registration: ServiceWorkerRegistration | undefined): void {
+  function check() {
+    if (document.hidden) return;
+    registration?.update().catch(() => {
+      // The device is offline, so the next check will have to do.
+    });
+  }
+  setInterval(check, CHECK_EVERY_MS);
+  document.addEventListener('visibilitychange', check);
+}
+
+export function NewVersion() {
+  const { needRefresh, updateServiceWorker } = useRegisterSW({
+    onRegisteredSW: (_url, registration) => keepChecking(registration),
+  });
+  const [isAvailable] = needRefresh;
+  if (!isAvailable) return null;
+  return (
+    <Notice button="Load it" onClick={updateServiceWorker}>
+      There is a new version of this app. Your changes are kept.
+    </Notice>
+  );
+}

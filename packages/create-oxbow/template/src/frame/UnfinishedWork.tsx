@@ -1,0 +1,54 @@
+/** Tells the user about changes that did not go as planned, in any workspace, open or not. */
+import type { FinalOutcome } from '@oxbow/sdk';
+import { useConflicts, useSpace, useUnfinished } from '@oxbow/sdk/react';
+import { Suspense, useState } from 'react';
+import type { Session } from '../session.ts';
+import { countOf, Notice } from './Notice.tsx';
+
+type Replica = Session['replica'];
+
+/** For the rejections that have no text of their own from app.ts. */
+const REASONS: Record<string, string> = {
+  forbidden: 'You no longer have the right to do that.',
+  'managers-only': 'Only an admin can do that.',
+  'last-manager': 'The workspace needs another admin first.',
+  'space-deleted': 'The workspace was deleted.',
+};
+
+export function UnfinishedWork({ replica }: { replica: Replica }) {
+  const spaces = useUnfinished(replica) ?? [];
+  return spaces.map(({ space, conflicts, pending, files, lost }) => (
+    <Suspense key={space}>
+      {conflicts > 0 && <Conflicts replica={replica} name={space} />}
+      {lost && <LostWork replica={replica} name={space} count={pending + files} />}
+    </Suspense>
+  ));
+}
+
+function Conflicts({ replica, name }: { replica: Replica; name: string }) {
+  const conflicts = useConflicts(useSpace(replica, name));
+  return conflicts.map((conflict) => (
+    <Notice key={`${conflict.id.replica}/${conflict.id.seq}`} onClick={() => conflict.dismiss()}>
+      {explain(conflict.outcome)}
+    </Notice>
+  ));
+}
+
+function explain(outcome: FinalOutcome): string {
+  if (outcome.kind === 'unknown') return 'Nobody knows whether one of your changes has arrived.';
+  if (outcome.kind !== 'rejected') return 'Your change was combined with that of somebody else.';
+  const { code, detail } = outcome;
+  const reason = typeof detail === 'string' ? detail : REASONS[code];
+  return `Your change was undone. ${reason ?? `Reason: ${code}.`}`;
+}
+
+/** These changes would wait for ever, unless the user gets their right back. */
+function LostWork({ replica, name, count }: { replica: Replica; name: string; count: number }) {
+  const [error, setError] = useState<Error>();
+  return (
+    <Notice button="Discard" onClick={() => replica.discard(name).catch(setError)}>
+      {countOf(count, 'change')} cannot be sent to a workspace that you can no longer edit.
+      {error && ` ${error.message}`}
+    </Notice>
+  );
+}

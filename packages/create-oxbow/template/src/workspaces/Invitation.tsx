@@ -1,0 +1,38 @@
+/** The screen behind an invitation link. */
+import { useHealth } from '@oxbow/sdk/react';
+import { acceptInvitation } from '@oxbow/sdk/workspaces';
+import { Card, Form } from '../frame/Form.tsx';
+import { navigate } from '../frame/hash.ts';
+import type { Session } from '../session.ts';
+
+export function Invitation({ session, code }: { session: Session; code: string }) {
+  const { home, user } = session;
+  const { online } = useHealth(home);
+
+  async function join() {
+    const { id, receipt } = acceptInvitation(home, { code, memberName: user.name });
+    // Only the server can read the invitation, so this is one of the few changes to wait for.
+    const outcome = await receipt.until('committed');
+    if (outcome.kind === 'applied') {
+      navigate({ workspace: id });
+      return;
+    }
+    // The form explains the rejection, so it needs no notice as well.
+    for (const conflict of home.conflicts) {
+      if (conflict.name === 'acceptInvitation') conflict.dismiss();
+    }
+    throw new Error('This link was used or revoked, or has expired. Ask for a new one.');
+  }
+
+  return (
+    <Card title="You are invited" hint={`Join the workspace as ${user.name}.`}>
+      {!online && (
+        <p className="hint">You are offline, so joining will take until you are online.</p>
+      )}
+      <Form button="Join" onSubmit={join} />
+      <a className="link" href="#">
+        Go back
+      </a>
+    </Card>
+  );
+}

@@ -1,0 +1,100 @@
+/** The members of a workspace, and its invitation links. */
+import { useLive } from '@oxbow/sdk/react';
+import { createInvitation, type MemberRow } from '@oxbow/sdk/workspaces';
+import { useState } from 'react';
+import type { Role } from '../base.ts';
+import type { Space, User } from '../session.ts';
+import { RoleSelect, useStanding } from './roles.tsx';
+
+export function Members({ people, user }: { people: Space; user: User }) {
+  const members = useLive(people, (tx) => tx.member.all());
+  const { isAdmin } = useStanding(people, user);
+  return (
+    <section>
+      <h2>Members</h2>
+      <ul aria-label="Members">
+        {members.map((member) => (
+          <li key={member.user}>
+            <span>{member.name}</span>
+            <Membership people={people} user={user} member={member} />
+          </li>
+        ))}
+      </ul>
+      {isAdmin && <Invitations people={people} />}
+    </section>
+  );
+}
+
+interface MembershipProps {
+  people: Space;
+  user: User;
+  member: MemberRow<Role>;
+}
+
+/** Shows a member's role, and lets admins change it. */
+function Membership({ people, user, member }: MembershipProps) {
+  const { isAdmin, isOnlyAdmin } = useStanding(people, user);
+  const isMe = member.user === user.id;
+  if (!isAdmin || (isMe && isOnlyAdmin)) return <b className="tag">{member.role}</b>;
+
+  function choose(role: Role) {
+    if (isMe) people.mutate.stepDown({ role });
+    else people.mutate.setRole({ user: member.user, role });
+  }
+
+  return (
+    <>
+      <RoleSelect aria-label={`Role of ${member.name}`} value={member.role} onChoose={choose} />
+      {!isMe && (
+        <button
+          aria-label={`Remove ${member.name}`}
+          onClick={() => people.mutate.removeMember({ user: member.user })}
+        >
+          ×
+        </button>
+      )}
+    </>
+  );
+}
+
+function Invitations({ people }: { people: Space }) {
+  const invitations = useLive(people, (tx) => tx.invitation.all());
+  const [guestRole, setGuestRole] = useState<Role>('member');
+  const [link, setLink] = useState('');
+
+  function invite() {
+    const { code } = createInvitation(people, guestRole);
+    setLink(`${location.origin}/#invitation=${code}`);
+  }
+
+  return (
+    <>
+      <ul aria-label="Invitations">
+        {invitations.map(({ id, role, endsAt }) => (
+          <li key={id}>
+            <span className="hint">
+              A link for one {role}, until {new Date(endsAt).toLocaleDateString()}
+            </span>
+            <button onClick={() => people.mutate.revokeInvitation({ id })}>Revoke</button>
+          </li>
+        ))}
+      </ul>
+      <div className="row">
+        <RoleSelect aria-label="Role of the guest" value={guestRole} onChoose={setGuestRole} />
+        <button onClick={invite}>Invite</button>
+      </div>
+      {link !== '' && (
+        <label className="field hint">
+          This link lets one person join. To try it yourself, open it in a private window.
+          <input
+            key={link}
+            value={link}
+            readOnly
+            autoFocus
+            onFocus={({ target }) => target.select()}
+          />
+        </label>
+      )}
+    </>
+  );
+}

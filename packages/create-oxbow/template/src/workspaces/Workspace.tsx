@@ -1,0 +1,43 @@
+/** One workspace. It has two spaces: `people` for its members, and `team` for the app's rows. */
+import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
+import { workspaceSpace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
+import { teamSpace } from '../base.ts';
+import { Notice } from '../frame/Notice.tsx';
+import { List } from '../List.tsx';
+import type { Session } from '../session.ts';
+import { Members } from './Members.tsx';
+import { Settings } from './Settings.tsx';
+
+export function Workspace({ session, workspace }: { session: Session; workspace: WorkspaceRow }) {
+  const { replica, home, user } = session;
+  const people = useSpace(replica, workspaceSpace(workspace.id));
+  const team = useSpace(replica, teamSpace(workspace.id));
+  const members = useLive(people, (tx) => tx.member.all());
+  const isReadOnly = useRight(team) === 'r';
+  const isRefused = useHealth(people, ({ stalled }) => stalled?.code === 'access-ended');
+
+  function nameOf(id: string): string {
+    return members.find((member) => member.user === id)?.name ?? 'A former member';
+  }
+
+  // The home can be behind the members, for example while the backend is not running.
+  if (isRefused && members.length === 0) {
+    return (
+      <Notice
+        button="Remove it"
+        onClick={() => home.mutate.leaveWorkspace({ workspace: workspace.id })}
+      >
+        You no longer have access to this workspace.
+      </Notice>
+    );
+  }
+  return (
+    <>
+      <fieldset disabled={isReadOnly}>
+        <List team={team} user={user} nameOf={nameOf} />
+      </fieldset>
+      <Members people={people} user={user} />
+      <Settings session={session} workspace={workspace} people={people} team={team} />
+    </>
+  );
+}

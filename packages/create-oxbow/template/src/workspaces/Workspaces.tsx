@@ -1,0 +1,79 @@
+/** Chooses and founds workspaces. The user's home space lists them. */
+import { useLive } from '@oxbow/sdk/react';
+import { foundWorkspace } from '@oxbow/sdk/workspaces';
+import { Suspense } from 'react';
+import { Card, Form, NameField } from '../frame/Form.tsx';
+import { navigate, useHash } from '../frame/hash.ts';
+import { Notice } from '../frame/Notice.tsx';
+import type { Session, Space } from '../session.ts';
+import { Workspace } from './Workspace.tsx';
+
+const NEW = 'new';
+
+export function Workspaces({ session }: { session: Session }) {
+  const listed = useLive(session.home, (tx) => tx.workspace.all());
+  const workspaces = listed.toSorted((a, b) => a.name.localeCompare(b.name));
+  const wanted = useHash('workspace');
+  const fallback = wanted === NEW ? undefined : workspaces[0];
+  const shown = workspaces.find(({ id }) => id === wanted) ?? fallback;
+
+  return (
+    <>
+      <FormerWorkspaces home={session.home} />
+      {workspaces.length > 0 && (
+        <select
+          aria-label="Workspace"
+          value={shown?.id ?? NEW}
+          onChange={({ target }) => navigate({ workspace: target.value })}
+        >
+          {workspaces.map(({ id, name }) => (
+            <option key={id} value={id}>
+              {name}
+            </option>
+          ))}
+          <option value={NEW}>New workspace…</option>
+        </select>
+      )}
+      {shown === undefined ? (
+        <NewWorkspace session={session} />
+      ) : (
+        <Suspense key={shown.id}>
+          <Workspace session={session} workspace={shown} />
+        </Suspense>
+      )}
+    </>
+  );
+}
+
+function NewWorkspace({ session: { home, user } }: { session: Session }) {
+  function found(form: FormData) {
+    const { id } = foundWorkspace(home, { name: String(form.get('name')), memberName: user.name });
+    navigate({ workspace: id });
+  }
+
+  return (
+    <Card
+      title="A new workspace"
+      hint="Only the people you invite can see it. To join another one, open its link."
+    >
+      <Form button="Create" onSubmit={found}>
+        <NameField label="Its name" />
+      </Form>
+    </Card>
+  );
+}
+
+/** Tells the user why a workspace has left their list. */
+function FormerWorkspaces({ home }: { home: Space }) {
+  const former = useLive(home, (tx) => tx.formerWorkspace.all());
+  return former.map(({ id, notice }) => {
+    if (notice === undefined) return null;
+    return (
+      <Notice key={id} onClick={() => home.mutate.dismissNotice({ workspace: id })}>
+        {notice.reason === 'removed'
+          ? `You were removed from “${notice.name}”.`
+          : `“${notice.name}” was deleted.`}
+      </Notice>
+    );
+  });
+}

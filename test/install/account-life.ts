@@ -1,0 +1,229 @@
+/** One account of the built app goes from sign-up to deletion, with mail over SMTP. */
+import { once } from 'node:events';
+import { appendFileSync, rmSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Page } from 'playwright-core';
+import { SMTPServer } from 'smtp-server';
+import { expect, onTestFinished } from 'vitest';
+import { textsIn } from '../spaces/workspace-site.js';
+import {
+  add, click, createAccount, found, invite, job, mustShow, opened, PASSWORD, press, pressAndAnswer, production, shoot,
+  submit, titles, visit, type MadeApp,
+} from './starter-page.js';
+
+const ZOLTAN = { name: 'Zoltan Quill', email: 'zoltan.quill@example.com' };
+const NEW_PASSWORD = 'another long password';
+const PRIVATE = { workspace: 'Private diary', job: 'Buy a unicycle', file: 'Contents of a private file' };
+const PATIENT = { timeout: 60_000 };
+
+/** A mail server. `next` returns the oldest mail to an address that has not been read yet. */
+async function startMailbox() {
+  const unread: { to: string | undefined; body: string }[] = [];
+  const server = new SMTPServer({
+    authOptional: true, disabledCommands: ['STARTTLS'], disableReverseLookup: true,
+    onData(stream, { envelope }, done) {
+      text(stream).then((quoted) => {
+        unread.push({ to: envelope.rcptTo[0]?.address, body: quoted.replaceAll('=\r\n', '').replaceAll('=3D', '=') });
+        done();
+      }, done);
+    },
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => new Promise<void>((done) => server.close(done)));
+  async function next(address: string): Promise<string> {
+    const find = () => unread.findIndex(({ to }) => to === address);
+    await expect.poll(find, PATIENT).not.toBe(-1);
+    return unread.splice(find(), 1)[0]?.body ?? '';
+  }
+  return {
+    url: `smtp://127.0.0.1:${(server.server.address() as AddressInfo).port}`, next,
+    nextLink: async (address: string) => /http:\S+/.exec(await next(address))?.[0] ?? '',
+  };
+}
+
+async function newTab(beside: Page, url: string): Promise<Page> {
+  const page = await beside.context().newPage();
+  await page.goto(url);
+  return page;
+}
+
+const mustHaveHeading = (page: Page, name: string) => page.getByRole('heading', { name, exact: true }).waitFor();
+const choose = (page: Page, label: string) => page.getByLabel('Workspace', { exact: true }).selectOption({ label });
+
+async function joinBy(page: Page, link: string): Promise<void> {
+  await page.goto(link);
+  await press(page, 'Join');
+  await mustHaveHeading(page, 'Who does what?');
+}
+
+async function askToDeleteAccount(page: Page, password: string): Promise<void> {
+  await page.getByRole('link', { name: 'Account' }).click();
+  await page.getByLabel('Password').fill(password);
+  await press(page, 'Delete my account');
+}
+
+export async function liveWholeLife(app: MadeApp): Promise<void> {
+  const mailbox = await startMailbox();
+  const DATA = join(app.bench.folder, 'data of a whole life');
+  const { origin, start } = await production(app, { DATA, SMTP_URL: mailbox.url, MAIL_FROM: 'app@example.com' });
+  let server = await start();
+  const tokenStatus = async (page: Page) => (await page.context().request.get(`${origin}/api/auth/token`)).status();
+
+  const ann = await visit(app.browser, origin);
+  await createAccount(ann, 'Ann', 'ann@example.com');
+  await ann.goto(await mailbox.nextLink('ann@example.com'));
+  await press(ann, 'Confirm');
+  await submit(ann, 'ann@example.com', 'Sign in');
+  await found(ann, 'Choir');
+
+  // He is invited and signs up. Only the link in the mail lets him in, and leads to the invitation.
+  const first = await visit(app.browser, await invite(ann));
+  await shoot(first, 'sign-up');
+  await createAccount(first, ZOLTAN.name, ZOLTAN.email);
+  await mustHaveHeading(first, 'Check your mail');
+  await shoot(first, 'check-mail');
+  await mailbox.next(ZOLTAN.email);
+  await press(first, 'Back to sign-in');
+  await submit(first, ZOLTAN.email, 'Sign in');
+  await mustHaveHeading(first, 'Check your mail');
+  expect(await tokenStatus(first)).toBe(401);
+  const laptop = await newTab(first, await mailbox.nextLink(ZOLTAN.email));
+  await first.close();
+  await shoot(laptop, 'verify');
+  await press(laptop, 'Confirm');
+  await laptop.getByText('Your address is confirmed.').waitFor();
+  await submit(laptop, ZOLTAN.email, 'Sign in');
+  await press(laptop, 'Join');
+  await add(laptop, 'Copy the scores');
+  await click(laptop, 'Copy the scores', 'Take');
+  await job(ann, 'Copy the scores').getByText(ZOLTAN.name).waitFor();
+
+  await choose(laptop, 'New workspace…');
+  await found(laptop, PRIVATE.workspace);
+  await add(laptop, PRIVATE.job);
+  await click(laptop, PRIVATE.job, 'Take');
+  await (await opened(laptop, PRIVATE.job)).getByLabel('Attachment')
+    .setInputFiles({ name: 'diary.txt', mimeType: 'text/plain', buffer: Buffer.from(PRIVATE.file) });
+  await laptop.getByRole('link', { name: 'diary.txt' }).waitFor();
+  await mustShow(laptop, `${ZOLTAN.name} · Online`);
+
+  // On his phone he has forgotten that he has an account, and then his password.
+  const phone = await visit(app.browser, origin);
+  await createAccount(phone, 'Somebody', ZOLTAN.email);
+  expect(await mailbox.next(ZOLTAN.email)).toContain('this address has one');
+  await press(phone, 'Back to sign-in');
+  await press(phone, 'Forgot your password?');
+  await shoot(phone, 'forgot');
+  await phone.getByLabel('Email').fill(ZOLTAN.email);
+  await press(phone, 'Send the link');
+  const resetLink = await mailbox.nextLink(ZOLTAN.email);
+  for (const answer of ['Your password is changed.', 'This link was used already']) {
+    await phone.goto(resetLink);
+    await phone.getByLabel('Password').fill(NEW_PASSWORD);
+    await press(phone, 'Change it');
+    await phone.getByText(answer).waitFor();
+  }
+  await shoot(phone, 'reset');
+  await phone.getByRole('link', { name: 'Go to sign-in' }).click();
+  await submit(phone, ZOLTAN.email, 'Sign in', PASSWORD);
+  await phone.getByText('Invalid email or password').waitFor();
+  await submit(phone, ZOLTAN.email, 'Sign in', NEW_PASSWORD);
+  await mustShow(phone, `${ZOLTAN.name} · Online`);
+
+  // That has ended the laptop's session. Its work waits, and every tab says so.
+  await laptop.getByText('Your session has expired.').waitFor();
+  await choose(laptop, 'Choir');
+  await add(laptop, 'Tune the piano');
+  const secondTab = await newTab(laptop, origin);
+  await secondTab.getByText('This device keeps 1 unsent change until you sign in.').waitFor();
+  await shoot(secondTab, 'expired');
+  await press(secondTab, 'Sign in again');
+  await secondTab.getByLabel('Password').fill(NEW_PASSWORD);
+  await press(secondTab, 'Sign in');
+  await job(ann, 'Tune the piano').waitFor();
+  await secondTab.close();
+
+  // He signs out on the phone while it is offline, and the session ends when it is back.
+  await phone.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
+  await phone.reload();
+  await mustShow(phone, `${ZOLTAN.name} · Online`);
+  await server.stop();
+  await add(phone, 'Never sent');
+  await expect.poll(() => pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain('1 unsent change');
+  await pressAndAnswer(phone, 'Sign out', 'accept');
+  await mustHaveHeading(phone, 'Sign in');
+  expect(await phone.evaluate(() => indexedDB.databases())).toEqual([]);
+
+  // The server returns with a new version of the page.
+  const worker = join(app.folder, 'dist/page/sw.js');
+  appendFileSync(worker, '\n// A new version.\n');
+  for (const ending of ['.br', '.gz']) rmSync(worker + ending, { force: true });
+  server = await start();
+  await expect.poll(() => tokenStatus(phone), PATIENT).toBe(401);
+  await phone.context().close();
+  await laptop.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+  await laptop.getByText('There is a new version of this app.').waitFor();
+  await shoot(laptop, 'new-version');
+  await Promise.all([laptop.waitForEvent('load'), press(laptop, 'Load it')]);
+
+  // He is removed while he works offline, and gives that work up.
+  await choose(laptop, 'Choir');
+  await mustShow(laptop, `${ZOLTAN.name} · Online`);
+  await laptop.getByLabel('Work offline').check();
+  await add(laptop, 'Too late');
+  await ann.reload();
+  await press(ann, `Remove ${ZOLTAN.name}`);
+  await mustShow(ann, 'Ann · Online');
+  await laptop.getByLabel('Work offline').uncheck();
+  await laptop.getByText('You were removed from “Choir”.').waitFor();
+  await laptop.getByText('1 change cannot be sent').waitFor();
+  await shoot(laptop, 'lost-work');
+  await press(laptop, 'Discard');
+  await mustShow(laptop, `${ZOLTAN.name} · Online`);
+
+  // As the only admin he can neither leave nor delete his account. As a viewer he can leave.
+  await joinBy(laptop, await invite(ann));
+  await ann.getByLabel(`Role of ${ZOLTAN.name}`).selectOption('admin');
+  await ann.getByLabel('Role of Ann').selectOption('member');
+  await laptop.getByText('To leave, first make another member an admin.').waitFor();
+  await laptop.getByLabel('Name of the workspace').fill('Chamber choir');
+  await press(laptop, 'Rename');
+  await ann.getByRole('option', { name: 'Chamber choir' }).waitFor({ state: 'attached' });
+  await askToDeleteAccount(laptop, NEW_PASSWORD);
+  await laptop.getByText('Nobody else manages “Chamber choir”.').waitFor();
+  await shoot(laptop, 'account');
+  await laptop.getByRole('link', { name: 'Go back' }).click();
+  await laptop.getByLabel('Role of Ann').selectOption('admin');
+  await shoot(laptop, 'settings');
+  await laptop.getByLabel(`Role of ${ZOLTAN.name}`).selectOption('viewer');
+  await pressAndAnswer(laptop, 'Leave this workspace', 'accept');
+  await ann.getByRole('list', { name: 'Members' }).getByText(ZOLTAN.name).waitFor({ state: 'detached' });
+
+  // Ann deletes another workspace, in which he is a member.
+  await choose(ann, 'New workspace…');
+  await found(ann, 'Picnic');
+  await add(ann, 'Pack the basket');
+  await joinBy(laptop, await invite(ann));
+  await pressAndAnswer(ann, 'Delete this workspace', 'accept');
+  await laptop.getByText('“Picnic” was deleted.').waitFor();
+  await expect.poll(() => textsIn(DATA, ['Pack the basket']), PATIENT).toEqual([]);
+
+  const his = [ZOLTAN.name, ZOLTAN.email, ...Object.values(PRIVATE)];
+  expect(textsIn(DATA, his)).toEqual(his);
+  await askToDeleteAccount(laptop, PASSWORD);
+  await laptop.getByText('Invalid password').waitFor();
+  await askToDeleteAccount(laptop, NEW_PASSWORD);
+  await mustHaveHeading(laptop, 'Sign in');
+  await expect.poll(() => textsIn(DATA, his), PATIENT).toEqual([]);
+  expect(await laptop.evaluate(() => indexedDB.databases())).toEqual([]);
+  expect(await laptop.evaluate(() => JSON.stringify(localStorage))).not.toMatch(/zoltan/i);
+  await submit(laptop, ZOLTAN.email, 'Sign in', NEW_PASSWORD);
+  await laptop.getByText('Invalid email or password').waitFor();
+  expect((await titles(ann)).sort()).toEqual(['Copy the scores', 'Tune the piano']);
+  await job(ann, 'Copy the scores').getByText('A former member').waitFor();
+
+  for (const page of [ann, laptop]) await page.context().close();
+  await server.stop();
+}

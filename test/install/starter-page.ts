@@ -1,0 +1,135 @@
+/** The screens of an app from create-oxbow. OXBOW_SHOTS names a folder for screenshots. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { expect, onTestFinished } from 'vitest';
+import { freePort, printed } from '../e2e/processes.js';
+import type { Workbench } from './programs.js';
+
+export interface MadeApp {
+  readonly bench: Workbench;
+  readonly browser: Browser;
+  readonly folder: string;
+  readonly manager: string;
+}
+
+export const PASSWORD = 'a long password';
+/** Two chunks. */
+export const PLAN = { name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Chairs to the left. '.repeat(60_000)) };
+
+/** `npm start`, on the same port each time. */
+export async function production({ bench, folder, manager }: MadeApp, variables = {}) {
+  const port = await freePort();
+  async function start() {
+    const server = bench.start(folder, [manager, 'start'], { PORT: String(port), ...variables });
+    onTestFinished(server.stop);
+    await printed(server.child, /The app runs at/);
+    return server;
+  }
+  return { origin: `http://localhost:${port}`, start };
+}
+
+export async function visit(browser: Browser, url: string): Promise<Page> {
+  const context = await browser.newContext();
+  onTestFinished(() => context.close());
+  context.setDefaultTimeout(60_000);
+  const page = await context.newPage();
+  await page.goto(url);
+  return page;
+}
+
+export const press = (page: Page, name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
+
+export async function submit(page: Page, email: string, button: string, password = PASSWORD): Promise<void> {
+  await page.getByLabel('Email').fill(email);
+  await page.getByLabel('Password').fill(password);
+  await press(page, button);
+}
+
+/** Presses a button that asks a question, and answers it. Returns the question. */
+export async function pressAndAnswer(page: Page, name: string, answer: 'accept' | 'dismiss'): Promise<string> {
+  const asked = page.waitForEvent('dialog').then((dialog) => dialog[answer]().then(() => dialog.message()));
+  await press(page, name);
+  return asked;
+}
+
+export async function createAccount(page: Page, name: string, email: string): Promise<void> {
+  if (!page.url().includes('#invitation')) await press(page, 'Create an account');
+  await page.getByLabel('Name').fill(name);
+  await submit(page, email, 'Create an account');
+}
+
+/** For a server without mail, which verifies no addresses. */
+export async function signUp(page: Page, name: string, email = `${name.toLowerCase()}@example.com`): Promise<Page> {
+  await createAccount(page, name, email);
+  await mustShow(page, `${name} · Online`);
+  return page;
+}
+
+export async function found(page: Page, name: string): Promise<void> {
+  await page.getByLabel('Its name').fill(name);
+  await press(page, 'Create');
+}
+
+/** Returns the link when the server has the invitation, and all that came before. */
+export async function invite(page: Page): Promise<string> {
+  await page.getByRole('button', { name: 'Invite' }).click();
+  await page.getByRole('button', { name: 'Revoke' }).waitFor();
+  await mustShow(page, '.* · Online');
+  return page.getByLabel('This link').inputValue();
+}
+
+export async function accept(browser: Browser, invitation: string, name: string): Promise<Page> {
+  const page = await signUp(await visit(browser, invitation), name);
+  await page.getByRole('button', { name: 'Join' }).click();
+  return page;
+}
+
+export async function add(page: Page, title: string): Promise<void> {
+  await page.getByLabel('New job').fill(title);
+  await page.getByRole('button', { name: 'Add' }).click();
+  await job(page, title).waitFor();
+}
+
+export async function opened(page: Page, title: string): Promise<Locator> {
+  await job(page, title).locator('summary').click();
+  return job(page, title);
+}
+
+export async function mustDownload(page: Page, title: string): Promise<void> {
+  const link = (await opened(page, title)).getByRole('link', { name: PLAN.name });
+  const [download] = await Promise.all([page.waitForEvent('download'), link.click()]);
+  expect(readFileSync(await download.path()).equals(PLAN.buffer)).toBe(true);
+}
+
+/** Everything in the page's IndexedDB, as one text. */
+export const stored = (page: Page): Promise<string> => page.evaluate(async () => {
+  const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
+    Object.assign(request, { onsuccess: () => resolve(request.result), onerror: () => reject(request.error) });
+  });
+  const values: unknown[] = [];
+  for (const { name = '' } of await indexedDB.databases()) {
+    const database = await done(indexedDB.open(name));
+    for (const store of Array.from(database.objectStoreNames)) {
+      values.push(await done(database.transaction(store).objectStore(store).getAll()));
+    }
+    database.close();
+  }
+  return JSON.stringify(values);
+});
+
+export const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
+export const click = (page: Page, title: string, name: string): Promise<void> => job(page, title).getByRole('button', { name, exact: true }).click();
+export const titles = (page: Page): Promise<string[]> => page.locator('li summary').allTextContents();
+export const mustShow = (page: Page, status: string): Promise<void> =>
+  page.getByRole('status').filter({ hasText: new RegExp(`^${status}$`) }).waitFor();
+
+export async function shoot(page: Page, name: string): Promise<void> {
+  const folder = process.env['OXBOW_SHOTS'];
+  if (folder === undefined) return;
+  for (const [width, colorScheme] of [[375, 'light'], [375, 'dark'], [1100, 'dark'], [1100, 'light']] as const) {
+    await page.setViewportSize({ width, height: 720 });
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`), fullPage: true });
+  }
+}
