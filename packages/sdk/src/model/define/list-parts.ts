@@ -8,7 +8,7 @@ import type { Row } from '../../protocol/index.js';
 import type { ListPart } from '../rows/table-shape.js';
 import * as modelLimits from '../values/limits.js';
 import { eachWord, formerWordsOf, wordsOf } from '../values/words.js';
-import { hasAllStarts } from '../words/block-hits.js';
+import { planSearch } from '../words/plan-search.js';
 import { charsOf, COUNT_MAX, eachText, type WordFields, type WordShape } from '../words/texts.js';
 import { WordIndex } from '../words/word-index.js';
 
@@ -73,7 +73,9 @@ export function words(...given: readonly (string | Weights)[]): Words<string> {
     },
     // reason: this function is found only through the `list` of the shape.
     newIndex: (shape, isTableEmpty) => new WordIndex(shape as WordShape, isTableEmpty),
-    filterOf: (head, starts) => hasAllStarts(head, starts, entries),
+    normalize: (parts, at) => parts.map((part, i) =>
+      (i === at && typeof part === 'string' ? wordsOf(part).join(' ') : part)),
+    planSearch: (parts, at) => planSearch(parts, at, entries),
     charsOf: (row) => charsOf(list, row),
   };
 }

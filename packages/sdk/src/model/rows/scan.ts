@@ -8,7 +8,7 @@ import { afterPrefix, prefixText, startBounds } from '../values/key.js';
 import { ScanRun } from './scan-run.js';
 import type { ScanBounds } from './scan-run.js';
 import type { TablePart } from './table-part.js';
-import type { IndexShape, ListPart } from './table-shape.js';
+import type { IndexShape, SearchPlan } from './table-shape.js';
 
 const ALL: ScanBounds = { from: '', to: undefined, reverse: false, limit: Infinity };
 
@@ -20,14 +20,9 @@ export interface ScanIndex {
 }
 
 /** What `search` was asked. `ranked` reads the index by itself, and needs this for it. */
-export interface Search {
+export interface Search extends SearchPlan {
   readonly part: TablePart;
   readonly index: ScanIndex;
-  readonly list: ListPart;
-  /** The values of the fields before `words()`. */
-  readonly head: readonly Value[];
-  /** The different words that were typed, the longest first. */
-  readonly words: readonly string[];
 }
 
 export class Scan implements Iterable<Row> {
@@ -55,23 +50,13 @@ export class Scan implements Iterable<Row> {
 
   search(...parts: readonly Value[]): Scan {
     const index = this.#index;
-    const { name, list } = index;
-    const text = parts.at(-1);
-    if (list?.split === undefined || parts.length !== list.at + 1 || typeof text !== 'string') {
-      throw new OxbowError(
-        'bad-query',
-        `Cannot search in '${name}'. Use an index with words(), and pass the fields before ` +
-          'words(), then a string.',
-      );
+    const plan = index.list?.planSearch?.(parts, index.list.at);
+    if (plan === undefined) {
+      throw new OxbowError('bad-query', `Cannot search in '${index.name}'. Use an index with words().`);
     }
-    const head = parts.slice(0, -1);
-    // The longest word probably has the fewest rows, so it gives the range. The others filter it.
-    const words = [...new Set(list.split(text))].sort((a, b) => b.length - a.length);
-    const [longest, ...others] = words;
-    const range = longest ? this.#narrow(...startBounds([...head, longest])) : this.get(...head);
-    const filter = others.length > 0 ? list.filterOf?.(head, others) : range.#bounds.filter;
-    const scan = this.#with({ ...range.#bounds, filter });
-    if (this.#bounds === ALL) scan.searched = { part: this.#part, index, list, head, words };
+    const bounds = (plan.bounds ? this.#narrow(...plan.bounds) : this.get(...plan.head)).#bounds;
+    const scan = this.#with({ ...bounds, filter: plan.filter ?? bounds.filter });
+    if (this.#bounds === ALL) scan.searched = { ...plan, part: this.#part, index };
     return scan;
   }
 
@@ -133,10 +118,8 @@ export class Scan implements Iterable<Row> {
   /** The parts as the index has them: a word in lower case and without accents. */
   #parts(parts: readonly Value[]): readonly Value[] {
     if (parts.length <= this.#index.parts) {
-      const { at, split } = this.#index.list ?? {};
-      if (split === undefined) return parts;
-      return parts.map((part, i) =>
-        (i === at && typeof part === 'string' ? split(part).join(' ') : part));
+      const { list } = this.#index;
+      return list?.normalize?.(parts, list.at) ?? parts;
     }
     throw new OxbowError(
       'bad-query',

@@ -41,12 +41,7 @@ export class TableData {
   }
 
   static empty(indexes: readonly IndexShape[]): TableData {
-    const trees = indexes.map((shape) => {
-      const words = shape.list?.newIndex?.(shape, true);
-      const parts = words ? [] : [{ range: ALL, hits: new OrderedMap<IndexHit>() }];
-      return { shape, words, parts };
-    });
-    return new TableData(new OrderedMap<Row>(), trees);
+    return TableData.#of(indexes, new OrderedMap<Row>(), true);
   }
 
   get size(): number {
@@ -98,9 +93,13 @@ export class TableData {
     return TableData.#of(indexes, OrderedMap.asleep(pages));
   }
 
-  static #of(indexes: readonly IndexShape[], rows: OrderedMap<Row>): TableData {
-    return new TableData(rows, indexes.map((shape) =>
-      ({ shape, words: shape.list?.newIndex?.(shape, false), parts: [] })));
+  /** The indexes of an empty table are complete from the start. Others are built when needed. */
+  static #of(indexes: readonly IndexShape[], rows: OrderedMap<Row>, isEmpty = false): TableData {
+    return new TableData(rows, indexes.map((shape) => {
+      const words = shape.list?.newIndex?.(shape, isEmpty);
+      const parts = isEmpty && !words ? [{ range: ALL, hits: new OrderedMap<IndexHit>() }] : [];
+      return { shape, words, parts };
+    }));
   }
 
   /**

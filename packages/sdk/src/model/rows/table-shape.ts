@@ -28,10 +28,24 @@ export interface ListPart {
   readonly weights?: readonly number[] | undefined;
   /** Only for words, which have a smaller index than a sorted map of all places. */
   readonly newIndex?: ((shape: IndexShape, isTableEmpty: boolean) => ListIndex) | undefined;
-  /** Only for words: a test of whether each of `starts` begins a word of a hit's row. */
-  readonly filterOf?: (head: readonly Value[], starts: string[]) => (hit: IndexHit) => boolean;
+  /** Only for words: the parts of a prefix as the index has them. The word is at position `at`. */
+  readonly normalize?: (parts: readonly Value[], at: number) => readonly Value[];
+  /** Only for words. `parts` are the `at` fields before them, and a text. Errors: `bad-query`. */
+  readonly planSearch?: (parts: readonly Value[], at: number) => SearchPlan;
   /** Only for words: the size of the row's texts, from which its memory is estimated. */
   readonly charsOf?: (row: Row) => number;
+}
+
+/** How a search finds its rows. */
+export interface SearchPlan {
+  /** The values of the fields before `words()`. */
+  readonly head: readonly Value[];
+  /** The different words that were typed, the longest first. */
+  readonly words: readonly string[];
+  /** The range to read. Undefined if no word was typed. */
+  readonly bounds: readonly [from: KeyText, to: KeyText] | undefined;
+  /** Which hits of the range have the other words, too. Undefined if there are no others. */
+  readonly filter: ((hit: IndexHit) => boolean) | undefined;
 }
 
 /** An index that a `ListPart` brings with it. */

@@ -1,8 +1,7 @@
 /** Reads a range of places from several blocks, and merges them into the order of the index. */
-import type { KeyText, Row, Value } from '../../protocol/index.js';
+import type { KeyText, Row } from '../../protocol/index.js';
 import { Hits } from '../rows/reader.js';
 import type { IndexHit, Range } from '../rows/reader.js';
-import { startBounds } from '../values/key.js';
 import type { Block } from './block.js';
 
 /** A block with the present version of each of its rows. A row that has left it is undefined. */
@@ -159,43 +158,4 @@ export class UnorderedHits extends Hits {
     }
     return undefined;
   }
-}
-
-/** Half a surrogate pair can begin a word, but its key text does not begin that of the word. */
-const ENDS_IN_HALF_A_PAIR = /[\ud800-\udbff]$/;
-
-/**
- * Returns a test of whether each of `starts` begins a word in the row of a hit. It intersects the
- * posting lists of a block once for all its hits, and splits a row with `wordsIn` only if it must.
- */
-export function hasAllStarts(
-  head: readonly Value[], starts: readonly string[], wordsIn: (row: Row) => readonly string[],
-): (hit: IndexHit) => boolean {
-  const canUseBlocks = !starts.some((start) => ENDS_IN_HALF_A_PAIR.test(start));
-  const matchesByBlock = new Map<Block, Uint32Array>();
-  return (hit) => {
-    if (!canUseBlocks || !(hit instanceof BlockHit) || hit.block.isCut) {
-      const words = wordsIn(hit.row);
-      return starts.every((start) => words.some((word) => word.startsWith(start)));
-    }
-    const matches = matchesByBlock.get(hit.block) ?? matchesIn(hit.block, head, starts);
-    matchesByBlock.set(hit.block, matches);
-    return matches[hit.rowNumber] === starts.length;
-  };
-}
-
-/** For each row of the block, how many of `starts` it has before the first one that it lacks. */
-function matchesIn(block: Block, head: readonly Value[], starts: readonly string[]): Uint32Array {
-  const matches = new Uint32Array(block.keys.length);
-  for (const [before, start] of starts.entries()) {
-    const [from, to] = startBounds([...head, start]);
-    let isAnyLeft = false;
-    for (const rowNumber of block.rowNumbers.subarray(block.seek(from)[0], block.seek(to)[0])) {
-      if (matches[rowNumber] !== before) continue;
-      matches[rowNumber] = before + 1;
-      isAnyLeft = true;
-    }
-    if (!isAnyLeft) break;
-  }
-  return matches;
 }

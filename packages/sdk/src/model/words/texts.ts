@@ -32,3 +32,13 @@ export function charsOf(list: WordFields, row: Row): number {
   eachText(list, row, (text) => { chars += text.length + 1; });
   return chars;
 }
+
+/** Letters beyond the Latin alphabets, which take about three times as long to split. */
+const SLOW_LETTERS = /[\u0370-\u1dff\u3000-\ud7ff]/;
+
+/** How much of a block the row fills: like `charsOf`, but a slow text counts as a longer one. */
+export function blockCharsOf(list: WordFields, row: Row): number {
+  let chars = ROW_CHARS;
+  eachText(list, row, (text) => { chars += (SLOW_LETTERS.test(text) ? 3 : 1) * text.length + 1; });
+  return chars;
+}

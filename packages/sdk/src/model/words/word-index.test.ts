@@ -5,6 +5,7 @@ import type { IndexHit, Range, Tx } from '../index.js';
 import { Chance } from '../rows/chance.js';
 import type { ListPart } from '../rows/table-shape.js';
 import { Transaction } from '../rows/transaction.js';
+import { startBounds } from '../values/key.js';
 import { wordsByRules, wordsOf } from '../values/words.js';
 import { BlockHit } from './block-hits.js';
 import { BLOCK_CHARS, Slice } from './word-index.js';
@@ -15,11 +16,13 @@ interface Note { readonly id: string; readonly site: string | null; readonly ran
 function plainWords<F extends string>(...fields: [F, ...F[]]): ReturnType<typeof words<F>> {
   const entries = (row: Row): string[] =>
     wordsByRules(fields.flatMap((field): Value => row[field]).filter((text) => typeof text === 'string').join('\n'));
-  const filterOf: ListPart['filterOf'] = (_head, starts) => ({ row }) => {
-    const all = entries(row);
-    return starts.every((start) => all.some((word) => word.startsWith(start)));
+  const planSearch: ListPart['planSearch'] = (parts) => {
+    const head = parts.slice(0, -1);
+    const [longest, ...others] = [...new Set(wordsByRules(String(parts.at(-1))))].sort((a, b) => b.length - a.length);
+    const filter = ({ row }: IndexHit): boolean => others.every((start) => entries(row).some((word) => word.startsWith(start)));
+    return { head, words: [], bounds: longest === undefined ? undefined : startBounds([...head, longest]), filter };
   };
-  return { kind: 'words', fields, split: wordsByRules, entries, entriesMax: modelLimits.wordsPerRowMax, filterOf };
+  return { kind: 'words', fields, split: wordsByRules, entries, entriesMax: modelLimits.wordsPerRowMax, planSearch };
 }
 
 const appOf = (part: typeof plainWords) => defineApp({

@@ -17,7 +17,7 @@ import type { ListIndex } from '../rows/table-shape.js';
 import { afterPlace, indexKey } from '../values/key.js';
 import { BlockHits, UnorderedHits, type BlockWithRows } from './block-hits.js';
 import { Block, type BlockRow } from './block.js';
-import { charsOf, type WordShape } from './texts.js';
+import { blockCharsOf, type WordShape } from './texts.js';
 
 /** A block of English text of this size is built in about 15 ms. */
 export const BLOCK_CHARS = 384 * 1024;
@@ -75,7 +75,7 @@ export class WordIndex implements ListIndex {
     const state = this.#state;
     if (state.next !== undefined && key >= state.next) return;
     if (old !== undefined && state.waiting.delete(key)) {
-      state.waitingChars -= charsOf(this.#shape.list, old);
+      state.waitingChars -= blockCharsOf(this.#shape.list, old);
     } else if (old !== undefined) {
       const hasSameWords = row !== undefined && samePlace(this.#shape, old, row);
       this.#replace(key, old, hasSameWords ? row : undefined);
@@ -83,7 +83,7 @@ export class WordIndex implements ListIndex {
     }
     if (row !== undefined) {
       state.waiting.set(key, row);
-      state.waitingChars += charsOf(this.#shape.list, row);
+      state.waitingChars += blockCharsOf(this.#shape.list, row);
     }
     if (state.waitingChars >= BLOCK_CHARS) this.#addWaiting();
   }
@@ -128,7 +128,7 @@ export class WordIndex implements ListIndex {
         ? found : { ...found, owner: this.#owner, rows: [...found.rows] };
       state.blocks[at] = own;
       own.rows[number] = row;
-      if (row === undefined) own.chars -= charsOf(this.#shape.list, old);
+      if (row === undefined) own.chars -= blockCharsOf(this.#shape.list, old);
       if (2 * own.chars >= own.builtChars) return;
       // Most of this block's memory is wasted now, so its remaining rows move to a new one.
       state.blocks.splice(at, 1);
@@ -149,7 +149,7 @@ export class WordIndex implements ListIndex {
       const row = cursor.next();
       if (row === undefined) break;
       rows.push({ key: cursor.key, tail: this.#tailOf(cursor.key, row), row });
-      chars += charsOf(this.#shape.list, row);
+      chars += blockCharsOf(this.#shape.list, row);
     }
     const blocks = rows.length === 0 ? state.blocks : [...state.blocks, this.#blockOf(rows, chars)];
     const next = chars < BLOCK_CHARS ? undefined : afterPlace(cursor.key);

@@ -173,7 +173,7 @@ class Counter {
   }
 
   of({ row, place }: IndexHit): Pick<BlockHit, 'count' | 'wordCount' | 'wordEnd'> {
-    const { head, list } = this.#search;
+    const { head, index: { list = { fields: [] } } } = this.#search;
     const counted = this.#byRow.get(row) ?? { counts: new Map<KeyText, number>(), wordCount: 0 };
     if (!this.#byRow.has(row)) {
       this.#byRow.set(row, counted);
