@@ -24,7 +24,8 @@
  * turns. --world long-turns-postgres: the same on a database.
  * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
  * a database in which other programs lock rows and fill the disk.
- * --combined 1: the seed draws which features are on together (combined.ts).
+ * --combined 1: the seed draws which features are on together (combined.ts). --world offline: a
+ * browser keeps spaces offline while rights end, and spaces are erased and restored (offline/).
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.

@@ -11,6 +11,8 @@ test.each([1, 11, 21])('features that are on together keep every guarantee with 
 test('tabs keep every guarantee while spaces are erased', () =>
   mustHold(1, 4, { combined: 1, servers: 1, browsers: 1, features: ['erasure', 'several spaces', 'closed spaces', 'undo stack'] }));
 
+test('spaces that are kept offline follow ending rights, erasures and a restore', () => mustHold(1, 10, WORLDS['offline']));
+
 test('an update is rejected with one of another space that was rejected under a new id', () => {
   const features: Feature[] = ['rights from rows', 'files', 'feed', 'closed spaces', 'restore', 'erasure', 'several spaces'];
   return mustHold(512, 512, { combined: 1, browsers: 0, features });

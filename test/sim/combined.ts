@@ -4,6 +4,7 @@ import type { Random } from './world/random.js';
 export const FEATURES = [
   'rights from rows', 'files', 'jobs', 'feed', 'several spaces', 'closed spaces', 'restore',
   'erasure', 'migration', 'ordered lists', 'undo stack', 'workspaces',
+  'offline spaces',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -40,6 +40,7 @@ import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
+import { Traveller, TRAVELLER_TABS } from './offline/traveller.js';
 import type { Step } from './regrouping.js';
 import { Devices } from './serverless/devices.js';
 import { Move } from './serverless/move.js';
@@ -127,6 +128,7 @@ class Run {
   readonly #files: FileWorld | undefined;
   readonly #keep: KeepWorld | undefined;
   readonly #staff: Staff | undefined;
+  readonly #traveller: Traveller | undefined;
   readonly #parts: readonly Part[];
   readonly #coverage = emptyCoverage();
 
@@ -169,14 +171,15 @@ class Run {
     this.#keep = swarm.keep && new KeepWorld(this.#setting, swarm.keep);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
     this.#staff = hasStaff ? new Staff(this.#setting) : undefined;
+    this.#traveller = hasFeature(swarm, 'offline spaces') ? new Traveller(this.#setting) : undefined;
     const clients = (): readonly string[] => [
       ...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? [],
-      ...hasStaff ? STAFF : [],
+      ...hasStaff ? STAFF : [], ...this.#traveller ? TRAVELLER_TABS : [],
     ];
     this.#servers = this.#people() ?? (swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients));
-    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff]
+    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff, this.#traveller]
       .filter((part) => part !== undefined);
   }
 
@@ -253,7 +256,9 @@ class Run {
     if (swarm.features === undefined || ![...truths.values()].some(({ wasErased }) => wasErased)) return;
     this.#programs.restart();
     this.#browsers.restart();
-    checkErasedDevices(this.#setting, [...this.#programs.devices, ...this.#browsers.stores]);
+    checkErasedDevices(this.#setting, [
+      ...this.#programs.devices, ...this.#browsers.stores, ...this.#traveller ? [this.#traveller] : [],
+    ]);
     this.#settle();
   }
 

@@ -14,6 +14,9 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   mesh: { servers: 1, browsers: 0, peers: 1, reads: 1 },
   healing: HEALING,
   combined: { combined: 1, reads: 1 },
+  offline: {
+    combined: 1, browsers: 0, features: ['offline spaces', 'rights from rows', 'several spaces', 'erasure', 'restore'],
+  },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },

@@ -16,6 +16,7 @@ import { HEALING_BUGS } from './healing.js';
 import { HOSTING_BUGS } from './hosting.js';
 import { MEMBER_BUGS } from './members.js';
 import { NEARBY_BUGS, SNAPSHOT_BUGS } from './nearby.js';
+import { OFFLINE_BUGS } from './offline.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
 import { PARTITION_BUGS } from './partitions.js';
 import { PAXOS_BUGS } from './paxos.js';
@@ -39,6 +40,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
+  ...OFFLINE_BUGS,
 ];
 
 /**

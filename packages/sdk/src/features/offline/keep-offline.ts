@@ -96,6 +96,21 @@ export function keepOffline<A extends AppDefinition>(
     downloader.setNames(spaces);
   });
 
+  let forgetEnd = (): void => undefined;
+  const stop = (): void => {
+    if (isStopped) return;
+    isStopped = true;
+    stopNames?.();
+    stopDownloads();
+    forgetEnd();
+    for (const reject of waits) reject(stopped());
+  };
+  // No timer may outlive the replica, or a program in Node would not end.
+  void closing.race<void>((resolve) => {
+    forgetEnd = resolve;
+    return stop;
+  }, { atEnd: () => ({ value: undefined }) });
+
   return {
     get: () => progress ?? look(),
     subscribe: (fn) => listeners.add(fn),
@@ -103,22 +118,16 @@ export function keepOffline<A extends AppDefinition>(
     whenCurrent: (waiting) => closing.race<OfflineProgress>((resolve, reject) => {
       if (isStopped) throw stopped();
       waits.add(reject);
-      const stop = page.ask(() => downloader.whenCurrent((result) => {
+      const stopWaiting = page.ask(() => downloader.whenCurrent((result) => {
         if (result.ok) resolve(look());
         else reject(result.error);
       }));
       return () => {
         waits.delete(reject);
-        stop();
+        stopWaiting();
       };
     }, waiting),
-    stop: () => {
-      if (isStopped) return;
-      isStopped = true;
-      stopNames?.();
-      stopDownloads();
-      for (const reject of waits) reject(stopped());
-    },
+    stop,
   };
 }
 

@@ -68,6 +68,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
   readonly #queue: Job[] = [];
   readonly #running = new Set<Job>();
   #cancelLook: (() => void) | undefined;
+  #cancelRenewal: (() => void) | undefined;
   #roomCheckedMs = -Infinity;
   #isDiskFull = false;
   #fileBytes = 0;
@@ -110,6 +111,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
 
   stop(): void {
     this.#cancelLook?.();
+    this.#cancelRenewal?.();
   }
 
   #obstacle(): OxbowError | undefined {
@@ -195,7 +197,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
     const host = this.#host;
     if (this.#renewMs > host.now) return;
     this.#renewMs = Math.max(host.now + limits.resumeMs, this.#renewMs + RENEW_MS);
-    host.config.clock.after(this.#renewMs - host.now, () => {
+    this.#cancelRenewal = host.config.clock.after(this.#renewMs - host.now, () => {
       if (host.isClosed || !host.isLeaderTab) return;
       host.machine.turn(host.now, () => {
         for (const { session } of [...host.machine.syncLinks.values()]) session.renew?.(host.now);

@@ -1,0 +1,107 @@
+/** Chromium makes 5,000 small spaces available offline. `OXBOW_SPACES` sets another number. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inflateSync } from 'node:zlib';
+import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
+import { createServer, silentLogger } from '@oxbow/server';
+import type { Page } from 'playwright-core';
+import { expect, onTestFinished, test } from 'vitest';
+import { bundleForPage, chromiumFor, launchProfile, servePage } from './browser.js';
+import { notes } from './notes-app.js';
+import type { WikiPage } from './offline-spaces.page.js';
+
+declare const wiki: WikiPage;
+
+const COUNT = Number(process.env['OXBOW_SPACES'] ?? 5_000);
+const HEAP_BYTES_MAX = 20e6;
+/** The check of closed spaces begins three seconds after a device has connected. */
+const CHECK_BEGUN_MS = 4_000;
+const chromium = chromiumFor('spaces that are kept offline');
+
+const textOf = (n: number): string => `Page ${n}. ${'Lorem ipsum dolor sit amet. '.repeat(20)}`;
+
+async function write(writer: Replica<typeof notes>, pages: readonly number[], id: string): Promise<void> {
+  for (let from = 0; from < pages.length; from += 100) {
+    await Promise.all(pages.slice(from, from + 100).map(async (n) => {
+      const space = await writer.open(`page/${n}`);
+      await space.mutate.write({ id, text: id === 'body' ? textOf(n) : id }).until('committed');
+      space.close();
+    }));
+  }
+}
+
+/** For each kind of frame, the spaces about which the page receives one from now on. */
+function spacesInFrames(page: Page): Map<string, Set<string>> {
+  const byKind = new Map<string, Set<string>>();
+  page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => {
+    const { kind, space } = JSON.parse(typeof payload === 'string' ? payload : inflateSync(payload).toString());
+    if (space !== undefined) byKind.set(kind, (byKind.get(kind) ?? new Set<string>()).add(space));
+  }));
+  return byKind;
+}
+
+test.runIf(chromium)('a device downloads many spaces with little memory, opens them offline, and later fetches only the changed ones', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-offline-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }));
+  const node = createServer({ app: notes, data: join(folder, 'data'), port: 0, auth: { devAuth: true }, logger: silentLogger });
+  onTestFinished(() => node.close());
+  const { url } = await node.listen();
+  const writer = await openReplica({ app: notes, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
+  onTestFinished(() => writer.close());
+  await write(writer, Array.from({ length: COUNT }, (_, n) => n), 'body');
+
+  const site = await servePage(await bundleForPage(new URL('offline-spaces.page.ts', import.meta.url)));
+  onTestFinished(() => site.close());
+  const profile = await launchProfile(chromium ?? '', join(folder, 'profile'));
+  onTestFinished(() => profile.close());
+  const page = await profile.newPage();
+  const devtools = await profile.newCDPSession(page);
+  const heapBytes = async (): Promise<number> => {
+    await devtools.send('HeapProfiler.collectGarbage');
+    return (await devtools.send('Runtime.getHeapUsage')).usedSize;
+  };
+  await page.goto(site.url);
+  await page.evaluate((to) => wiki.start(to, false), url);
+  const before = await heapBytes();
+  const begunMs = performance.now();
+  await page.evaluate((count) => wiki.keep(count), COUNT);
+  let most = before;
+  for (let isCurrent = false; !isCurrent;) {
+    await sleep(1_000);
+    isCurrent = await page.evaluate(() => wiki.progress().current);
+    most = Math.max(most, await heapBytes());
+  }
+  const seconds = (performance.now() - begunMs) / 1_000;
+  console.log(`${COUNT} spaces took ${seconds.toFixed(0)} s, with at most ${((most - before) / 1e6).toFixed(1)} MB more heap`);
+  expect(most - before).toBeLessThan(HEAP_BYTES_MAX);
+  expect(await page.evaluate(() => [wiki.progress().available, wiki.reports])).toEqual([COUNT, []]);
+
+  await page.evaluate(() => wiki.setOnline(false));
+  const frames = spacesInFrames(page);
+  await page.reload();
+  await page.evaluate((to) => wiki.start(to, true), url);
+  await page.evaluate((count) => wiki.keep(count), COUNT);
+  await page.waitForFunction((count) => wiki.progress().available === count, COUNT);
+  for (let n = COUNT - 1; n >= 0; n -= 53) {
+    expect(await page.evaluate((name) => wiki.textsOf(name), `page/${n}`)).toEqual([textOf(n)]);
+  }
+  expect(frames.size).toBe(0);
+
+  const changed = Array.from({ length: 10 }, (_, tenth) => Math.floor(tenth * COUNT / 10) + 1);
+  const names = changed.map((n) => `page/${n}`).sort();
+  await write(writer, changed, 'news');
+  await page.evaluate(() => wiki.setOnline(true));
+  expect(await page.evaluate(() => wiki.whenCurrent())).toMatchObject({ available: COUNT, waiting: 0 });
+  await sleep(CHECK_BEGUN_MS);
+  const spacesIn = (...kinds: string[]): string[] =>
+    [...new Set(kinds.flatMap((kind) => [...frames.get(kind) ?? []]))].sort();
+  expect(spacesIn('commits', 'page')).toEqual(names);
+  expect(spacesIn(...frames.keys())).toEqual(names);
+  await page.evaluate(() => wiki.setOnline(false));
+  for (const n of changed) {
+    expect(await page.evaluate((name) => wiki.textsOf(name), `page/${n}`)).toEqual([textOf(n), 'news']);
+  }
+  expect(await page.evaluate(() => wiki.reports)).toEqual([]);
+}, 600_000);

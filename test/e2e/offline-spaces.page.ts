@@ -1,0 +1,33 @@
+/** The page of offline-spaces.browser.long.test.ts. */
+import { indexedDb, openReplica, server, tabs, type Replica } from '@oxbow/sdk';
+import { keepOffline, type OfflineSpaces } from '@oxbow/sdk/offline';
+import { notes } from './notes-app.js';
+
+let replica: Replica<typeof notes>;
+let kept: OfflineSpaces;
+const reports: string[] = [];
+
+const wiki = {
+  reports,
+  async start(url: string, offline: boolean): Promise<void> {
+    replica = await openReplica({
+      app: notes, storage: indexedDb('wiki'), offline, dev: false,
+      sync: [server(url, { token: 'dev:bob' }), tabs()], onReport: ({ code }) => reports.push(code),
+    });
+  },
+  keep(count: number): void {
+    kept = keepOffline(replica, Array.from({ length: count }, (_, n) => `page/${n}`));
+  },
+  progress: () => kept.get(),
+  whenCurrent: () => kept.whenCurrent(),
+  setOnline: (isOnline: boolean) => (isOnline ? replica.goOnline() : replica.goOffline()),
+  async textsOf(name: string): Promise<string[]> {
+    const space = await replica.open(name);
+    const texts = space.query((tx) => tx.note.all().map(({ text }) => text));
+    space.close();
+    return texts;
+  },
+};
+
+export type WikiPage = typeof wiki;
+Object.assign(globalThis, { wiki });

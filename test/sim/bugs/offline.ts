@@ -1,0 +1,75 @@
+/** Planted bugs in the downloads of `keepOffline` (../offline/). */
+import type { Feature } from '../combined.js';
+import type { ListedBug, PlantedBug } from './planted-bug.js';
+
+const features = 'packages/sdk/src/features';
+const plan = `${features}/offline/machine/download-plan.ts`;
+const downloader = `${features}/offline/downloader.ts`;
+
+const ON_DISK = 'a finished download has all earlier commits on disk';
+const CURRENT = 'a space that is kept offline becomes current';
+
+/** `among`: the other features that the run needs. */
+const bugs: readonly (ListedBug & { readonly among?: readonly Feature[] })[] = [
+  {
+    name: 'offline-done-before-saved',
+    what: 'a space counts as downloaded before the disk has it',
+    breaks: ON_DISK,
+    file: `${features}/stored-spaces/refresh.ts`,
+    find: 'job.result = result;',
+    put: 'this.#end(job, succeeded(result));',
+  },
+  {
+    name: 'offline-wait-trusts-old-heads',
+    what: 'a wait for the downloads ends without asking the server for the newest heads',
+    breaks: ON_DISK,
+    file: downloader,
+    find: 'if (!marks.get(watch)?.isReached) return false;',
+    put: 'if (!marks.has(watch)) return false;',
+  },
+  {
+    name: 'offline-ignores-restore',
+    what: 'a copy from before a restore counts as current if it has enough commits',
+    breaks: ON_DISK,
+    among: ['restore'],
+    file: plan,
+    find: 'ours?.history === head.history &&',
+    put: 'ours !== undefined &&',
+  },
+  {
+    name: 'offline-misses-forget',
+    what: 'a space that the app has forgotten still counts as downloaded',
+    breaks: CURRENT,
+    file: downloader,
+    find: 'this.#plan.dropped(news.space);',
+    put: 'return;',
+  },
+  {
+    name: 'offline-misses-lost-store',
+    what: 'the spaces of a store that was deleted still count as downloaded',
+    breaks: CURRENT,
+    file: downloader,
+    find: "if (news.kind === 'replaced') this.#readStore();",
+    put: "if (news.kind === 'replaced') return;",
+  },
+  {
+    name: 'offline-keeps-lost-space',
+    what: 'a device does not ask about a stored space that the server no longer lists',
+    breaks: 'a stored copy goes when its right ends',
+    among: ['rights from rows', 'several spaces'],
+    file: plan,
+    find: 'if (isGone && entry.refusal === undefined) entry.isAsked = false;',
+    put: 'if (isGone) entry.isAsked = true;',
+  },
+  {
+    name: 'offline-refetches-everything',
+    what: 'each new list of heads makes a device load all its spaces',
+    breaks: 'a reconnect fetches only the spaces that have changed',
+    file: plan,
+    find: 'if (!space.startsWith(prefix)) continue;',
+    put: 'this.#copies?.delete(space);',
+  },
+];
+
+export const OFFLINE_BUGS: readonly PlantedBug[] = bugs.map(({ among = [], ...bug }) =>
+  ({ ...bug, home: { combined: 1, features: ['offline spaces', ...among], servers: 1, browsers: 0, rights: 0 } }));
