@@ -97,7 +97,7 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       // If the author has joined the two, another person's new block may have come between them.
       const wereTogether = (one: string): boolean => author.earlier.every((chars) => !chars.has(char) || !chars.has(one) || areTogether(chars, 'block', char, one));
       const isClear = neighbours.length > 0 && neighbours.every((one) => merged.has(one) && wereTogether(one))
-        && (neighbours.length === 2 || !others.some(({ chars }) => hasSplitThere(chars, base, { left, right, own })));
+        && (neighbours.length === 2 || !others.some(({ earlier }) => earlier.some((chars) => hasSplitThere(chars, base, { left, right, own }))));
       const isJoinCrossed = left === undefined && right !== undefined && author.earlier.some((chars) => hasJoined(chars, base))
         && others.some(({ chars }) => hasNewBlockBefore(chars, base, right));
       if (isClear && !isJoinCrossed && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;

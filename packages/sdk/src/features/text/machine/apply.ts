@@ -76,7 +76,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if ('drop' in op) {
     eachRow(rows, op.id, op.drop, (row, from, to) => {
       if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
-      if (op.block !== undefined && shownIn(row) > 0) reopenBlock(rows, op.block);
+      if (op.block !== undefined && shownIn(row) > 0) reopenBlock(rows, op.block, row);
       if (op.line !== undefined) joinLine(rows, row, op.line);
       // A block that another person has deleted as well keeps its remains.
       if (shownIn(row) === 0 && row.marks === undefined) return;
@@ -134,7 +134,7 @@ function format(rows: TextRows, op: Format): void {
 }
 
 function revive(rows: TextRows, { id, revive: content, marks, block }: Revive): void {
-  if (block !== undefined) reopenBlock(rows, block);
+  if (block !== undefined) reopenBlock(rows, block, rows.last(id));
   let end = offsetOf(id);
   for (const piece of typeof content === 'string' ? chunksOf(content, ROW_CHARS_MAX) : [content]) {
     const start = end;

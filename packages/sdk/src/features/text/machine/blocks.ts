@@ -32,7 +32,7 @@ interface Placed {
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
   const { add, after, before, line, block } = op;
   if (block !== undefined && shownIn(start) === 0) {
-    reopenBlock(rows, block);
+    reopenBlock(rows, block, start);
     return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
   }
   if (!isMarker(add)) return { left: markerOf(rows, start, before), add };
@@ -53,11 +53,14 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   let next: Found | undefined;
   let left = start;
   let isReached = false;
+  /** The row in front of the author's next block, if nothing visible is left of that. */
+  let gap: TextRow | undefined;
   /** The key of the later sibling, or of its heir if it was deleted. */
   let sibling = rows.prefix + before;
   for (const row of rowsBehind(rows, start)) {
     const [marker] = row.parts;
-    isReached ||= row.id === rows.prefix + before;
+    if (row.id === rows.prefix + before) [isReached, gap] = [true, left];
+    if (!isMarker(marker) && shownIn(row) > 0) gap = undefined;
     const heir = row.id === sibling && !isMarker(marker) ? row.remains?.heir : undefined;
     if (heir !== undefined && heir.keep >= shares) sibling = rows.prefix + heir.id;
     if (isMarker(marker) && !isLast) {
@@ -73,7 +76,7 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   const { row, marker } = next;
   // Behind a deleted sibling, the next marker may begin another cell or list.
   const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isFirstChild);
-  if (!isRelated || sharedTypes(add, marker) < shares) return { left: next.left, add };
+  if (!isRelated || sharedTypes(add, marker) < shares) return { left: gap ?? next.left, add };
   if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
   const keep = marker.keep < shares || isFirstChild ? marker.keep : add.keep;
@@ -97,7 +100,8 @@ export function dropBlock(rows: TextRows, row: TextRow, gone: BlockMarker, op: D
   const heir = next && handOnOpening(rows, gone, next);
   const { block, keep } = instead ?? gone;
   const marker = { block: block.map(({ type }) => ({ type })), keep };
-  const unmeant = gone.keep < (op.keep ?? 0) && { keep: gone.keep };
+  const [actual, seen = 0] = heir === undefined ? [gone.keep, op.keep] : [heir.keep, op.heirKeep];
+  const unmeant = actual < seen && { keep: actual };
   const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }), ...unmeant };
   rows.put({ ...row, parts: [hasWords ? marker : 1], remains });
 }
@@ -115,36 +119,48 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
-  const opened = takeOpeningBack(rows, row, marker).slice(0, marker.keep);
-  const { keep = marker.keep } = row.remains ?? {};
-  const block = [...opened, ...marker.block.slice(opened.length)];
-  const revived = keep < opened.length ? { block, keep } : marker;
+  const opener = takeOpeningBack(rows, row, marker);
+  // Others may have made the block open more nodes than its author knew.
+  const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
+  const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
   rows.put(rowOf(row.id, [revived], row.next, undefined));
 }
 
-/** Returns the ancestors that the heir has opened. It must still be the next block. */
-function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): readonly NodeSpec[] {
-  const { id, keep = 0 } = row.remains?.heir ?? {};
-  for (const heir of id === undefined ? [] : rowsBehind(rows, row)) {
-    const [next] = heir.parts;
-    if (!isMarker(next)) continue;
-    if (heir.id !== rows.prefix + id) break;
-    if (next.keep >= keep || sharedTypes(marker, next) < keep) break;
-    rows.put({ ...heir, parts: [{ ...next, keep }] });
-    return next.block.slice(0, keep);
+/**
+ * Returns `marker` with the nodes that the next block has opened in its stead. If several blocks
+ * were deleted, the opening has passed through all of them.
+ */
+function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): BlockMarker {
+  let heir = row.remains?.heir;
+  for (const one of rowsBehind(rows, row)) {
+    if (heir === undefined) break;
+    const { id, keep } = heir;
+    const [next] = one.parts;
+    const isHeir = one.id === rows.prefix + id;
+    if (!isMarker(next)) {
+      const later = one.remains?.heir;
+      if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
+      continue;
+    }
+    if (!isHeir || next.keep >= keep || sharedTypes(marker, next) < keep) break;
+    rows.put({ ...one, parts: [{ ...next, keep }] });
+    const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
+    return { block, keep: Math.min(marker.keep, next.keep) };
   }
-  return [];
+  return marker;
 }
 
-/** Words have arrived for the block with this marker. If it was deleted, they get a new one. */
-export function reopenBlock(rows: TextRows, id: CharId): void {
+/**
+ * Words have arrived in the row `place` for the block with this marker. If that was deleted, they
+ * get a new one, unless another block begins in front of them.
+ */
+export function reopenBlock(rows: TextRows, id: CharId, place: TextRow | undefined): void {
   const row = rows.get(id);
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
+  if (markerOf(rows, row, place?.id.slice(rows.prefix.length)) !== row) return;
   const { marker, isInPlace } = row.remains;
   if (!isInPlace) return rows.put({ ...row, parts: [marker] });
-  const opened = takeOpeningBack(rows, row, marker);
-  const block = [...opened, ...marker.block.slice(opened.length)];
-  rows.put(rowOf(row.id, [{ ...marker, block }], row.next, undefined));
+  rows.put(rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
 }
 
 /**
@@ -181,6 +197,7 @@ export function joinLine(rows: TextRows, row: TextRow, { id, was }: Line): void 
   const first = rows.get(id);
   const [now, line] = [row.parts[0], first?.parts[0]];
   if (first === undefined || !isMarker(now) || !isMarker(line) || sameValue(was, now)) return;
+  if (line.block.at(-1)?.type !== was.block.at(-1)?.type) return;
   const { block } = mergeMarkers(was, now, line);
   rows.put({ ...first, parts: [{ block, keep: Math.min(line.keep, block.length - 1) }] });
 }
@@ -220,7 +237,7 @@ function withLostOpenings(rows: TextRows, { id, was, set, after }: Replace): Ato
   if (!isMarker(was) || !isMarker(set) || set.keep <= was.keep) return set;
   const start = after === undefined ? undefined : rows.last(after);
   const between = (start && rowsUpTo(rows, start, id)) ?? [];
-  const lost = between.flatMap(({ remains }) => (remains?.heir ? [] : remains?.keep ?? []));
+  const lost = between.flatMap(({ remains }) => remains?.keep ?? []);
   return { ...set, keep: lost.reduce((least, keep) => Math.min(least, keep), set.keep) };
 }
 

@@ -50,6 +50,8 @@ export interface Drop {
   readonly instead?: BlockMarker;
   /** The `keep` of that block's marker, as the author saw it. */
   readonly keep?: number;
+  /** The same for the next marker, if that takes over openings. */
+  readonly heirKeep?: number;
   /** For a marker: the marker of the block that its words join. */
   readonly block?: CharId;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
@@ -148,6 +150,7 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
   instead: isMarkerValue,
   keep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
+  heirKeep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   was: isAtom,
 };
 

@@ -64,7 +64,7 @@ export interface Remains {
   readonly marker: BlockMarker;
   /** The marker that has taken over the opening of the block's ancestors, and its `keep` before. */
   readonly heir?: { readonly id: CharId; readonly keep: number };
-  /** The block's `keep`, if it opened more nodes than its deleter knew. */
+  /** The `keep` of the block or of its heir, if that opened more nodes than the deleter knew. */
   readonly keep?: number;
   /** True if `marker` has the place of the deleted block among its ancestors. */
   readonly isInPlace: boolean;

@@ -252,8 +252,13 @@ export class TextEditor<R> {
     for (const span of spans.filter(({ piece }) => isMarker(piece))) {
       // The block before may have handed its openings on to this one.
       const [now] = this.shown.get(idOf(span))?.parts ?? [];
-      const keep = isMarker(now) && now.keep > 0 && { keep: now.keep };
-      this.#run({ id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }), ...keep });
+      const next = this.shown.spans(from + 1, from + 2)[0]?.piece;
+      const keep = isMarker(now) ? now.keep : 0;
+      this.#run({
+        id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }),
+        ...(keep > 0 && { keep }),
+        ...(isMarker(next) && next.keep > keep && { heirKeep: next.keep }),
+      });
     }
   }
 

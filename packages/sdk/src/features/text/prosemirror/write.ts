@@ -223,7 +223,14 @@ function ensureAtom(editor: Editor, at: number, atom: Atom): void {
 
 /** `nextKeep`: the `keep` that the marker behind the tokens will have. */
 function insert(editor: Editor, at: number, tokens: readonly Token[], nextKeep: number): void {
-  if (editor.undelete(at, tokens)) return;
+  if (editor.undelete(at, tokens)) {
+    // A block that comes back may have taken over openings which the editor does not show.
+    return tokens.forEach(({ piece }, i) => {
+      const stored = isMarker(piece) ? atomAt(editor, at + i) : undefined;
+      if (!isMarker(piece) || !isMarker(stored) || stored.block.length !== piece.block.length) return;
+      if (stored.keep !== piece.keep) editor.replaceAtom(at + i, piece);
+    });
+  }
   const shares = new Map<number, number>();
   for (let i = tokens.length - 1, least = nextKeep; i >= 0; i--) {
     const piece = tokens[i]?.piece;
