@@ -20,7 +20,7 @@ import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
-import { measureSearch } from './search.js';
+import { partsOfSearch } from './search.js';
 import { documented } from './server-docs.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
@@ -66,7 +66,8 @@ const benches: Readonly<Record<string, Bench>> = {
   transactions: documented('transactions', measureTransactions),
   transfers: measureTransfers,
   visits: measureVisits,
-  search: documented('search', measureSearch),
+  search: inTurn(partsOfSearch),
+  ...partsOfSearch,
   lists: documented('lists', measureLists),
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
@@ -100,6 +101,7 @@ commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, peers, proce
   --write-docs     write their tables in docs/benchmarks.md from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
+search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:
   --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus
   --profile DIR    write a CPU profile of Oxbow's server during the measured writes

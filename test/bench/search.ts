@@ -12,6 +12,7 @@ import { heapBytes, ownMs } from './processor-time.js';
 import { readCorpus } from './search/corpus.js';
 import { measureInBrowser } from './search/in-browser.js';
 import { app, type Page } from './search/search-app.js';
+import { documented } from './server-docs.js';
 
 type Figures = Record<string, number>;
 /** Returns the ids of the best 20 rows. */
@@ -43,10 +44,16 @@ const ENGINES: Readonly<Record<string, Engine>> = {
   },
 };
 
-export async function measureSearch({ isQuick }: { readonly isQuick: boolean }): Promise<Figures> {
-  const { pages, titles } = readCorpus(isQuick ? 300 : 5_000);
-  // The browser comes first, while this process has no garbage to collect beside it.
-  const figures: Figures = { pages: pages.length, titles: titles.length, ...await measureInBrowser(pages) };
+const corpusFor = (isQuick: boolean) => readCorpus(isQuick ? 300 : 5_000);
+
+export const partsOfSearch = {
+  'search-page': documented('search-page', ({ isQuick }) => measureInBrowser(corpusFor(isQuick).pages)),
+  'search-index': documented('search-index', measureIndexes),
+};
+
+async function measureIndexes({ isQuick }: { readonly isQuick: boolean }): Promise<Figures> {
+  const { pages, titles } = corpusFor(isQuick);
+  const figures: Figures = { pages: pages.length, titles: titles.length };
   const searches = isQuick ? 20 : 200;
   const known = { title: knownPages(pages, 'title', 2, searches), body: knownPages(pages, 'body', 3, searches) };
 

@@ -93,7 +93,7 @@ export const TABLES = {
     ['a count by project over all rows', 'a live query', 'TanStack DB alone', 'with `table`', 'with `query`'],
     ['one change, ms', ...['scan', 'tanstack', 'table', 'query'].map((way) => `${way}_count.shown_ms`)],
   ]],
-  search: [[
+  'search-index': [[
     ['', 'Oxbow', 'MiniSearch', 'FlexSearch', 'ratio to MiniSearch'],
     ['number of pages', 'pages', 'pages', 'pages', ''],
     ofSearch('build their index, ms', 'pages_build_ms'),
@@ -107,7 +107,8 @@ export const TABLES = {
     ['number of titles', 'titles', 'titles', 'titles', ''],
     ofSearch('build their index, ms', 'titles_build_ms'),
     ofSearch('its memory, MiB', 'titles_mib'),
-  ], [
+  ]],
+  'search-page': [[
     ['`prepareSearch` and a search in Chromium', 'longest task, ms', 'most processor time of a task, ms', 'all tasks, processor time, ms'],
     ...([['the pages were just opened from IndexedDB', 'stored'], ['all pages are unsent', 'unsent']] as const)
       .map(([title, name]): [string, ...Cell[]] => [title, `${name}.longest_ms`, `${name}.longest_cpu_ms`, `${name}.cpu_ms`]),

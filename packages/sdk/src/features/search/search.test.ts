@@ -31,6 +31,7 @@ const app = defineApp({
   },
   mutations: {
     put: mutation({ args: unchecked<Page[]>(), apply: (tx, pages) => pages.forEach((page) => tx.page.put(page)) }),
+    remove: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.page.delete(id) }),
     rank: mutation({
       args: unchecked<string>(),
       apply: (tx, text) => void ranked(tx.page.index('byWord').search(text)),
@@ -136,8 +137,9 @@ describe('ranked', () => {
   });
 
   it('refuses anything but a plain search in a query', async () => {
-    const { wiki } = await open();
+    const { wiki } = await open([{ id: 'a', title: 'a' }]);
     const calls: ((tx: WikiTx) => unknown)[] = [
+      ...['a', ''].map((text) => ({ page }: WikiTx) => ranked(page.index('byWord').search(text), { where: (async () => false) as never })),
       ({ page }) => ranked(page.index('byWord').search('a').limit(5)),
       ({ page }) => ranked(page.index('byWord').search('a').reverse()),
       ({ page }) => ranked(page.index('byWord').search('a').before(['b'])),
@@ -151,6 +153,44 @@ describe('ranked', () => {
     for (const call of calls) expect(() => wiki.query(call)).toThrow(failure('bad-query'));
     expect(wiki.mutate.rank('a').outcome).toMatchObject({ kind: 'rejected', code: 'mutation-failed' });
     expect(JSON.stringify(wiki.mutate.rank('a').outcome)).toContain('only a query');
+  });
+});
+
+describe('faults that other search libraries have had', () => {
+  const titled = (...titles: string[]): Page[] => titles.map((title) => ({ id: title, title }));
+
+  it('words such as "constructor" are found like any other', async () => {
+    const { wiki } = await open(titled('a constructor', 'a __proto__', 'a toString'));
+    const scores = (text: string) => wiki.query((tx) => ranked(tx.page.index('byWord').search(text)).map(({ score }) => score > 0));
+    expect(['con', 'constructor', '__proto__', 'tostring', 'valueOf'].map(scores)).toEqual([[true], [true], [true], [true], []]);
+  });
+
+  it('every beginning of a word finds it, and a missing second word finds nothing', async () => {
+    const { wiki } = await open(titled('Reconnaissance'));
+    for (let end = 1; end <= 14; end++) expect(wiki.query(best('reconnaissance'.slice(0, end)))).toHaveLength(1);
+    expect(wiki.query(best('reconnaissance foo'))).toEqual([]);
+  });
+
+  it('the typed word itself comes before longer words', async () => {
+    const { wiki } = await open(titled('seafood breader', 'breadfruit', 'bread', 'Wileroltingen', 'Wil'));
+    expect(wiki.query(best('bread'))).toEqual(['bread', 'breadfruit', 'seafood breader']);
+    expect(wiki.query(best('wil'))).toEqual(['Wil', 'Wileroltingen']);
+  });
+
+  it('a changed or deleted row loses its words, and other rows keep theirs', async () => {
+    const body = `${'filler '.repeat(200)}user`;
+    const { wiki } = await open(['a', 'b', 'c'].map((id) => ({ id, title: 'abc', body })));
+    expect(wiki.query(best('abc user'))).toEqual(['a', 'b', 'c']);
+    wiki.mutate.put([{ id: 'a', title: 'abcd' }]);
+    wiki.mutate.remove('b');
+    expect(['user', 'abc', 'abcd'].map((text) => wiki.query(best(text)).sort())).toEqual([['c'], ['a', 'c'], ['a']]);
+  });
+
+  it('a mark stays on its word after wide characters, and on each of hundreds of words', () => {
+    const marked = (text: string, typed: string) => snippet(text, typed, { chars: Infinity }).flatMap((part) => (part.isMatch ? part.text : []));
+    expect(marked('there’s no 😀 ﬁle İn our compiler', 'compiler')).toEqual(['compiler']);
+    const many = Array.from({ length: 600 }, (_, at) => `term${at}`);
+    expect(marked(many.join(' '), 'term')).toEqual(many);
   });
 });
 
@@ -221,6 +261,16 @@ describe('snippet', () => {
     expect(shown(`${filler} end`, 'end', { chars: 20 })).toBe('…lorem ipsum [end]');
   });
 
+  it('takes a list of texts, as `words` does', () => {
+    expect(snippet(['sweet', 'slow'], 'slo')).toEqual([{ text: 'sweet, ', isMatch: false }, { text: 'slow', isMatch: true }]);
+  });
+
+  it.each(['👨‍👩‍👧', '👍🏽', '🇸🇪', '❤️'])('does not cut within %s', (sign) => {
+    for (let chars = sign.length; chars < 20; chars++) {
+      expect(shown(sign.repeat(12), 'cat', { chars })).toBe(`${sign.repeat(Math.floor(chars / sign.length))}…`);
+    }
+  });
+
   it('returns a piece of the text that is short enough, has a match, and splits no character', () => {
     const PIECES = ['😀', '𠀀', ' ', 'ab', 'é', 'x'.repeat(70), '東', '\u0301', '. '];
     for (let seed = 1; seed < 400; seed++) {
@@ -235,7 +285,7 @@ describe('snippet', () => {
 });
 
 test('snippet refuses arguments of the wrong kind', () => {
-  for (const asked of [[5, 'a'], ['a', undefined], ['a', 'a', 80], ['a', 'a', { chars: 0 }], ['a', 'a', { ellipsis: 1 }]]) {
+  for (const asked of [[5, 'a'], [['a', 5], 'a'], ['a', undefined], ['a', 'a', 80], ['a', 'a', { chars: 0 }], ['a', 'a', { ellipsis: 1 }]]) {
     expect(() => Reflect.apply(snippet, undefined, asked)).toThrow(failure('bad-argument'));
   }
 });

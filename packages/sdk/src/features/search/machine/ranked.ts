@@ -63,7 +63,12 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
     throw badQuery('scores can differ between devices, so only a query may use them. Use search(…) alone here');
   }
 
-  const isWanted = (row: Row): boolean => where(transaction.dev ? freezeValue(row) : row);
+  const isWanted = (row: Row): boolean => {
+    const verdict = where(transaction.dev ? freezeValue(row) : row);
+    // A promise would count as true, and let every row pass.
+    if (typeof verdict !== 'object' || typeof Object(verdict).then !== 'function') return verdict;
+    throw badQuery('`where` has returned a promise. It must decide at once, without `async`');
+  };
   const count = Math.floor(limit);
   if (count === 0) return [];
   if (search.words.length === 0) return firstRows(scan, count, isWanted);

@@ -31,23 +31,25 @@ const LEAD_SHARE = 0.2;
 
 /**
  * Returns the passage of `text` that has the most different words of `typed`, in parts that you can
- * highlight. If it has none of them, you get the beginning of the text. Errors: `bad-argument`.
+ * highlight. If it has none of them, you get the beginning of the text. A list of texts is joined
+ * with commas. Errors: `bad-argument`.
  *
  * @example
  * snippet('Crème brûlée for two', 'brul');
  * // [{ text: 'Crème ', isMatch: false }, { text: 'brûlée', isMatch: true }, …]
  */
 export function snippet(
-  text: string | null | undefined, typed: string, options?: SnippetOptions,
+  text: string | readonly string[] | null | undefined, typed: string, options?: SnippetOptions,
 ): SnippetPart[] {
   const { chars = 160, ellipsis = '…' } = options ?? {};
-  const whole = text ?? '';
-  const areTexts = [whole, typed, ellipsis].every((one) => typeof one === 'string');
+  const texts = [text ?? []].flat();
+  const areTexts = [...texts, typed, ellipsis].every((one) => typeof one === 'string');
   if (!areTexts || typeof (options ?? {}) !== 'object' || typeof chars !== 'number' || !(chars >= 1)) {
     throw new OxbowError(
-      'bad-argument', 'Write: snippet(text, typed, { chars, ellipsis }), with two strings and at least 1 char.',
+      'bad-argument', 'Write: snippet(text, typed, { chars, ellipsis }), with strings and at least 1 char.',
     );
   }
+  const whole = texts.join(', ');
   const spans = spansIn(whole, [...new Set(wordsOf(typed))].sort((a, b) => b.length - a.length));
   const [from, to] = passageOf(whole, spans, Math.floor(chars));
 
@@ -81,9 +83,24 @@ function passageOf(text: string, spans: readonly Span[], chars: number): [number
   const latest = from + chars;
   if (latest >= text.length) return [from, text.length];
   const end = spans.findLast((span) => span.to <= latest)?.to ?? 0;
-  if (end > anchor) return [from, end];
-  const splitsPair = (text.codePointAt(latest - 1) ?? 0) > 0xffff;
-  return [from, splitsPair ? latest - 1 : latest];
+  return [from, end > anchor ? end : endOfSign(text, from, latest)];
+}
+
+/** What a reader sees as one sign: a flag, or a char with its accents and joined chars. */
+const SIGN = new RegExp(
+  '[\\u{1f1e6}-\\u{1f1ff}]{2}|[^](?:\\u200d[^]|' +
+  '[\\u0300-\\u036f\\u20e3\\ufe0f\\u{1f3fb}-\\u{1f3ff}\\u{e0020}-\\u{e007f}])*', 'gu');
+
+/** The last position up to `latest` that splits no sign, or at least no char if no sign fits. */
+function endOfSign(text: string, from: number, latest: number): number {
+  let end = from;
+  // The next two chars show whether the last sign goes on.
+  for (const sign of text.slice(from, latest + 4).match(SIGN) ?? []) {
+    if (end + sign.length > latest) break;
+    end += sign.length;
+  }
+  if (end > from) return end;
+  return (text.codePointAt(latest - 1) ?? 0) > 0xffff ? latest - 1 : latest;
 }
 
 /** The first match that is followed by the most different typed words within so many chars. */
