@@ -22,7 +22,10 @@ const inYjs = (seed: number, isReversed: boolean): Promise<Played> =>
     .catch((error: unknown) => ({ faults: [`crash: ${String(error)}`], story: [] }));
 
 /** Sessions with merges that few seeds have. */
-const RARE = [9_000_049, 9_100_100, 9_100_813, 9_101_247, 9_101_518];
+const RARE = [
+  9_000_049, 9_100_100, 9_100_813, 9_101_247, 9_101_518, 9_200_147, 9_200_414, 9_200_513, 9_200_528, 9_201_256, 9_201_933,
+  9_201_961, 9_300_872, 9_300_900, 9_301_254, 9_301_459, 9_301_972, 9_400_716,
+];
 
 describe('a random session', () => {
   it.each([...seeds(Number(process.env.SESSIONS ?? runs(150))), ...RARE])('ends as its authors meant, in both orders (seed %i)', async (seed) => {

@@ -103,7 +103,7 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       if (isClear && !isJoinCrossed && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
 
       // The words of a block that others have deleted do not run into the words of another block.
-      const known = new Set(neighbours.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));
+      const known = new Set(own.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));
       const stranger = company.find((one) => base.has(one) && !known.has(one) && !own.includes(one));
       const isJoined = others.some(({ earlier, hasRemoved }) => hasRemoved && earlier.some((chars, at) => hasJoined(chars, base) || hasJoined(chars, earlier[at - 1] ?? base)));
       const isOpenToJoins = neighbours.length === 0 && others.some(({ hasRemoved }) => hasRemoved);

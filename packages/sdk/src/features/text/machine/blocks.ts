@@ -31,11 +31,12 @@ interface Placed {
 /** `start` is the row that ends with `op.after`. */
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
   const { add, after, before, line, block } = op;
-  if (block !== undefined && shownIn(start) === 0) {
+  const left = isMarker(add) ? start : markerOf(rows, start, before);
+  if (block !== undefined && shownIn(left) === 0) {
     reopenBlock(rows, block, start);
     return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
   }
-  if (!isMarker(add)) return { left: markerOf(rows, start, before), add };
+  if (!isMarker(add)) return { left, add };
   if (before !== undefined) return placeBlock(rows, start, add, op);
   return { left: start, add: line === undefined ? add : splitOffLine(rows, add, line, after) };
 }
@@ -70,7 +71,8 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
     }
     left = row;
   }
-  if (next === undefined) return { left: left.next === null && !isFirstChild ? left : start, add };
+  const isAtEnd = left.next === null && !isFirstChild;
+  if (next === undefined) return { left: isAtEnd ? left : gap ?? start, add };
   if (isFirstChild && !isReached) return { left: start, add };
 
   const { row, marker } = next;
@@ -137,7 +139,7 @@ function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): Blo
     const { id, keep } = heir;
     const [next] = one.parts;
     const isHeir = one.id === rows.prefix + id;
-    if (!isMarker(next)) {
+    if (!isMarker(next) || (isHeir && one.remains !== undefined)) {
       const later = one.remains?.heir;
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
       continue;
@@ -214,7 +216,7 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const { was = now } = op;
   const set = withLostOpenings(rows, op);
   if (op.isRepair && (!sameValue(was, now) || isOpenedMeanwhile(rows, op))) return;
-  updateOpeners(rows, row, op);
+  updateOpeners(rows, row, isMarker(now) ? atPresentDepth(op, now) : op);
   const later = markerOf(rows, row, op.before);
   const [other] = later.parts;
   if (later !== row && isMarker(was) && isMarker(set) && isMarker(now) && isMarker(other)) {
@@ -233,12 +235,10 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
  * The author has deleted blocks, and lets the next one continue the nodes before them. If others
  * have made one of the deleted blocks open such a node, the next one must do that now.
  */
-function withLostOpenings(rows: TextRows, { id, was, set, after }: Replace): Atom {
+function withLostOpenings(rows: TextRows, { was, set, dropped = [] }: Replace): Atom {
   if (!isMarker(was) || !isMarker(set) || set.keep <= was.keep) return set;
-  const start = after === undefined ? undefined : rows.last(after);
-  const between = (start && rowsUpTo(rows, start, id)) ?? [];
-  const lost = between.flatMap(({ remains }) => remains?.keep ?? []);
-  return { ...set, keep: lost.reduce((least, keep) => Math.min(least, keep), set.keep) };
+  const lost = dropped.flatMap((id) => rows.get(id)?.remains?.keep ?? []);
+  return { ...set, keep: Math.min(set.keep, ...lost) };
 }
 
 /** True if the marker shall open its nodes, but a block that has come in front of it does that. */
@@ -267,6 +267,15 @@ function divide(
   return [mergeMarkers(was, outer, line), mergeMarkers(was, inner, rest)];
 }
 
+/** Restates a change of attributes for a block that others have indented or outdented. */
+function atPresentDepth(op: Replace, now: BlockMarker): Replace {
+  const { was, set } = op;
+  if (!isMarker(was) || !isMarker(set) || !haveSameTypes(was.block, set.block)) return op;
+  const shift = now.block.length - was.block.length;
+  if (shift === 0) return op;
+  return { ...op, was: { ...now, keep: was.keep + shift }, set: mergeMarkers(was, set, now) };
+}
+
 /**
  * The author has changed attributes of nodes that the marker in `target` opened. If others have put
  * blocks in front of it meanwhile, one of those opens the nodes now, and must get the change.
@@ -276,7 +285,7 @@ function updateOpeners(rows: TextRows, target: TextRow, op: Replace): void {
   const [now] = target.parts;
   if (!isMarker(was) || !isMarker(set) || !isMarker(now) || now.keep <= was.keep) return;
   const start = typeof after === 'string' ? rows.last(after) : rows.get(HEAD);
-  const between = start && rowsUpTo(rows, start, id);
+  const between = start && [start, ...rowsUpTo(rows, start, id) ?? []];
   let shared = Math.min(now.keep, sharedTypes(was, set));
   for (const row of between?.reverse() ?? []) {
     const [marker] = row.parts;

@@ -67,6 +67,9 @@ export interface Format {
   readonly before?: CharId | null;
 }
 
+/** How many ids the field `dropped` has at most. */
+export const DROPPED_MAX = 16;
+
 /** Changes a marker or an inline node, as when a paragraph becomes a heading. */
 export interface Replace {
   readonly id: CharId;
@@ -79,6 +82,8 @@ export interface Replace {
   readonly after?: CharId;
   /** The first character of a marker's block, if it had any. */
   readonly before?: CharId;
+  /** The last markers that the author has just deleted in front of a marker. */
+  readonly dropped?: readonly CharId[];
 }
 
 /**
@@ -149,6 +154,7 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   wants: (value) => isFields(value) && Object.values(value).every(isFields),
   line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
   instead: isMarkerValue,
+  dropped: (value) => Array.isArray(value) && value.length <= DROPPED_MAX && value.every(isCharId),
   keep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   heirKeep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   was: isAtom,

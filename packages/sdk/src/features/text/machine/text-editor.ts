@@ -10,7 +10,8 @@ import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
 import { changesBetween, type TextUpdate } from './changes.js';
 import { DeletedChars, type Found, type Sides } from './deleted-chars.js';
-import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
+import { DROPPED_MAX, isInsert } from './edit.js';
+import type { Insert, MarksChange, Operation, TextEdit } from './edit.js';
 import { idsBetween, type Undo } from './originals.js';
 import type { RowNode } from './row-tree.js';
 import {
@@ -300,12 +301,17 @@ export class TextEditor<R> {
     });
   }
 
-  replaceAtom(at: number, set: Atom, isRepair = false): void {
+  /** `removed`: what the present edit has deleted in front of the atom. */
+  replaceAtom(at: number, set: Atom, isRepair = false, removed: readonly Span[] = []): void {
     const [span] = this.shown.spans(at, at + 1);
     if (typeof span?.piece !== 'object') return;
     const [left] = at > 0 && isMarker(set) ? this.shown.spans(at - 1, at) : [];
     const place = isMarker(set) && { ...(left && { after: idOf(left) }), ...this.#firstAt(at + 1) };
-    this.#run({ id: idOf(span), set, was: span.piece, ...place, ...(isRepair && { isRepair }) });
+    const dropped = removed.filter(({ piece }) => isMarker(piece)).slice(-DROPPED_MAX).map(idOf);
+    this.#run({
+      id: idOf(span), set, was: span.piece, ...place, ...(isRepair && { isRepair }),
+      ...(dropped.length > 0 && { dropped }),
+    });
   }
 
   /**

@@ -146,11 +146,11 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
     const wanted = stored && typeof was?.piece === 'object' && typeof is?.piece === 'object'
       ? mergeAtoms(was.piece, is.piece, withoutFormer(stored, was.piece, is.piece, schema))
       : stored;
+    const range = { from: at + start, to: at + start + to - from };
+    const removed = editor.shown.spans(range.from, range.to);
     if (from < to || start < end) {
       endFormat();
       const added = fresh.slice(start, end);
-      const range = { from: at + start, to: at + start + to - from };
-      const removed = editor.shown.spans(range.from, range.to);
       remove(editor, range, schema);
       if (!readable(removed, schema).isKnown) editor.noteShown(removed, old.slice(from, to));
       if (isRepair && start < end) mendKeep(editor, at + start);
@@ -158,8 +158,10 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
     // Also if the other operations have done it already, because a replica of 0.4 needs this one.
-    if (wanted && !sameValue(wanted, stored)) editor.replaceAtom(at + end, wanted, isRepair);
-    else if (wanted !== undefined) ensureAtom(editor, at + end, wanted);
+    const isChanged = wanted !== undefined && !sameValue(wanted, stored);
+    if (wanted && (isChanged || !sameValue(wanted, atomAt(editor, at + end)))) {
+      editor.replaceAtom(at + end, wanted, isChanged && isRepair, removed);
+    }
     if (was === undefined || is === undefined) return;
     const marks = was.marks === is.marks ? undefined : marksChange(was.marks, is.marks);
     if (!sameValue(marks, format?.marks)) endFormat();
@@ -227,8 +229,8 @@ function insert(editor: Editor, at: number, tokens: readonly Token[], nextKeep: 
     // A block that comes back may have taken over openings which the editor does not show.
     return tokens.forEach(({ piece }, i) => {
       const stored = isMarker(piece) ? atomAt(editor, at + i) : undefined;
-      if (!isMarker(piece) || !isMarker(stored) || stored.block.length !== piece.block.length) return;
-      if (stored.keep !== piece.keep) editor.replaceAtom(at + i, piece);
+      if (!isMarker(piece) || !isMarker(stored) || stored.keep === piece.keep) return;
+      if (stored.block.length === piece.block.length) editor.replaceAtom(at + i, piece);
     });
   }
   const shares = new Map<number, number>();
