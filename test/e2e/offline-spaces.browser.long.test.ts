@@ -42,6 +42,21 @@ function spacesInFrames(page: Page): Map<string, Set<string>> {
   return byKind;
 }
 
+/** Another tab signs out. The download must end quietly, and must not create the store again. */
+async function signOutDuringDownload(page: Page, url: string): Promise<void> {
+  const other = await page.context().newPage();
+  await other.goto(page.url());
+  await page.evaluate((to) => wiki.start(to, false), url);
+  await page.evaluate((count) => wiki.keep(count), COUNT);
+  const ended = page.evaluate(() => wiki.whenCurrent().then(() => 'current', ({ code }) => code));
+  await page.waitForFunction(() => wiki.progress().available > 0, null, { polling: 50 });
+  await other.evaluate(() => wiki.signOut());
+  expect([await ended, await page.evaluate(() => wiki.reports)]).toEqual(['replica-closed', ['store-deleted']]);
+  await sleep(1_000);
+  expect(await other.evaluate(() => indexedDB.databases())).toEqual([]);
+  await other.close();
+}
+
 test.runIf(chromium)('a device downloads many spaces with little memory, opens them offline, and later fetches only the changed ones', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-offline-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }));
@@ -63,6 +78,8 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
     return (await devtools.send('Runtime.getHeapUsage')).usedSize;
   };
   await page.goto(site.url);
+  await signOutDuringDownload(page, url);
+  await page.reload();
   await page.evaluate((to) => wiki.start(to, false), url);
   const before = await heapBytes();
   const begunMs = performance.now();

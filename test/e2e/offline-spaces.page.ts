@@ -1,5 +1,5 @@
 /** The page of offline-spaces.browser.long.test.ts. */
-import { indexedDb, openReplica, server, tabs, type Replica } from '@oxbow/sdk';
+import { destroyStorage, indexedDb, openReplica, server, tabs, type Replica } from '@oxbow/sdk';
 import { keepOffline, type OfflineSpaces } from '@oxbow/sdk/offline';
 import { notes } from './notes-app.js';
 
@@ -18,6 +18,7 @@ const wiki = {
   keep(count: number): void {
     kept = keepOffline(replica, Array.from({ length: count }, (_, n) => `page/${n}`));
   },
+  signOut: () => destroyStorage(indexedDb('wiki')),
   progress: () => kept.get(),
   whenCurrent: () => kept.whenCurrent(),
   setOnline: (isOnline: boolean) => (isOnline ? replica.goOnline() : replica.goOffline()),

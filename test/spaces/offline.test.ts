@@ -1,4 +1,4 @@
-/** `keepOffline` with a real server. The tests mostly wait, so they run together. */
+/** `keepOffline` and `discard` with a real server. The tests mostly wait, so they run together. */
 import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, tabs, type Replica, type SpaceId } from '@oxbow/sdk/node';
 import { keepOffline } from '@oxbow/sdk/offline';
@@ -172,6 +172,34 @@ describe.concurrent('keepOffline', () => {
     expect(await rowsOffline(ann, 'page/0')).toEqual(['a']);
   });
 
+  test('does not wait for a file that was never uploaded, and fetches it when it is', async ({ expect, onTestFinished }) => {
+    const world = await deviceWorld({ onTestFinished });
+    const bob = await world.device({ user: 'bob' });
+    let allow = (): void => undefined;
+    const allowed = new Promise<void>((resolve) => { allow = resolve; });
+    world.meddle = (what, pass) => (what.startsWith('POST') ? allowed.then(pass) : pass());
+    const photo = await bob.photos.add(content(150));
+    await bob.team.mutate.put({ id: 'a', photo }).until('committed');
+    const { replica } = await world.replica();
+    expect(await keepOffline(replica, ['team'], { files: true }).whenCurrent()).toMatchObject({ available: 1 });
+    allow();
+    await until(() => expect(replica.health.files?.hereBytes).toBe(150));
+  });
+
+  test('keeps its copies for a new version of the app that starts offline', async ({ expect, onTestFinished }) => {
+    const world = await deviceWorld({ onTestFinished });
+    await write((await world.replica({ user: 'bob' })).replica, ['page/0'], 'a');
+    const storage = memory();
+    const before = await world.replica({ storage });
+    await keepOffline(before.replica, ['page/0']).whenCurrent();
+    await before.replica.close();
+    const replica = await openReplica<Album>({ app: { ...album, version: 2 }, storage });
+    onTestFinished(() => replica.close());
+    const kept = keepOffline(replica, ['page/0']);
+    await until(() => expect(kept.get().available).toBe(1));
+    expect(await rowsOffline(replica, 'page/0')).toEqual(['a']);
+  });
+
   test('refuses bad arguments, and ends a wait when it is stopped or the replica closes', async ({ expect }) => {
     const replica = await openReplica({
       app: album, storage: memory(), offline: true
@@ -188,4 +216,33 @@ describe.concurrent('keepOffline', () => {
     await replica.close();
     await closed;
   });
+});
+
+test('discard deletes the updates and files of a lost space, and later work elsewhere goes on', async ({ expect, onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  const { replica: bob } = await world.replica({ user: 'bob' });
+  await write(bob, ['team', 'home'], 'member guest');
+  const storage = memory();
+  const guest = await world.device({ user: 'guest', storage });
+  const home = await guest.replica.open('home');
+  await Promise.all([guest.team.read(() => 0), home.read(() => 0)]);
+  guest.replica.goOffline();
+  const photo = await guest.photos.add(content(150));
+  guest.team.mutate.put({ id: 'draft', photo });
+  guest.team.mutate.send({ to: 'home', page: { id: 'sent' } });
+  const later = home.mutate.put({ id: 'later' });
+  guest.team.close();
+  await (await bob.open('team')).mutate.remove('member guest').until('committed');
+  guest.replica.goOnline();
+  await until(() => expect(guest.replica.unfinished).toContainEqual(
+    expect.objectContaining({ space: 'team', pending: 2, files: 1, lost: true })));
+
+  await guest.replica.discard('team');
+  expect(await later.until('committed')).toMatchObject({ kind: 'applied' });
+  await until(() => expect(guest.replica.unfinished).toEqual([]));
+  expect(guest.replica.health).toMatchObject({ unsynced: 0, conflicts: 0, files: { unsynced: 0, hereBytes: 0 } });
+  expect(home.query((tx) => tx.page.all().map(({ id }) => id))).toEqual(['later', 'member guest']);
+  await guest.replica.close();
+  const { replica } = await world.replica({ user: 'guest', storage, offline: true });
+  expect([await replica.stored(), replica.health.unsynced]).toEqual([['home'], 0]);
 });

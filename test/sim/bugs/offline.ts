@@ -1,4 +1,4 @@
-/** Planted bugs in the downloads of `keepOffline` (../offline/). */
+/** Planted bugs in the downloads of `keepOffline`, and in the work of closed spaces (../offline/). */
 import type { Feature } from '../combined.js';
 import type { ListedBug, PlantedBug } from './planted-bug.js';
 
@@ -68,6 +68,32 @@ const bugs: readonly (ListedBug & { readonly among?: readonly Feature[] })[] = [
     file: plan,
     find: 'if (!space.startsWith(prefix)) continue;',
     put: 'this.#copies?.delete(space);',
+  },
+  {
+    name: 'closed-conflicts-not-counted',
+    what: 'the conflicts of a space are not listed until it has been opened',
+    breaks: 'every tab lists the unfinished work in the store',
+    file: `${features}/stored-spaces/unfinished.ts`,
+    find: 'conflicts.set(space, stored.conflicts);',
+    put: 'conflicts.set(space, 0);',
+  },
+  {
+    name: 'tab-counts-only-its-spaces',
+    what: 'a tab counts only the unsynced updates of the spaces that it has open',
+    breaks: 'every tab counts the unsynced updates in the store',
+    among: ['rights from rows', 'several spaces'],
+    file: `${features}/tabs/tab-host.ts`,
+    find: 'Math.max(unsynced, this.#toldUnsynced)',
+    put: 'unsynced',
+  },
+  {
+    name: 'discarded-work-returns',
+    what: 'discarded updates get new ids instead of being deleted',
+    breaks: 'discarded work is never sent',
+    among: ['rights from rows', 'several spaces'],
+    file: `${features}/stored-spaces/discard.ts`,
+    find: 'settler.forget(entries);',
+    put: '',
   },
 ];
 

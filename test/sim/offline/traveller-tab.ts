@@ -4,7 +4,7 @@ import type { MemoryTab, MemoryTabs } from '../../../packages/sdk/src/drivers/te
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { Downloader } from '../../../packages/sdk/src/features/offline/downloader.js';
 import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
-import { tendStoredSpaces } from '../../../packages/sdk/src/features/stored-spaces/stored-spaces.js';
+import { discard, tendStoredSpaces } from '../../../packages/sdk/src/features/stored-spaces/stored-spaces.js';
 import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type app } from '../clients/app.js';
@@ -14,12 +14,14 @@ import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import type { OfflineChecks } from './checks.js';
+import type { WorkChecks } from './work-checks.js';
 
 export interface TravellerParts {
   readonly setting: Setting;
   readonly disk: ProfileDisk;
   readonly tabs: MemoryTabs;
   readonly checks: OfflineChecks;
+  readonly work: WorkChecks;
 }
 
 interface Running {
@@ -39,6 +41,7 @@ export class TravellerTab {
   #driver: MemoryTab | undefined;
   #running: Running | undefined;
   #lastAt = 0;
+  #isHealed = false;
 
   constructor(name: string, parts: TravellerParts) {
     const { world, seeds, swarm } = parts.setting;
@@ -51,6 +54,10 @@ export class TravellerTab {
 
   get isRunning(): boolean {
     return this.#running !== undefined && !this.process.isPaused;
+  }
+
+  get isSaved(): boolean {
+    return this.isRunning && this.#running?.host.unshared.unsaved === 0;
   }
 
   get keepsAll(): boolean {
@@ -97,6 +104,7 @@ export class TravellerTab {
   }
 
   heal(): void {
+    this.#isHealed = true;
     this.process.resume();
     this.start();
     this.setOnline(true);
@@ -117,14 +125,29 @@ export class TravellerTab {
   act(): void {
     if (this.#running === undefined || !this.isRunning) return;
     const { host, downloader } = this.#running;
-    const { setting: { world }, checks } = this.#parts;
+    const { setting: { world, orders }, checks, work } = this.#parts;
     const random = this.#random;
     const space = random.pick(this.#spaces);
-    const act = random.pick(['wait', 'wait', 'wait', 'list', 'look', 'forget'] as const);
+    const act = random.pick(['wait', 'wait', 'wait', 'list', 'look', 'book', 'book', 'discard', 'forget'] as const);
     world.trace(`${this.process.name}: ${act} ${space}`);
     if (act === 'list') this.#keep(this.#spaces.filter(() => random.chance(0.8)));
-    else if (act === 'look') {
-      host.open(space, () => this.process.clock.after(random.exponential(300), () => host.closeSpace(space)));
+    else if (act === 'look' || act === 'book') {
+      const { clock } = this.process;
+      host.open(space, (opened) => {
+        clock.after(random.exponential(300), () => host.closeSpace(space));
+        if (!opened.ok || act === 'look' || this.#isHealed) return;
+        const id = `trip-${random.uuid()}`;
+        const receipt = opened.value.mutate('book', { id, room: 'trip', hour: random.int(0, 2), title: '', orElse: [] }, clock.now());
+        orders.get(space)?.wrote(this.process.name, receipt);
+        work.wrote({ space, id, receipt });
+      });
+    } else if (act === 'discard') {
+      const lost = host.unfinished?.find((one) => one.lost)?.space ?? space;
+      const discarded = work.discarding(lost);
+      discard(host, spaceId(lost), (result) => {
+        world.trace(`${this.process.name} discards ${lost}: ${result.ok ? 'done' : result.error.code}`);
+        if (result.ok) discarded();
+      });
     } else if (act === 'forget') {
       const ended = checks.forgetting(space);
       forget(host, space, ended);
@@ -142,11 +165,12 @@ export class TravellerTab {
   get fault(): Violation | undefined {
     const downloader = this.#running?.downloader;
     const progress = downloader?.progress;
-    const { checks } = this.#parts;
+    const { checks, work } = this.#parts;
     const isRight = (space: SpaceId): boolean =>
       !checks.mustHave(space) || downloader?.stateOf(space) === 'current';
     return progress?.current === true && [...this.#names].every(isRight)
-      ? undefined : new Violation('the progress of a download is true', this.state);
+      ? this.#running && work.faultOf(this.process.name, this.#running.host)
+      : new Violation('the progress of a download is true', this.state);
   }
 
   get state(): string {

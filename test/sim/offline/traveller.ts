@@ -1,6 +1,7 @@
 /**
- * A browser that keeps all spaces of a run offline, and hardly ever opens one. It belongs to a user
- * whose rights change. Its tabs come, crash and freeze, and its disk fills up and is deleted.
+ * A browser that keeps all spaces of a run offline, and opens one only for a moment. It belongs to
+ * a user whose rights change, and who discards work in lost spaces. Its tabs come, crash and freeze,
+ * and its disk fills up and is deleted.
  */
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { Violation } from '../checks/checkers.js';
@@ -10,6 +11,7 @@ import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { OfflineChecks } from './checks.js';
 import { TravellerTab } from './traveller-tab.js';
+import { WorkChecks } from './work-checks.js';
 
 const USER = 'client2';
 export const TRAVELLER_TABS = ['a', 'b', 'c'].map((tab) => `${USER}+trip-${tab}`);
@@ -31,6 +33,7 @@ export class Traveller implements Part {
   readonly disk: ProfileDisk;
   readonly checks: OfflineChecks;
   readonly #setting: Setting;
+  readonly #work: WorkChecks;
   readonly #random: Random;
   readonly #turmoil: Turmoil;
   readonly #tabs: readonly TravellerTab[];
@@ -43,7 +46,8 @@ export class Traveller implements Part {
     const faults = { ...programs.disk, broken: random.pick([0, 0.02]) };
     const disk = this.disk = new ProfileDisk('trip', world, { random: random.fork('disk'), faults });
     const checks = this.checks = new OfflineChecks(setting, USER, disk);
-    const parts = { setting, disk, checks, tabs: new MemoryTabs() };
+    const work = this.#work = new WorkChecks(setting, USER, disk);
+    const parts = { setting, disk, checks, work, tabs: new MemoryTabs() };
     this.#tabs = TRAVELLER_TABS.slice(0, random.int(1, 3)).map((name) => new TravellerTab(name, parts));
   }
 
@@ -94,18 +98,20 @@ export class Traveller implements Part {
   }
 
   get isSettled(): boolean {
-    return this.#tabs.every(({ isRunning }) => isRunning);
+    return this.#tabs.every(({ isSaved }) => isSaved) && this.#work.isSettled;
   }
 
   /** Some rights are still missing. */
   lastActs(): void {
     this.#awaitCurrent();
     this.#reconnect();
+    this.#work.excuseCommitted();
   }
 
   /** All rights have returned. */
   check(): void {
     this.#awaitCurrent();
+    this.#work.checkDiscarded();
   }
 
   get state(): string {

@@ -94,6 +94,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
   endTurn(): void {
     if (this.#queue.length + this.#running.size === 0) return;
     const host = this.#host;
+    this.#checkRoom();
     const obstacle = this.#obstacle();
     if (obstacle !== undefined) {
       for (const job of [...this.#running]) this.#end(job, failed(obstacle));
@@ -102,7 +103,6 @@ export class Refresher<A extends AppDefinition> implements Extension {
       for (const job of [...this.#running]) this.#advance(job);
       this.#beginMore();
     }
-    this.#checkRoom();
     this.#cancelLook ??= host.config.clock.after(LOOK_MS, () => {
       this.#cancelLook = undefined;
       host.machine.endTurnSoon();
