@@ -91,7 +91,7 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
     most = Math.max(most, await heapBytes());
   }
   const seconds = (performance.now() - begunMs) / 1_000;
-  console.log(`${COUNT} spaces took ${seconds.toFixed(0)} s, with at most ${((most - before) / 1e6).toFixed(1)} MB more heap`);
+  process.stdout.write(`${COUNT} spaces took ${seconds.toFixed(0)} s, with at most ${((most - before) / 1e6).toFixed(1)} MB more heap\n`);
   expect(most - before).toBeLessThan(HEAP_BYTES_MAX);
   expect(await page.evaluate(() => [wiki.progress().available, wiki.reports])).toEqual([COUNT, []]);
 

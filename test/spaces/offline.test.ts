@@ -238,6 +238,7 @@ test('discard deletes the updates and files of a lost space, and later work else
     expect.objectContaining({ space: 'team', pending: 2, files: 1, lost: true })));
 
   await guest.replica.discard('team');
+  expect(guest.replica.unfinished?.map(({ space }) => space)).not.toContain('team');
   expect(await later.until('committed')).toMatchObject({ kind: 'applied' });
   await until(() => expect(guest.replica.unfinished).toEqual([]));
   expect(guest.replica.health).toMatchObject({ unsynced: 0, conflicts: 0, files: { unsynced: 0, hereBytes: 0 } });

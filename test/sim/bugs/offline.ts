@@ -1,4 +1,4 @@
-/** Planted bugs in the downloads of `keepOffline`, and in the work of closed spaces (../offline/). */
+/** Planted bugs in `keepOffline`, and in the work of closed spaces (../offline/). */
 import type { Feature } from '../combined.js';
 import type { ListedBug, PlantedBug } from './planted-bug.js';
 

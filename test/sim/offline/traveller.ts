@@ -1,7 +1,7 @@
 /**
  * A browser that keeps all spaces of a run offline, and opens one only for a moment. It belongs to
- * a user whose rights change, and who discards work in lost spaces. Its tabs come, crash and freeze,
- * and its disk fills up and is deleted.
+ * a user whose rights change, and who discards work in lost spaces. Its tabs come, crash and
+ * freeze, and its disk fills up and is deleted.
  */
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { Violation } from '../checks/checkers.js';

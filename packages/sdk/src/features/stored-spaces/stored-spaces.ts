@@ -3,6 +3,7 @@
  * object of this class. It does the work in the leader tab, and asks for it in the others.
  */
 import type { Done } from '../../drivers/storage/storage.js';
+import { succeeded } from '../../drivers/storage/store-queue.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { SpaceId } from '../../protocol/index.js';
@@ -23,6 +24,13 @@ export type StoreNews =
   | { readonly kind: 'watched'; readonly spaces: readonly SpaceId[] }
   /** The browser has agreed not to delete the store. */
   | { readonly kind: 'persisted' };
+
+/**
+ * `discard` waits until this tab no longer shows the work. It gives up after two seconds, because
+ * the user may have written something new.
+ */
+const UNLISTED_LOOK_MS = 20;
+const UNLISTED_LOOKS_MAX = 100;
 
 const ofHost = new WeakMap<object, unknown>();
 
@@ -127,5 +135,14 @@ export function tendStoredSpaces<A extends AppDefinition>(host: ReplicaHost<A>):
 export function discard<A extends AppDefinition>(
   host: ReplicaHost<A>, space: SpaceId, done: Done<void>,
 ): void {
-  StoredSpaces.of(host).discards.ask(space, done);
+  const whenUnlisted = (looks: number): void => {
+    const isShown = host.unfinished?.some((one) => one.space === space) === true
+      || (host.machine.space(space)?.awaitedCount ?? 0) > 0;
+    if (!isShown || looks === UNLISTED_LOOKS_MAX || host.isClosed) done(succeeded(undefined));
+    else host.config.clock.after(UNLISTED_LOOK_MS, () => whenUnlisted(looks + 1));
+  };
+  StoredSpaces.of(host).discards.ask(space, (result) => {
+    if (result.ok) whenUnlisted(0);
+    else done(result);
+  });
 }

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { promised } from '../../host/promised.js';
+import { discard } from './stored-spaces.js';
 import { id, ids, world } from './testing/world.js';
 
 const NOTHING_WAITS = { pending: 0, files: 0, stalled: undefined, lost: false };
@@ -89,7 +91,11 @@ describe('discard', () => {
       { space: 'room', conflicts: 1, pending: 2, lost: true, stalled: { code: 'access-ended' } },
     ]);
 
-    await (who === 'leader' ? first : second).discard();
+    const asker = who === 'leader' ? first : second;
+    const discarding = promised<void>((done) => discard(asker.host, id('room'), done))
+      .then(() => [asker.host.unfinished, asker.host.machine.space(id('room'))?.pending()]);
+    await pass(1_500);
+    expect(await discarding).toEqual([[], []]);
     expect(await disk()).not.toContain('draft');
     await pass(3_000);
     for (const { host } of [first, second]) {

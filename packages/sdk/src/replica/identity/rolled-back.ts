@@ -72,7 +72,7 @@ export const forgottenError = (count: number): OxbowError => new OxbowError(
   `A restored server has lost ${count} of your updates that are not listed as conflicts. Check your data.`,
 );
 
-export const spaceDeletedError = (): OxbowError => new OxbowError(
+export const spaceDeletedError = (space: string): OxbowError => new OxbowError(
   'space-deleted',
-  'An operator has deleted the space. Your unsent updates are in `conflicts`.',
+  `Space '${space}' was deleted. Any unsent updates are in its \`conflicts\`.`,
 );

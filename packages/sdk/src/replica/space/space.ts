@@ -594,7 +594,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // Undo records contain deleted rows. The server rejects unsent updates.
     this.#settler.forgetUndos(deletedCsn);
     if (isSameHistory && 0 < csn && csn < deletedCsn && this.isLeaderTab) {
-      this.#report(spaceDeletedError());
+      this.#report(spaceDeletedError(this.#state.space));
     }
     const isNewHistory = history !== '' && !isSameHistory;
     this.#received(true, isNewHistory ? 'history-changed' : isCloned ? 'cloned' : undefined);

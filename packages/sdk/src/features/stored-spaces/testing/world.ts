@@ -80,7 +80,11 @@ export function world() {
           return pass();
         },
         forget: (name = 'room') => awaited(promised<void>((done) => forget(host, id(name), done))),
-        discard: (name = 'room') => awaited(promised<void>((done) => discard(host, id(name), done))),
+        discard: async (name = 'room') => {
+          const discarded = promised<void>((done) => discard(host, id(name), done));
+          await Promise.allSettled([discarded, pass(500)]);
+          return discarded;
+        },
         stored: () => awaited(promised<SpaceId[]>((done) => stored(host, done))),
         end: () => awaited(promised<void>((done) => host.close(done))),
       };
