@@ -61,6 +61,7 @@ const benches: Readonly<Record<string, Bench>> = {
   files: documented('files', measureFiles),
   mirror: documented('mirror', measureMirror),
   neighbours: documented('neighbours', measureNeighbours),
+  queries: documented('queries', measureQueries),
   access: measureAccess,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
@@ -99,7 +100,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

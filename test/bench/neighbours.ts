@@ -38,6 +38,7 @@ export async function measureNeighbours(
     'packages/server/bin/oxbow.js', 'space', ...args, '--url', nodes.http(0, ''), '--admin-token-file', token);
   const phases: Readonly<Record<string, () => Promise<unknown>>> = {
     idle: () => sleep(phaseMs),
+    cold: () => node(device, nodes.url(0), 'cold', '0'),
     import: () => space('import', file, '--space', 'large/one'),
     async export() {
       for (let n = 0; n < 3; n++) await space('export', 'large/one', '--to', join(folder, `${n}.jsonl`));
@@ -46,6 +47,11 @@ export async function measureNeighbours(
       [name, () => node(device, nodes.url(0), name, `${phaseMs}`)])),
   };
   try {
+    // After the restart, the spaces of the archive are only on disk.
+    await node(device, nodes.url(0), 'archive', '0', `${rows}`);
+    await nodes.signal(0, 'SIGTERM');
+    nodes.spawn(0);
+    await nodes.ready();
     const author = await Author.connect(nodes.url(0), QUIET);
     await waitsDuring(author, sleep(phaseMs / 3));
     const figures: Record<string, number> = {};

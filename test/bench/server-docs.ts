@@ -196,6 +196,22 @@ export const TABLES = {
     meanwhile('writes and searches long texts', 'search'),
     meanwhile('runs reports over 150,000 of those rows', 'report'),
     meanwhile('uploads files', 'upload'),
+    meanwhile('searches 200 spaces that are on disk', 'cold'),
+  ]],
+  queries: [[
+    ['a device with the open issues of three teams', 'received, kB', 'more memory, MiB'],
+    ['searches all titles for a rare word', 'device.rare_kb', 'device.rare_mib'],
+    ['searches them for the most common word', 'device.common_kb', 'device.common_mib'],
+  ], [
+    ['', 'received, kB'],
+    ['shows an old issue with five comments', 'device.issue_kb'],
+  ], [
+    ["the server's time for each space", 'query, ms', 'report, ms', 'ratio'],
+    ['the spaces are in memory', 'query.warm_ms', 'report.warm_ms', ['query.warm_ms', 'report.warm_ms']],
+    ['the server has just started', 'query.cold_ms', 'report.cold_ms', ['query.cold_ms', 'report.cold_ms']],
+  ], [
+    ["the server's time", 'with 500 live inboxes, µs', 'with none, µs', 'ratio'],
+    ['for a commit', 'commit.with_inboxes_us', 'commit.alone_us', ['commit.with_inboxes_us', 'commit.alone_us']],
   ]],
   processes: [[
     ['', 'one process', 'two processes', 'ratio'],

@@ -5,6 +5,7 @@ import { runReport, work } from '@oxbow/sdk/backend';
 import { files } from '@oxbow/sdk/files';
 import { group, type SpaceRights } from '@oxbow/sdk/group';
 import { peers } from '@oxbow/sdk/peers';
+import { openQuery } from '@oxbow/sdk/queries';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { app } from '../spaces/cards-app.js';
 import { Wires } from './wires.js';
@@ -54,6 +55,13 @@ describe('in a group', () => {
     const { names } = await bob.replica.spaces('*');
     expect(names).toContain('desk/1');
     expect(names).not.toContain('private');
+  });
+
+  it('the primary answers the named queries of a member', async () => {
+    const live = openQuery(bob.replica, 'titles', { spaces: ['desk/old', 'private'] });
+    await (await ann.replica.open('desk/old')).mutate.put({ id: 'a', title: 'Old' }).until('committed');
+    await eventually(() => live.get()).toMatchObject({ value: ['Old'], missing: ['private'], error: { code: 'forbidden' } });
+    live.close();
   });
 
   it('rows give rights', async () => {

@@ -41,6 +41,7 @@ import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
 import { Traveller, TRAVELLER_TABS } from './offline/traveller.js';
+import { Askers } from './queries/askers.js';
 import type { Step } from './regrouping.js';
 import { Devices } from './serverless/devices.js';
 import { Move } from './serverless/move.js';
@@ -81,7 +82,7 @@ export interface RunResult {
   readonly files: FileCounts | undefined;
   /** How many updates were committed from the files of nodes alone (keep/). */
   readonly keptUpdates?: number | undefined;
-  /** What people have done in a group without a server, or in a workspace. */
+  /** What people have done in a group without a server, in a workspace, or with queries. */
   readonly deeds: Deeds;
   readonly log: readonly string[];
 }
@@ -124,6 +125,7 @@ class Run {
   readonly #programs: Programs;
   readonly #browsers: Browsers;
   readonly #presences: Presences | undefined;
+  readonly #askers: Askers | undefined;
   readonly #backends: Backends | undefined;
   readonly #files: FileWorld | undefined;
   readonly #keep: KeepWorld | undefined;
@@ -167,6 +169,7 @@ class Run {
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
     this.#presences = swarm.presence && new Presences(this.#setting, () => [...this.#programs.devices, ...this.#browsers.devices]);
+    this.#askers = swarm.queries && new Askers(this.#setting, () => [...this.#programs.devices, ...this.#browsers.devices]);
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
     this.#keep = swarm.keep && new KeepWorld(this.#setting, swarm.keep);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
@@ -206,7 +209,7 @@ class Run {
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
-      deeds: this.#servers instanceof People ? this.#servers.deeds : this.#staff?.checks.counts ?? {},
+      deeds: this.#servers instanceof People ? this.#servers.deeds : { ...this.#staff?.checks.counts, ...this.#askers?.counts },
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }
@@ -219,14 +222,17 @@ class Run {
     ].map(userNamed))];
     rights.begin(users, (...change) => this.#programs.invite(...change));
     this.#presences?.begin();
+    this.#askers?.begin();
     if (this.#servers instanceof Servers) this.#keep?.begin(this.#servers.nodes);
     world.run(swarm.turmoilMs);
     this.#presences?.heal();
+    this.#askers?.heal();
     rights.freeze();
     this.#programs.gather();
     network.healAll();
     for (const part of this.#parts) part.heal();
     this.#settle();
+    this.#askers?.checkAtRest();
     this.#checkErasures();
     if (access !== undefined) {
       checkDevices(this.#setting, access, [...this.#programs.devices, ...this.#browsers.devices]);
@@ -235,6 +241,7 @@ class Run {
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
+    this.#askers?.checkAtRest();
     this.#checkPresence();
     this.#sufferOutage();
     this.#checkKeeping();

@@ -69,6 +69,8 @@ export interface Scene extends SharingScene {
    * 1: clients edit a text and watch tables (clients/typist.ts), in a world that the seed picks.
    */
   readonly text?: number;
+  /** 1: programs and tabs also ask named queries (queries/). It adds to any other scene. */
+  readonly queries?: number;
   /**
    * 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs.
    */
@@ -164,6 +166,7 @@ export interface Swarm {
   readonly backends?: BackendSwarm;
   readonly presence?: true;
   readonly text?: true;
+  readonly queries?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
@@ -478,6 +481,7 @@ function drawWithText(random: Random, scene: Scene): Swarm {
 }
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
+  if (scene.queries === 1) return { ...drawSwarm(random, { ...scene, queries: 0 }), queries: true };
   if (scene.text === 1) return drawWithText(random, scene);
   if (scene.presence === 1) return drawWithPresence(random, scene);
   if (scene.snapshots === 1) {
@@ -896,7 +900,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'queries' | 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

@@ -30,6 +30,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   backends: { backends: 1 },
   presence: { presence: 1 },
   text: { text: 1, reads: 1 },
+  queries: { combined: 1, queries: 1 },
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },

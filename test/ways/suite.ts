@@ -25,6 +25,7 @@ import { order } from './topics/order.js';
 import { past } from './topics/past.js';
 import { peers } from './topics/peers.js';
 import { presence } from './topics/presence.js';
+import { queries } from './topics/queries.js';
 import { quotas } from './topics/quotas.js';
 import { reauthorize } from './topics/reauthorize.js';
 import { reports } from './topics/reports.js';
@@ -37,7 +38,7 @@ import { ways, type Way } from './ways.js';
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  calls, bytes, damage, backups,
+  queries, calls, bytes, damage, backups,
 };
 /** These restart their nodes so often that they take as long as all others together. */
 const SLOW: readonly unknown[] = [erasure, damage, backups];
@@ -45,7 +46,7 @@ const SLOW: readonly unknown[] = [erasure, damage, backups];
  * These run the same code on every kind of server, once the request has reached the space's leader.
  * So three ways are enough: one without routing, one with partitions, and one on a database.
  */
-const ALIKE_EVERYWHERE: readonly unknown[] = [order, rules, quotas, listing, importing, jobs, changeFeed, reports, bytes];
+const ALIKE_EVERYWHERE: readonly unknown[] = [order, rules, quotas, listing, importing, jobs, changeFeed, reports, queries, bytes];
 /** A brief run has these. The other features have short tests in their own folders. */
 const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway];
 

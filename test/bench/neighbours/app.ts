@@ -1,6 +1,7 @@
 /** The app of all customers: small rows, and pages with long texts and a word index. */
 import { report } from '@oxbow/sdk/backend';
 import { defineApp, mutation, table, unchecked, words } from '@oxbow/sdk/model';
+import { query } from '@oxbow/sdk/queries';
 
 interface Item {
   readonly id: string;
@@ -15,10 +16,26 @@ export const app = defineApp({
   },
   mutations: {
     put: mutation({ args: unchecked<Item>(), apply: (tx, { id, v }) => tx.item.put({ id, v }) }),
+    archive: mutation({
+      args: unchecked<number>(),
+      apply: () => undefined,
+      server: {
+        after: (tx, rows) => {
+          const word = (): string => Math.floor(20_000 ** tx.random()).toString(36);
+          for (let n = 0; n < rows; n++) tx.page.put({ id: `${n}`, v: Array.from({ length: 40 }, word).join(' ') });
+        },
+      },
+    }),
     propose: mutation({
       args: unchecked<Item & { readonly title: string }>(),
       apply: (tx, { id, v }) => tx.page.put({ id, v }),
       server: { check: (tx, { title }) => tx.page.index('byWord').search(title).none() },
+    }),
+  },
+  queries: {
+    search: query({
+      args: unchecked<string>(),
+      run: (tx, text) => tx.page.index('byWord').search(text).limit(5).all(),
     }),
   },
   reports: {

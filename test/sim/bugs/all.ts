@@ -23,6 +23,7 @@ import { PAXOS_BUGS } from './paxos.js';
 import type { PlantedBug } from './planted-bug.js';
 import { POSTGRES_BUGS } from './postgres.js';
 import { PRESENCE_BUGS } from './presence.js';
+import { QUERY_BUGS } from './queries.js';
 import { REGROUPING_BUGS } from './regrouping.js';
 import { REPORT_BUGS } from './reports.js';
 import { SERVER_GROUP_BUGS } from './server-group.js';
@@ -40,7 +41,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
-  ...OFFLINE_BUGS,
+  ...OFFLINE_BUGS, ...QUERY_BUGS,
 ];
 
 /**

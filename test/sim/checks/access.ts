@@ -98,9 +98,13 @@ export class AccessChecks {
     return this.#excused.has(`${user} ${space}`);
   }
 
+  /** All rights that the user has had since this commit of the space was chosen. */
+  rightsSince(user: string, space: string, csn: number): readonly MemberRight[] {
+    return this.#rightsIn(user, space, this.#events.get(space)?.[csn] ?? 0, Infinity);
+  }
+
   #sent(user: string, space: string, csn = 0): void {
-    const chosen = this.#events.get(space)?.[csn] ?? 0;
-    if (this.#rightsIn(user, space, chosen, Infinity).some(mayRead)) return;
+    if (this.rightsSince(user, space, csn).some(mayRead)) return;
     throw new Violation('a link gets data only while its user has the right',
       `${user} gets csn ${csn} of ${space}`);
   }

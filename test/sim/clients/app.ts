@@ -23,6 +23,7 @@ import { append, spacesOf, type AppendArgs, type Found, type List } from '../../
 import { hasFeature, type Feature } from '../combined.js';
 import { withWorkspaces } from '../workspaces/app.js';
 import { cardMutations, cardTables } from './cards.js';
+import { QUERIES } from '../queries/app.js';
 import { undoWishOf } from './wishes.js';
 
 export interface Booking {
@@ -291,7 +292,7 @@ export interface Shown {
 }
 export const SHOWN = unchecked<Shown>();
 
-type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>> & {
+type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence' | 'queries', unknown>> & {
   readonly features?: readonly Feature[];
 };
 
@@ -309,6 +310,7 @@ export function backendAppOf(kinds: Kinds, version: Version, lacked?: string): B
 
 /** The app with all that a run of this kind needs. */
 export function appOf(kinds: Kinds, version: Version): typeof app {
+  if (kinds.queries !== undefined) return { ...appOf({ ...kinds, queries: undefined }, version), queries: QUERIES };
   const { backends, uploads, presence } = kinds;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.
   const base = backends === undefined ? plainOf(kinds, version) : backendAppOf(kinds, version) as unknown as typeof app;

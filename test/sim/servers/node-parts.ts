@@ -8,6 +8,7 @@ import type { Node, NodeParts } from '../../../packages/server/src/host/node.js'
 import type { AsApp } from '../../../packages/server/src/space/app-code.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type Version } from '../clients/app.js';
+import { checkAnswer } from '../queries/checks.js';
 import type { Setting } from '../setting.js';
 import { keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM, type Swarm } from '../swarm.js';
 import { userNamed } from '../world/network.js';
@@ -118,9 +119,8 @@ export function nodePartsOf(
 }
 
 /** Lets clients connect to the node, and checks that no link outlives its token or its right. */
-export function listen(
-  { world, swarm, network, access, files }: Setting, process: Process, node: Node<ServingEngine>,
-): void {
+export function listen(setting: Setting, process: Process, node: Node<ServingEngine>): void {
+  const { world, swarm, network, access, files } = setting;
   files()?.started(process, node);
   const tokenMs = tokenMsOf(swarm);
   const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined || swarm.slowCode !== undefined;
@@ -137,6 +137,7 @@ export function listen(
           }
           // The server would catch a violation that is thrown here.
           if (check !== undefined) world.soon(() => check(frame));
+          if (swarm.queries) world.soon(() => checkAnswer(setting, userNamed(link.client), frame));
           link.send(frame);
         },
         close: () => link.close(),

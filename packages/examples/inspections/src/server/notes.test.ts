@@ -1,4 +1,5 @@
 import { defineApp, memory, mutation, unchecked, type Space } from '@oxbow/sdk';
+import { openQuery } from '@oxbow/sdk/queries';
 import { openText, passagesOf } from '@oxbow/sdk/text';
 import { testServer } from '@oxbow/server/testing';
 import { expect, onTestFinished, test } from 'vitest';
@@ -124,4 +125,14 @@ test('a waiting note of version 1 does not overwrite a text, and its author is t
   const upgraded = await upgradedWith('', 'Wasps');
   expect([noteIn(manager), answerIn(manager).isOk]).toEqual(['Deep Rust', false]);
   expect(upgraded.conflicts.map(({ outcome, args }) => [outcome, args])).toEqual([[{ kind: 'merged' }, { ...FAULT, note: 'Wasps' }]]);
+});
+
+test('the search finds a note in a month that the device does not hold, but only for members', async () => {
+  const { server, inspector } = await start();
+  const [phone, stranger] = [await server.device('manager'), await server.device('stranger')];
+  const [found, refused] = [phone, stranger].map((device) => openQuery(device, 'findings', { spaces: [MONTH], args: { text: 'gate' } }));
+  type(inspector, 4, ' at the gate');
+  await server.settle();
+  expect(found?.get().value).toMatchObject([{ note: 'Rust at the gate', inspection: { id: 'first' } }]);
+  expect([refused?.get().error?.code, await phone.stored()]).toEqual(['forbidden', []]);
 });

@@ -28,7 +28,7 @@ export interface NamedQueryOptions<T, S, V> {
    * Combines the results of two spaces, and must change neither. Without it, lists are joined in
    * the order of the spaces.
    */
-  readonly reduce?: (a: NoInfer<V>, b: NoInfer<V>) => NoInfer<V>;
+  readonly reduce?: (a: V, b: V) => V;
   readonly server?: {
     /**
      * If this returns true, the query also answers a user who has only the right `w` to the space.

@@ -2,6 +2,7 @@
  * A server for tests, with its log and database in memory, and clients that send single messages.
  * Time passes only when the test says so.
  */
+import { kindOf } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   OxbowError, decodeEntry, decodeMessage, decodePeerMessage, encodeMessage, isPeerFrame,
@@ -259,7 +260,7 @@ export class TestServer {
         this.frames.get(link)?.push(frame);
         if (isPeerFrame(frame)) this.#heardOfPeers(link, decodePeerMessage(frame));
         else if (isOthersFrame(frame)) this.others.set(link, [...this.others.get(link) ?? [], frame]);
-        else this.heard.get(link)?.push(decodeMessage(frame));
+        else if (kindOf(frame) !== 'answer') this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),
       verify: (link, token) => this.#verifying.push(() =>
