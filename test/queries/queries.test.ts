@@ -77,10 +77,11 @@ describe('fetchQuery', () => {
     expect(await Promise.all([
       codeOf('toString', {}), codeOf('search', { args: { text: 5 } }), codeOf('ticket', { args: 'x'.repeat(20_000) }),
       codeOf('count', { spaces: 'a' }), codeOf('count', { spaces: ['a b'] }), codeOf('count', { timeoutMs: NaN }),
-      codeOf('count', { spaces: [MAY, 'other'] }), codeOf('countWithoutReduce', {}),
+      codeOf('count', { spaces: ['{desk}/*'] }), codeOf('count', { at: 'now' }), codeOf('count', { spaces: [MAY, 'other'] }), codeOf('countWithoutReduce', {}),
       ...['throws', 'promise', 'function', 'large', 'loop'].map((args) => codeOf('mistake', { args })),
     ])).toEqual([
-      'query-unknown', 'args-invalid', 'args-invalid', 'bad-argument', 'bad-space', 'bad-argument', 'forbidden',
+      'query-unknown', 'args-invalid', 'args-invalid', 'bad-argument', 'bad-space', 'bad-argument',
+      'bad-space', 'bad-moment', 'forbidden',
       'query-failed', 'query-failed', 'query-failed', 'query-failed', 'query-too-large', 'query-too-slow',
     ]);
     ann.goOffline();
@@ -156,6 +157,16 @@ describe('a live query', () => {
     expect(live.get()).toMatchObject({ value: ['m1', 'm3'], missing: [] });
     ann.goOnline();
     await shows(live, { value: ['m1', 'm2', 'm3'] });
+  });
+
+  it('shows what the user writes offline in a space that was never loaded', async () => {
+    const { ann } = await desk();
+    ann.goOffline();
+    const live = openQuery(ann, 'search', { spaces: [MAY, '{desk}/new'], args: { text: 'printer' } });
+    for (const [name, id] of [[MAY, 'm2'], ['{desk}/new', 'n1']] as const) (await ann.open(name)).mutate.put({ id, by: 'ann', title: 'printer' });
+    expect(live.get()).toMatchObject({ value: ['m2', 'n1'], missing: [MAY, '{desk}/new'], loading: false });
+    ann.goOnline();
+    await shows(live, { value: ['m1', 'm2', 'n1'], missing: [] });
   });
 
   it('follows a live list, and keeps the parts of the spaces that stay', async () => {

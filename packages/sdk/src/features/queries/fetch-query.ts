@@ -2,13 +2,13 @@
 import { mustBeList } from '../../api/arguments.js';
 import type { Replica } from '../../api/replica.js';
 import type { Waiting } from '../../host/closing.js';
-import { badSpace } from '../../host/host-errors.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { QueryArgs, QueryName, QueryValue } from '../../model/define/query.js';
 import { reduceParts } from '../../model/run/named-query.js';
-import { isSpaceId, OxbowError, type Value } from '../../protocol/index.js';
+import { OxbowError, type Value } from '../../protocol/index.js';
 import { momentOf } from '../multi-space/past.js';
 import { FetchedQuery } from './machine/fetched-query.js';
+import { spacesNamed } from './machine/space-names.js';
 import { joinPage } from './open-query.js';
 import { encodedArgs, partsOf, type WithQueryArgs } from './query-call.js';
 
@@ -58,11 +58,11 @@ export async function fetchQuery(
     throw new OxbowError('bad-argument', `Expected 0 or more as timeoutMs. Write: ${USAGE}.`);
   }
   mustBeList(options.spaces, USAGE);
-  const spaces = [...new Set(options.spaces)].map((space) => {
-    if (isSpaceId(space)) return space;
-    throw badSpace(space);
-  });
+  const spaces = spacesNamed(options.spaces);
   const args = encodedArgs(app, name, options.args);
+  if (options.at !== undefined && !(Number(options.at) >= 0)) {
+    throw new OxbowError('bad-moment', 'Give `at` a timestamp or a valid date. For the present, leave it out.');
+  }
   const at = options.at === undefined ? undefined : momentOf(options.at);
 
   const parts = await closing.race<ReadonlyMap<string, Value>>((resolve, reject) => {

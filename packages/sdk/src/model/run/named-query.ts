@@ -101,20 +101,20 @@ function done(returned: Value, what: string): Value {
 }
 
 /**
- * Combines the results of several spaces. Undefined: there are none. Errors: `query-unknown`,
- * `query-failed`.
+ * Combines the results of several spaces, without those that are undefined. Errors:
+ * `query-unknown`, `query-failed`.
  */
 export function reduceParts(app: AppDefinition, name: string, parts: readonly Value[]): Value {
   const { reduce } = queryOf(app, name);
-  if (parts.length < 2) return parts[0];
+  const found = parts.filter((part) => part !== undefined);
+  if (found.length < 2) return found[0];
   try {
-    if (reduce !== undefined) return parts.reduce((a, b) => done(reduce(a, b), 'reduce'));
-    const found = parts.filter((part) => part !== undefined);
-    if (found.length < 2) return found[0];
+    if (reduce !== undefined) return found.reduce((a, b) => done(reduce(a, b), 'reduce'));
     if (found.every((part) => Array.isArray(part))) return found.flat();
     throw new Error('Several spaces have a result that is not a list. Give the query a reduce.');
   } catch (cause) {
-    throw new OxbowError('query-failed', `The query '${name}' has failed: ${reasonOf(cause)}`, { cause });
+    const message = `The query '${name}' has failed to reduce its results: ${reasonOf(cause)}`;
+    throw new OxbowError('query-failed', message, { cause });
   }
 }
 
@@ -127,7 +127,10 @@ function failureOf(call: Named, cause: unknown): OxbowError {
   if (cause instanceof OxbowError && cause.code === 'limit-exceeded') {
     return tooLarge(call, `more than ${modelLimits.stepsMax} rows to read`);
   }
-  const message = `The query '${call.name}' has failed in '${call.space}': ${reasonOf(cause)}`;
+  const reason = cause instanceof OxbowError && cause.code === 'space-not-named'
+    ? 'A named query reads one space, so it has no tx.in(). Ask about each space, and combine the results.'
+    : reasonOf(cause);
+  const message = `The query '${call.name}' has failed in '${call.space}': ${reason}`;
   return new OxbowError('query-failed', message, { cause });
 }
 

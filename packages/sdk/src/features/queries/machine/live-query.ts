@@ -1,7 +1,7 @@
 /** A named query over a list of spaces, whose result is kept current. It combines their parts. */
 import { freezeValue, sameResult, sameValue, type AppDefinition } from '../../../model/index.js';
 import { reduceParts } from '../../../model/run/named-query.js';
-import { isSpaceId, OxbowError, type Value } from '../../../protocol/index.js';
+import { OxbowError, type Value } from '../../../protocol/index.js';
 import type { EncodedValue } from '../../../protocol/data/value.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { newListeners, type Report } from '../../../replica/primitives/listeners.js';
@@ -9,6 +9,7 @@ import type { Stall } from '../../../replica/primitives/stall.js';
 import { OpenQueries, type LiveInsides, type OpenQuery } from './open-queries.js';
 import { QueryPart, type PartOwner } from './query-part.js';
 import type { QueryTurn } from './server-line.js';
+import { spacesNamed } from './space-names.js';
 
 /** What a live query shows at one moment. */
 export interface QueryState<V> {
@@ -33,6 +34,11 @@ export interface LiveQueryCall {
   readonly report: Report;
 }
 
+interface Combined {
+  readonly value: Value;
+  readonly failure?: OxbowError;
+}
+
 const UNDER_WAY: ReadonlySet<string> = new Set(['live', 'connecting', 'resuming']);
 
 export class LiveNamedQuery implements OpenQuery, PartOwner {
@@ -48,6 +54,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   #state: QueryState<Value> | undefined;
   /** The state at the last call of the listeners. */
   #told: QueryState<Value> | undefined;
+  #combined: Combined = { value: undefined };
   #isChanged = true;
   #isReachable = true;
 
@@ -91,8 +98,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   /** Spaces that stay in the list keep their results. Errors: `bad-space`. */
   follow(names: readonly string[]): void {
     const parts = new Map<string, QueryPart>();
-    for (const name of names) {
-      if (!isSpaceId(name)) throw new OxbowError('bad-space', `'${String(name)}' is not the name of a space.`);
+    for (const name of spacesNamed(names)) {
       parts.set(name, this.parts.get(name) ?? new QueryPart(name, this));
     }
     if (sameValue([...parts.keys()], [...this.parts.keys()])) return;
@@ -169,9 +175,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     return isNews ? state : last;
   }
 
-  #combined: { readonly value: Value; readonly failure?: OxbowError } = { value: undefined };
-
-  #combine(parts: ReadonlyMap<string, Value>): { value: Value; failure?: OxbowError } {
+  #combine(parts: ReadonlyMap<string, Value>): Combined {
     try {
       const value = reduceParts(this.#call.app, this.name, [...parts.values()]);
       if (this.#queries?.machine.dev === true) freezeValue(value);

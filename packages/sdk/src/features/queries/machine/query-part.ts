@@ -25,22 +25,26 @@ export interface PartOwner {
   failed(why: Stall): void;
 }
 
+interface Result {
+  readonly value: Value;
+}
+
 /** These obstacles are part of each change of leader, link or token, and are not worth showing. */
 const ROUTINE: ReadonlySet<string> = new Set(['not-connected', 'not-leader', 'token-expired']);
 const ACCESS_ENDED = { code: 'access-ended', message: 'Your right to this result has ended.' };
 
 export class QueryPart implements PartFacts {
   readonly space: SpaceId;
-  /** Undefined: there is no result to show. */
-  result: { readonly value: Value } | undefined;
-  /** False while the result is an old one, or there is none. */
-  isCurrent = false;
   stall: Stall | undefined;
   /** True if asking again would not help. */
   isRefused = false;
   isAwaited = true;
   readonly #owner: PartOwner;
+  #result: Result | undefined;
+  #isCurrent = false;
   #device: DeviceSource | undefined;
+  /** The result on the waiting updates alone, while the rows of an open space have not arrived. */
+  #preview: { readonly device: DeviceSource; result?: Result | undefined } | undefined;
   #line: ServerLine | undefined;
   /** The newest commit that a result has included. */
   #seen = { history: '', csn: 0 };
@@ -49,6 +53,16 @@ export class QueryPart implements PartFacts {
   constructor(space: SpaceId, owner: PartOwner) {
     this.space = space;
     this.#owner = owner;
+  }
+
+  /** Undefined: there is no result to show. */
+  get result(): Result | undefined {
+    return this.#preview?.result ?? this.#result;
+  }
+
+  /** False while the result is an old or incomplete one, or there is none. */
+  get isCurrent(): boolean {
+    return this.#isCurrent && this.#preview === undefined;
   }
 
   get source(): 'device' | 'server' {
@@ -77,11 +91,10 @@ export class QueryPart implements PartFacts {
     if (this.#device === undefined && replica !== undefined && this.#mayTakeOver(replica)) {
       this.#line?.end();
       this.#line = undefined;
-      const { name, args } = this.#owner;
-      this.#device = new DeviceSource(replica, {
-        name, args: decodeQueryValue(args), space: this.space, user: machine.user,
-      });
+      this.#device = this.#newSource(replica, machine.user);
     }
+    const isUnloaded = !isHere && open?.isDetached === false;
+    this.#lookAtPreview(isUnloaded ? open.replica : undefined, machine.user);
     if (this.#device !== undefined) return this.#readDevice(this.#device);
     if (turn === undefined) return;
     const { name, args } = this.#owner;
@@ -91,14 +104,43 @@ export class QueryPart implements PartFacts {
     this.#line.look(turn);
   }
 
+  #newSource(replica: SpaceReplica, user: string | null): DeviceSource {
+    const { name, args } = this.#owner;
+    const call = { name, user, space: this.space, args: decodeQueryValue(args) };
+    return new DeviceSource(replica, call);
+  }
+
+  /** A user who begins a space offline must find what they write there. */
+  #lookAtPreview(unloaded: SpaceReplica | undefined, user: string | null): void {
+    const hasServerRows = this.#isCurrent && this.#seen.csn > 0;
+    const isUseful = unloaded !== undefined && unloaded.unsettledCount > 0 &&
+      !unloaded.insides.state.isDropped && !this.isRefused && !hasServerRows;
+    if (!isUseful || this.#preview?.device.replica !== unloaded) this.#endPreview();
+    if (!isUseful) return;
+    const preview = this.#preview ??= { device: this.#newSource(unloaded, user) };
+    const read = preview.device.read();
+    // The function may count on rows that have not arrived, so its failure says nothing yet.
+    const result = read instanceof OxbowError ? undefined : read;
+    if (Object.is(result?.value, preview.result?.value) && !result === !preview.result) return;
+    preview.result = result;
+    this.#owner.changed();
+  }
+
+  #endPreview(): void {
+    if (this.#preview === undefined) return;
+    this.#preview.device.end();
+    this.#preview = undefined;
+    this.#owner.changed();
+  }
+
   #mayTakeOver(replica: SpaceReplica): boolean {
     const { history, csn } = this.#seen;
-    if (this.result === undefined || csn === 0) return true;
+    if (this.#result === undefined || csn === 0) return true;
     const own = replica.summary();
     // After a restore the numbers say nothing. A server that answers knows the present history.
-    if (own.history !== history && own.history !== '') return !this.isCurrent;
+    if (own.history !== history && own.history !== '') return !this.#isCurrent;
     // A user who writes offline must see those writes, even on older rows.
-    return own.csn >= csn || (!this.isCurrent && replica.unsettledCount > 0);
+    return own.csn >= csn || (!this.#isCurrent && replica.unsettledCount > 0);
   }
 
   #readDevice(device: DeviceSource): void {
@@ -111,7 +153,7 @@ export class QueryPart implements PartFacts {
 
   #leaveDevice(): void {
     // The rows are dropped when the right ends, and the result goes with them.
-    if (this.#device?.replica.isLoaded === false) this.result = undefined;
+    if (this.#device?.replica.isLoaded === false) this.#result = undefined;
     this.#device?.end();
     this.#device = undefined;
     this.#wait(undefined);
@@ -136,10 +178,10 @@ export class QueryPart implements PartFacts {
 
   #show(value: Value): void {
     this.isAwaited = false;
-    const isSame = this.result !== undefined && sameResult(this.result.value, value);
-    if (isSame && this.isCurrent) return;
-    if (!isSame) this.result = { value };
-    this.#hadResult = this.isCurrent = true;
+    const isSame = this.#result !== undefined && sameResult(this.#result.value, value);
+    if (isSame && this.#isCurrent) return;
+    if (!isSame) this.#result = { value };
+    this.#hadResult = this.#isCurrent = true;
     this.isRefused = false;
     this.stall = undefined;
     this.#owner.changed();
@@ -148,8 +190,8 @@ export class QueryPart implements PartFacts {
   /** The last result stays, and so does the last refusal. */
   #wait(stall: Stall | undefined): void {
     this.isAwaited = stall?.code !== 'too-many-queries';
-    if (this.isRefused || (!this.isCurrent && stall?.code === this.stall?.code)) return;
-    this.isCurrent = false;
+    if (this.isRefused || (!this.#isCurrent && stall?.code === this.stall?.code)) return;
+    this.#isCurrent = false;
     this.stall = stall;
     this.#owner.changed();
   }
@@ -157,8 +199,8 @@ export class QueryPart implements PartFacts {
   #refuse(stall: Stall): void {
     this.isAwaited = false;
     if (this.isRefused && stall.message === this.stall?.message) return;
-    this.result = undefined;
-    this.isCurrent = false;
+    this.#result = undefined;
+    this.#isCurrent = false;
     this.isRefused = true;
     this.stall = stall;
     this.#owner.changed();
@@ -175,6 +217,7 @@ export class QueryPart implements PartFacts {
 
   /** Gives up both sources. The result stays for the next `look`. */
   rest(): void {
+    this.#endPreview();
     if (this.#device !== undefined) this.#leaveDevice();
     this.#line?.end();
     this.#line = undefined;
