@@ -21,6 +21,7 @@ import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { partsOfSearch } from './search.js';
+import { measureQueries } from './queries.js';
 import { documented } from './server-docs.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';

@@ -93,7 +93,6 @@ export const app = defineApp({
   reports: {
     money: report({ map: (tx, _args, emit) => emit('euros', eurosIn(tx)), reduce: (a, b) => a + b }),
   },
-  queries: { titles: query({ run: (tx) => tx.card.all().map(({ title }) => title) }) },
   access: {
     from: (space) => space.split('/')[0] ?? space,
     right: (tx, user) => (['r', 'w', 'rw'] as const).find((one) => one === tx.card.get(user)?.title),

@@ -106,7 +106,7 @@ function done(returned: Value, what: string): Value {
  */
 export function reduceParts(app: AppDefinition, name: string, parts: readonly Value[]): Value {
   const { reduce } = queryOf(app, name);
-  const found = parts.filter((part) => part !== undefined);
+  const found: readonly Value[] = parts.filter((part) => part !== undefined);
   if (found.length < 2) return found[0];
   try {
     if (reduce !== undefined) return found.reduce((a, b) => done(reduce(a, b), 'reduce'));
