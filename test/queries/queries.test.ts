@@ -5,7 +5,7 @@ import { server } from '@oxbow/sdk/node';
 import { fetchQuery, openQuery, query, type OpenedQuery } from '@oxbow/sdk/queries';
 import { testServer, type TestServerOptions } from '@oxbow/server/testing';
 import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
-import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { MemoryTabs, type MemoryTab } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { createLogger } from '../../packages/server/src/drivers/process/log.js';
 import { app, tables, type Ticket } from './desk-app.js';
 
@@ -40,6 +40,9 @@ function historyOf<V>(live: OpenedQuery<V>): (V | undefined)[] {
   live.subscribe(() => live.get().value === values.at(-1) || values.push(live.get().value));
   return values;
 }
+
+const openTab = (url: string, storage: ReturnType<typeof memory>, driver: MemoryTab): Promise<Replica<typeof app>> =>
+  openReplica({ app, storage, user: 'ann', onReport: () => undefined, sync: [server(url, { token: 'user:ann' }), tabs({ driver })] });
 
 describe('fetchQuery', () => {
   it('combines the committed rows of spaces that it does not open', async () => {
@@ -209,12 +212,24 @@ describe('a live query', () => {
     await shows(openQuery(ann, 'ticket', { spaces: months, args: 'long' }), { missing: [] });
   });
 
+  it('of a tab that has crashed leaves its share of the link to the others', async () => {
+    const { site } = await desk();
+    const [browser, storage] = [new MemoryTabs(), memory()];
+    const [first, second] = [browser.tab(systemClock.soon), browser.tab(systemClock.soon)];
+    const [leading, other] = [await openTab(site.url, storage, first), await openTab(site.url, storage, second)];
+    await shows(openQuery(other, 'count', { spaces: Array.from({ length: 1_024 }, (_, at) => `other/${at}`) }), { loading: false });
+    const late = openQuery(leading, 'count', { spaces });
+    await shows(late, { error: failing('too-many-queries') });
+    second.die();
+    await shows(late, { value: 2 });
+    await Promise.all([other.close(), leading.close()]);
+  });
+
   it('works in a tab that does not lead, also after the leader has gone', async () => {
     const { site, put } = await desk();
     const [browser, storage] = [new MemoryTabs(), memory()];
     const tab = async (): Promise<Replica<typeof app>> => {
-      const sync = [server(site.url, { token: 'user:ann' }), tabs({ driver: browser.tab(systemClock.soon) })];
-      const replica = await openReplica({ app, storage, sync, user: 'ann' });
+      const replica = await openTab(site.url, storage, browser.tab(systemClock.soon));
       onTestFinished(() => replica.close());
       return replica;
     };
@@ -247,6 +262,18 @@ describe('the rights of a query', () => {
     await give('ann', 'r');
     await shows(live, { value: 3, error: undefined });
     expect(values).toEqual([1, undefined, 3]);
+  });
+
+  it('that a token has lost while the device was away also end the part of an open space', async () => {
+    let rights: Record<string, 'r'> = { [MAY]: 'r' };
+    const { ann } = await desk({ rights: () => rights });
+    await (await ann.open(MAY)).read(() => undefined);
+    const live = openQuery(ann, 'count', { spaces: [MAY] });
+    await shows(live, { value: 1 });
+    ann.goOffline();
+    rights = { [JUNE]: 'r' };
+    ann.goOnline();
+    await shows(live, { value: undefined, missing: [MAY], error: failing('access-ended') });
   });
 
   it('follow a new token', async () => {
@@ -296,6 +323,12 @@ it('a page that is one version behind gets the answers of the newer app', async 
   const ann = await site.device('ann', { app, onReport: () => undefined });
   await shows(openQuery(ann, 'count', { spaces: [MAY] }), { value: 'newer' });
   await shows(openQuery(ann, 'mine', { spaces: [MAY] }), { loading: false, error: failing('query-unknown') });
+});
+
+it('a page that is newer than the server is told so', async () => {
+  const ann = await (await desk()).site.device('ann', { app: { ...app, version: 2 }, onReport: () => undefined });
+  await shows(openQuery(ann, 'count', { spaces }), { loading: false, error: failing('app-newer') });
+  await expect(fetchQuery(ann, 'count', { spaces, timeoutMs: 50 })).rejects.toThrow('app-newer');
 });
 
 it('a server without queries is called outdated', async () => {

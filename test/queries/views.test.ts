@@ -43,6 +43,7 @@ it('useQuery follows its arguments and spaces, shows open spaces at once, and cl
   expect(await show('may')).toEqual(['…', 'may']);
   expect((await show('may', ['may'])).every((text) => text === 'may')).toBe(true);
   expect(await show('x'.repeat(21))).toEqual(['args-invalid']);
+  expect(await show('may', ['bad name'])).toEqual(['bad-space']);
   await show('june');
   expect(inspect(ann).queries()).toHaveLength(1);
   await page.unmount();
@@ -59,6 +60,25 @@ it('useQuery shows the value from the server until all spaces have answered', as
   await settled(() => site.settle());
   await page.unmount();
   expect([...new Set(seen)]).toEqual([7, 2]);
+});
+
+it('useQuery does not replace the value from the server by older rows, nor show it for other arguments', async () => {
+  const { site, ann, bob } = await desk();
+  await ann.open('may');
+  await site.settle();
+  ann.goOffline();
+  (await bob.open('may')).mutate.put({ id: 'new', by: 'bob', title: 'printer' });
+  await site.settle();
+  const { seen, element } = probe(({ text }: { text: string }) =>
+    useQuery(ann, 'search', { spaces: ['may'], args: { text }, server: ['may', 'new'] }).value?.join());
+  const page = newPage();
+  await page.show(element({ text: 'printer' }));
+  await settled(() => ann.goOnline());
+  await settled(() => site.settle());
+  expect([...new Set(seen.splice(0))]).toEqual(['may,new']);
+  await page.show(element({ text: 'may' }));
+  await page.unmount();
+  expect([...new Set(seen)]).toEqual(['may']);
 });
 
 it('the inspector shows the source of each part, also while no space is open', async () => {

@@ -4,6 +4,7 @@ import { mustBeList } from '../api/arguments.js';
 import { INSIDES } from '../api/insides.js';
 import type { Replica } from '../api/replica.js';
 import { LiveNamedQuery, type QueryState } from '../features/queries/machine/live-query.js';
+import { spacesNamed } from '../features/queries/machine/space-names.js';
 import {
   followList, isLive, joinPage, type OpenQueryOptions,
 } from '../features/queries/open-query.js';
@@ -25,9 +26,11 @@ export interface UseQueryOptions<V> extends OpenQueryOptions {
 
 type Spaces = OpenQueryOptions['spaces'];
 
-/** `spaces` is undefined if there is no query that could follow them. */
+/** Without a query, a store has only `get` and `subscribe`. */
 interface QueryStore extends Store<QueryState<Value> | undefined> {
   readonly follow?: (spaces: Spaces) => () => void;
+  /** True until the state first shows as much as the value from the server. */
+  readonly isEarly?: (state: QueryState<Value>) => boolean;
 }
 
 const NO_QUERY: QueryStore = { get: () => undefined, subscribe: NEVER };
@@ -35,8 +38,8 @@ const NO_PARTS: ReadonlyMap<string, Value> = new Map();
 
 /**
  * `openQuery` for a component, which does not suspend for the answers. `spaces` and `args` may be
- * new objects in each render. Invalid arguments, such as a text that is too long, do not throw:
- * they are in `error`. Errors: `query-unknown`, `bad-space`, `bad-argument`.
+ * new objects in each render. Invalid arguments and names of spaces do not throw: they are in
+ * `error`. Errors: `query-unknown`, `bad-argument`.
  *
  * @example
  * const { value = [], loading } = useQuery(replica, 'search', { spaces: months, args: { text } });
@@ -51,38 +54,57 @@ export function useQuery(
 ): QueryState<Value> {
   const opened = useOpened(replica);
   const { json, meta } = encodeValue(args);
-  const list = useMemo(() => spaces, [isLive(spaces) ? spaces : JSON.stringify(spaces)]);
+  const call = `${name} ${json} ${meta}`;
+  const { list, badName } = useMemo(
+    () => checked(spaces), [isLive(spaces) ? spaces : JSON.stringify(spaces)]);
+  // The page keeps passing the server's value when the user types other arguments.
+  const serverText = useMemo(() => encodeValue(server).json, [server]);
+  const isServed = useMemo(() => call, [serverText]) === call && server !== undefined;
   const store = useMemo(
-    () => (opened === undefined ? NO_QUERY : storeFor(opened, name, args, list)),
-    [opened, name, json, meta]);
+    () => (opened === undefined ? NO_QUERY : storeFor(opened, { name, args, list, isServed })),
+    [opened, call]);
   useLayoutEffect(() => store.follow?.(list), [store, list]);
   const state = useSyncExternalStore(store.subscribe, store.get, NO_QUERY.get);
   return useMemo(() => {
-    if (state === undefined) return { ...allMissing(list), value: server };
-    // Half of the spaces would show less than the server has rendered.
-    const isEarly = server !== undefined && !answered.has(store) && state.missing.length > 0 &&
-      (state.loading || (state.parts.size === 0 && state.error === undefined));
-    if (isEarly) return { ...state, value: server };
-    answered.add(store);
-    return state;
-  }, [state, store, list, server]);
+    if (badName !== undefined) return refusedWith(badName, spaces);
+    if (state === undefined) return { ...allMissing(list), value: isServed ? server : undefined };
+    return isServed && store.isEarly?.(state) === true ? { ...state, value: server } : state;
+  }, [state, store, list, isServed, serverText]);
 }
 
-/** The stores that have replaced the value from the server. */
-const answered = new WeakSet<QueryStore>();
+/** Names often come from the address of the page, so a bad one must not throw. */
+function checked(spaces: Spaces): { readonly list: Spaces; readonly badName?: OxbowError } {
+  const names = namesOf(spaces);
+  try {
+    spacesNamed(names);
+    return { list: spaces };
+  } catch (badName) {
+    if (!(badName instanceof OxbowError)) throw badName;
+    return { list: [], badName };
+  }
+}
+
+interface Call {
+  readonly name: string;
+  readonly args: Value;
+  readonly list: Spaces;
+  /** True if the page shows a value from the server at first. */
+  readonly isServed: boolean;
+}
 
 /** The query runs only while React is subscribed, so a render that is thrown away costs nothing. */
 function storeFor(
-  replica: Replica<AppDefinition>, name: string, args: Value, spaces: Spaces,
+  replica: Replica<AppDefinition>, { name, args, list: spaces, isServed }: Call,
 ): QueryStore {
   const parts = replica[INSIDES];
   const { app, report } = parts;
   let query: LiveNamedQuery;
   try {
-    query = new LiveNamedQuery({ app, name, report, args: encodedArgs(app, name, args) });
+    const call = { app, name, report, args: encodedArgs(app, name, args) };
+    query = new LiveNamedQuery({ ...call, startsAtServer: isServed });
   } catch (error) {
     if (!(error instanceof OxbowError) || error.code !== 'args-invalid') throw error;
-    const state = { ...allMissing(spaces), loading: false, error, stalled: () => error };
+    const state = refusedWith(error, spaces);
     return { get: () => state, subscribe: NEVER };
   }
   query.follow(namesOf(spaces));
@@ -97,6 +119,8 @@ function storeFor(
       };
     },
     follow: (list) => unlessClosed(() => followList(query, list, report), NEVER),
+    isEarly: ({ missing, loading, parts: { size }, error }) => (query.startsAtServer &&=
+      missing.length > 0 && (loading || (size === 0 && error === undefined))),
   };
 }
 
@@ -105,6 +129,9 @@ function namesOf(spaces: Spaces): readonly string[] {
   mustBeList(names, "useQuery(replica, name, { spaces: ['a', 'b'], args })");
   return names;
 }
+
+const refusedWith = (error: OxbowError, spaces: Spaces): QueryState<Value> =>
+  ({ ...allMissing(spaces), loading: false, error, stalled: () => error });
 
 function allMissing(spaces: Spaces): QueryState<Value> {
   const missing = [...new Set(namesOf(spaces))];

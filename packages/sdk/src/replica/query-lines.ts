@@ -10,7 +10,7 @@ const QUERY: QuestionKind<QueryAnswer> = {
   isCounted: true,
 };
 
-const NOT_CONNECTED = {
+export const NOT_CONNECTED = {
   code: 'not-connected', message: 'There is no connection to a server.', isPassing: true,
 };
 const OUTDATED = {

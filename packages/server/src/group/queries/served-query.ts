@@ -19,7 +19,7 @@ import {
 } from '@oxbow/sdk/internal';
 import type { Observed, Reader } from '@oxbow/sdk/model';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { answerQuery, queryForbidden, queryOf } from '@oxbow/sdk/several-spaces';
+import { answerQuery, queryForbidden, queryNames, queryOf } from '@oxbow/sdk/several-spaces';
 import type { Claims } from '../../clients/outputs.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
 import type { SpaceActor } from '../../space/actor.js';
@@ -113,10 +113,10 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
   start(): void {
     const { app } = this.#queries.parts.node.config;
     this.#queries.all.add(this);
-    try {
-      queryOf(app, this.question.name);
-    } catch (error) {
-      return this.fail(refusalOf(error));
+    const { name } = this.question;
+    if (!queryNames(app).includes(name)) {
+      const message = `The server's app has no query '${name}'. Install the present app on the server, or reload this page.`;
+      return this.fail({ code: 'query-unknown', message });
     }
     this.resume();
     this.#weigh(0);

@@ -32,6 +32,11 @@ export interface LiveQueryCall {
   readonly name: string;
   readonly args: EncodedValue;
   readonly report: Report;
+  /**
+   * True if the page shows a value that it got from the server in another way. The rows of an open
+   * space may be older than that, so they count only once they have reached the first answer.
+   */
+  readonly startsAtServer?: boolean;
 }
 
 interface Combined {
@@ -44,6 +49,7 @@ const UNDER_WAY: ReadonlySet<string> = new Set(['live', 'connecting', 'resuming'
 export class LiveNamedQuery implements OpenQuery, PartOwner {
   readonly name: string;
   readonly args: EncodedValue;
+  startsAtServer: boolean;
   /** In the order of the list. */
   parts: ReadonlyMap<string, QueryPart> = new Map();
   dueMs = Infinity;
@@ -62,6 +68,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     this.#call = call;
     this.name = call.name;
     this.args = call.args;
+    this.startsAtServer = call.startsAtServer === true;
   }
 
   get live(): LiveInsides {

@@ -4,9 +4,10 @@
  */
 import type { Value } from '../../../protocol/index.js';
 import type { EncodedValue } from '../../../protocol/data/value.js';
-import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
+import type { Companion, Extension, ReplicaMachine } from '../../../replica/machine.js';
 import { Backoff } from '../../../replica/primitives/backoff.js';
-import type { Stall } from '../../../replica/primitives/stall.js';
+import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { QueryTurn } from './server-line.js';
 
 export interface OpenQuery {
@@ -65,6 +66,14 @@ export class OpenQueries implements Extension {
     return () => void this.all.delete(query);
   }
 
+  /** True if the server has said that the user may not read this open space. Its rows may stay. */
+  isBarred({ space, right, forbidden }: OpenSpace): boolean {
+    if (right.value !== undefined) return false;
+    const { machine } = this;
+    const tabs = machine.extensions.find((one): one is Companion => 'stallOf' in one);
+    return lacksRight(tabs?.stallOf(space) ?? machine.spaceRefusal(space) ?? forbidden);
+  }
+
   newBackoff(): Backoff {
     return new Backoff(PAUSES, this.machine.sessions.config.random);
   }
@@ -79,8 +88,13 @@ export class OpenQueries implements Extension {
     if (this.all.size === 0) return;
     const { machine } = this;
     // The link to the leader tab stays when that tab finds another server, so that counts, too.
-    const isLive = machine.links.some(({ state }) => state === 'live');
-    const turn = { machine, links: isLive ? [...machine.syncLinks.keys()].join() : '' };
+    const { links } = machine;
+    const isLive = links.some(({ state }) => state === 'live');
+    const { code, reason = '' } = links.find((link) => !isLive && link.code !== undefined) ?? {};
+    const turn = {
+      machine, links: isLive ? [...machine.syncLinks.keys()].join() : '',
+      refusal: code === undefined ? undefined : { code, message: reason },
+    };
     for (const query of [...this.all]) if (this.all.has(query)) query.endTurn(turn);
   }
 }

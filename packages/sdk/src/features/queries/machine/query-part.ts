@@ -19,6 +19,8 @@ import { ServerLine, type QueryTurn } from './server-line.js';
 export interface PartOwner {
   readonly name: string;
   readonly args: EncodedValue;
+  /** See `LiveQueryCall`. */
+  readonly startsAtServer: boolean;
   /** Something that the app can see has changed. */
   changed(): void;
   /** The query has a mistake, which the app's developer should hear of. */
@@ -80,8 +82,9 @@ export class QueryPart implements PartFacts {
   /** Chooses the source. Only at the end of a turn, when `turn` is given, is the server asked. */
   look(queries: OpenQueries, turn?: QueryTurn): void {
     const { machine } = queries;
-    const open = machine.spaces.get(this.space);
-    const isHere = open !== undefined && !open.isDetached &&
+    const known = machine.spaces.get(this.space);
+    const open = known?.isDetached === false && !queries.isBarred(known) ? known : undefined;
+    const isHere = open !== undefined &&
       (open.replica.isLoaded || machine.sessions.all.length === 0);
     const replica = isHere ? open.replica : undefined;
     const device = this.#device;
@@ -93,8 +96,7 @@ export class QueryPart implements PartFacts {
       this.#line = undefined;
       this.#device = this.#newSource(replica, machine.user);
     }
-    const isUnloaded = !isHere && open?.isDetached === false;
-    this.#lookAtPreview(isUnloaded ? open.replica : undefined, machine.user);
+    this.#lookAtPreview(isHere ? undefined : open?.replica, machine.user);
     if (this.#device !== undefined) return this.#readDevice(this.#device);
     if (turn === undefined) return;
     const { name, args } = this.#owner;
@@ -135,6 +137,7 @@ export class QueryPart implements PartFacts {
 
   #mayTakeOver(replica: SpaceReplica): boolean {
     const { history, csn } = this.#seen;
+    if (this.#owner.startsAtServer && !this.#hadResult) return replica.unsettledCount > 0;
     if (this.#result === undefined || csn === 0) return true;
     const own = replica.summary();
     // After a restore the numbers say nothing. A server that answers knows the present history.

@@ -2,6 +2,7 @@
 import type { QueryAnswer, QueryQuestion } from '../../../protocol/wire/queries.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { Backoff } from '../../../replica/primitives/backoff.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
 import { askQuery } from '../../../replica/query-lines.js';
 
 /** What a turn of the replica tells its queries. */
@@ -9,7 +10,12 @@ export interface QueryTurn {
   readonly machine: ReplicaMachine;
   /** Names the live links. It is empty without any. */
   readonly links: string;
+  /** Set if there is none because a server refuses this replica, for its token or its version. */
+  readonly refusal: Stall | undefined;
 }
+
+/** Other rows may make a query fast again. But each attempt blocks the server, so it is rare. */
+const TOO_SLOW_PAUSE_MS = 30_000;
 
 export class ServerLine {
   /** When `look` will ask again. Infinity: it waits for an answer, or for another link. */
@@ -28,19 +34,21 @@ export class ServerLine {
   }
 
   /** Call this at the end of each turn. */
-  look({ machine, links }: QueryTurn): void {
-    if (this.#stop !== undefined || (links === this.#links && machine.now < this.dueMs)) return;
-    this.#links = links;
+  look({ machine, links, refusal }: QueryTurn): void {
+    const way = refusal?.code ?? links;
+    if (this.#stop !== undefined || (way === this.#links && machine.now < this.dueMs)) return;
+    this.#links = way;
     this.dueMs = Infinity;
     const answered = (answer: QueryAnswer): void => {
       if (answer.ends === true) this.#stop = undefined;
       if (!('code' in answer)) this.#backoff.succeeded();
       else if (answer.isPassing === true && links !== '') {
         this.dueMs = machine.now + this.#backoff.nextMs();
-      }
+      } else if (answer.code === 'query-too-slow') this.dueMs = machine.now + TOO_SLOW_PAUSE_MS;
       this.#answered(answer);
     };
-    const asked = askQuery(machine, this.#question, answered);
+    const asked = refusal === undefined
+      ? askQuery(machine, this.#question, answered) : { ...refusal, isPassing: true };
     if (typeof asked === 'function') this.#stop = asked;
     else answered({ ...asked, ends: true });
   }

@@ -20,7 +20,7 @@ import {
 import { isReportTask } from '../../../protocol/wire/report-task.js';
 import type { UnfinishedSpace } from '../../../replica/health.js';
 import { askForNames } from '../../../replica/list-questions.js';
-import { askQuery } from '../../../replica/query-lines.js';
+import { askQuery, NOT_CONNECTED } from '../../../replica/query-lines.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -74,8 +74,8 @@ export class ServedTab<A extends AppDefinition> {
   readonly #config: ServedConfig<A>;
   /** The other tab's watches of heads, by its ids, with their last questions. */
   readonly #watches = new Map<number, readonly [WatchLine, HeadsQuestion]>();
-  /** The other tab's named queries, by its ids. Each function ends one. */
-  readonly #queries = new Map<number, () => void>();
+  /** The other tab's named queries, by its ids. */
+  readonly #queries = new Map<number, { readonly space: SpaceId; readonly stop: () => void }>();
   readonly #told = new Map<SpaceId, Told>();
   /** The latest text of messages that are sent only when they change. */
   readonly #said = new Map<string, string>();
@@ -123,7 +123,15 @@ export class ServedTab<A extends AppDefinition> {
   gone(): void {
     for (const stop of this.reads.keys()) stop();
     for (const [line, question] of this.#watches.values()) line.end(question);
-    for (const stop of this.#queries.values()) stop();
+    this.endQueries();
+  }
+
+  /** Frees their share of the link. If the tab is still there, it asks again. */
+  endQueries(): void {
+    for (const [id, { space, stop }] of [...this.#queries]) {
+      stop();
+      this.#answer(id, space, { ...NOT_CONNECTED, ends: true });
+    }
   }
 
   /**
@@ -160,21 +168,23 @@ export class ServedTab<A extends AppDefinition> {
   }
 
   #query(id: number, question: QueryQuestion): void {
-    const { machine } = this.#config;
-    const answered = (answer: QueryAnswer): void => {
-      if (answer.ends === true) this.#queries.delete(id);
-      const frame = encodeAnswer(id, question.space, answer);
-      this.peer?.window.onSent(frame.length, machine.now);
-      this.#send(frame);
-    };
     if (this.#queries.has(id)) return;
-    const asked = askQuery(machine, question, answered);
-    if (typeof asked === 'function') this.#queries.set(id, asked);
-    else answered({ ...asked, ends: true });
+    const { space } = question;
+    const { machine } = this.#config;
+    const asked = askQuery(machine, question, (answer) => this.#answer(id, space, answer));
+    if (typeof asked === 'function') this.#queries.set(id, { space, stop: asked });
+    else this.#answer(id, space, { ...asked, ends: true });
+  }
+
+  #answer(id: number, space: SpaceId, answer: QueryAnswer): void {
+    if (answer.ends === true) this.#queries.delete(id);
+    const frame = encodeAnswer(id, space, answer);
+    this.peer?.window.onSent(frame.length, this.#config.machine.now);
+    this.#send(frame);
   }
 
   #unquery(id: number): void {
-    this.#queries.get(id)?.();
+    this.#queries.get(id)?.stop();
     this.#queries.delete(id);
   }
 

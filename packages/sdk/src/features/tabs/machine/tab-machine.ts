@@ -216,6 +216,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     this.#machine.turn(now, () => {
       const served = this.#served.get(link);
       if (served !== undefined) served.goneUntilMs = now + tabTickMs;
+      served?.endQueries();
     });
   }
 
