@@ -2,12 +2,12 @@
  * A server in a process of its own, so that its time and memory do not count. See own-server.ts.
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { createServer, silentLogger } from '@oxbow/server';
+import { createServer, silentLogger, type ServerOptions } from '@oxbow/server';
 
 const [, , module = '', data = ''] = process.argv;
-const { app } = await import(module) as { app: AppDefinition };
+const { app, options } = await import(module) as { app: AppDefinition; options?: Partial<ServerOptions> };
 const node = createServer({
-  app, data, port: 0, auth: { devAuth: true }, dev: false, logger: silentLogger,
+  app, data, port: 0, auth: { devAuth: true }, dev: false, logger: silentLogger, ...options,
 });
 process.send?.((await node.listen()).url);
 process.once('disconnect', () => void node.close());

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { measureAccess } from './access.js';
 import { partsOfBackends } from './backends.js';
 import { measureBytes } from './bytes.js';
+import { measureCalls } from './calls.js';
 import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
@@ -64,6 +65,7 @@ const benches: Readonly<Record<string, Bench>> = {
   neighbours: documented('neighbours', measureNeighbours),
   queries: documented('queries', measureQueries),
   access: measureAccess,
+  calls: measureCalls,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
   transfers: measureTransfers,

@@ -13,7 +13,7 @@ export interface OwnServer {
   readonly folder: string;
 }
 
-/** `module` exports the app as `app`. */
+/** `module` exports the app as `app`, and perhaps more `options` for the server. */
 export async function withServer<R>(module: URL, measure: (server: OwnServer) => Promise<R>): Promise<R> {
   mkdirSync(scratch, { recursive: true });
   const folder = mkdtempSync(join(scratch, 'server-'));

@@ -54,6 +54,9 @@ describe('a bad request', () => {
     ['a key in the body', { body: '{"space":"notes","args":{"value":1},"key":"k"}' }, 400, 'bad-request'],
     ['no space', { body: '{"args":{"value":1}}' }, 400, 'bad-request'],
     ['a space with a blank', { body: '{"space":"a b","args":{"value":1}}' }, 400, 'bad-request'],
+    ['a pattern as its space', { body: '{"space":"s*","args":{"value":1}}' }, 400, 'bad-request'],
+    ['a number that would be rounded', { body: withValue('["\\"", 9007199254740993]') }, 400, 'bad-request'],
+    ['a number beyond all others', { body: withValue('1e999') }, 400, 'bad-request'],
     ['a later version', { body: '{"space":"notes","args":{"value":1},"version":3}' }, 400, 'bad-request'],
     ['a field __proto__', { body: withValue('{"__proto__":{"admin":true}}') }, 400, 'bad-request'],
     ['100 levels', { body: withValue('['.repeat(100) + ']'.repeat(100)) }, 400, 'bad-request'],
@@ -74,6 +77,10 @@ describe('a bad request', () => {
     ['a mutation as a query', { path: 'query/note' }, 404, 'query-unknown'],
     ['a query without a description', { path: 'query/secret' }, 404, 'query-unknown'],
     ['a query without spaces', { path: 'query/total', body: '{}' }, 400, 'bad-request'],
+    ['a list that was encoded twice', { path: 'query/total', body: JSON.stringify({ spaces: '["a"]' }) }, 400, 'bad-request'],
+    ['a key in a header of MCP', { path: 'mcp', headers: { 'idempotency-key': 'k' } }, 400, 'bad-request'],
+    ['a star within a name', { path: 'query/total', body: '{"spaces":["a/*/b"]}' }, 400, 'bad-request'],
+    ['a moment in the future', { path: 'query/total', body: '{"spaces":["a"],"at":8000000000000}' }, 400, 'bad-request'],
     ['a moment as text', { path: 'query/total', body: '{"spaces":["a"],"at":"5"}' }, 400, 'bad-request'],
     ['a moment on a server without a past', { path: 'query/total', body: '{"spaces":["a"],"at":5}' }, 400, 'history-off'],
     ['a query against its schema', { path: 'query/low', body: '{"spaces":["a"],"args":{}}' }, 400, 'args-invalid'],
@@ -161,6 +168,7 @@ it('a server behind a body parser says what is wrong, and does not wait for the 
 it.each([
   ['unchecked()', unchecked<string>()], ['a map', z.map(z.string(), z.string())],
   ['a set', z.object({ tags: z.set(z.string()) })], ['a bigint', z.array(z.bigint().optional())],
+  ['a class', z.instanceof(URL)],
 ])('a server does not start with calls if an offered mutation takes %s', (_, args) => {
   const odd = mutation({ description: 'Odd.', args: args as z.ZodType, apply: () => undefined });
   const options = { app: defineApp({ name: 'odd', version: 1, tables: {}, mutations: { odd } }), data: 'unused', auth: { devAuth: true } } as const;

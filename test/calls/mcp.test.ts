@@ -72,6 +72,15 @@ it('a tool shares its keys with the route, and reports what the model can correc
   expect(await shop.nailsIn(space)).toBe(1);
 });
 
+it('a tool of a later version requires that version, so an old description is not misread', async () => {
+  const client = await agent();
+  const { tools } = await client.listTools();
+  expect(tools.find(({ name }) => name === 'note')?.inputSchema.required).toContain('version');
+  const note = (more: object) => client.callTool({ name: 'note', arguments: { space: 'notes', args: { value: 1 }, ...more } });
+  expect(await note({})).toMatchObject({ isError: true, structuredContent: { code: 'bad-request' } });
+  expect(await note({ version: 2, key: null })).toMatchObject({ structuredContent: { rows: [{ row: { value: 1 } }] } });
+});
+
 it('an agent finds and changes only the spaces of its token', async () => {
   const [own, other] = [await shop.withNails(1), await shop.withNails(1)];
   const client = await agent(await tokenOf('bob', { [own]: 'rw' }));

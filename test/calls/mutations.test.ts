@@ -1,7 +1,8 @@
 /** Mutations over HTTP, on one server. test/ways has the other kinds of servers. */
-import { server } from '@oxbow/sdk/node';
+import { defineApp, mutation, server, table } from '@oxbow/sdk/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { overheard } from '../ways/site.js';
+import { z } from 'zod';
+import { overheard } from '../spaces/overheard.js';
 import { Shop, tokenOf } from './shop.js';
 
 const shop = new Shop();
@@ -49,6 +50,15 @@ describe('a call', () => {
       .toEqual({ status: 409, body: { outcome: { kind: 'rejected', code: 'too-few', detail: { stock: 1 } } } });
   });
 
+  it('names the field `args` if the arguments are wrong as a whole', async () => {
+    expect((await shop.call(ann, 'pick', { space: 'notes', args: '{}' })).body['message']).toMatch(/`args`.*expected object/);
+  });
+
+  it('takes large numbers that JavaScript can keep, and digits in texts', async () => {
+    const value = [2 ** 53, 2 ** 64, 1e300, 0.1234567890123456, 'id "9007199254740993"'];
+    expect((await shop.call(ann, 'note', { space: 'numbers', args: { value } })).body).toMatchObject({ rows: [{ row: { value } }] });
+  });
+
   it('runs the upgrade for an older version, and tells the id of a new row', async () => {
     const { body } = await shop.call(ann, 'note', { space: 'notes', args: 'old', version: 1 });
     const rows = await (await (await shop.device(ann)).open('notes')).read((tx) => tx.note.all());
@@ -61,12 +71,12 @@ describe('a call', () => {
     const [date, printed] = [new Date(text), '2030-01-31T09:00:00.000Z'];
     const plan = (at: unknown) => ({
       printed, step: { due: null, steps: [{ due: at, steps: [] }] }, byName: { a: at, b: 'soon' }, pair: [text, at],
-      entries: [{ kind: 'text', at: text }, { kind: 'date', at }],
+      entries: [{ kind: 'text', at: text }, { kind: 'date', at }], dayOrMoment: ['2030-01-31', at],
     });
     const { body } = await shop.call(ann, 'plan', { space: 'plans', args: plan(text) });
     const stored = await (await (await shop.device(ann)).open('plans')).read((tx) => tx.note.get('plan')?.value);
     expect(stored).toEqual(plan(date));
-    expect(body['types']).toHaveLength(4);
+    expect(body['types']).toHaveLength(5);
     expect(body['types']).toContainEqual([['rows', 0, 'row', 'value', 'pair', 1], 'Date']);
     for (const due of ['2030-02-30T09:00:00Z', '2030-01-31T09:00:00']) {
       expect(await shop.call(ann, 'plan', { space: 'plans', args: { step: { due, steps: [] } } }))
@@ -83,6 +93,15 @@ describe('a call', () => {
     await pick(space, 1);
     const writers = [...(await framesOf(shop, space)).matchAll(/"replica":"([^"]+)","seq":\d+\},"lamport":\d+,"user":"ann"/g)];
     expect([writers.length, new Set(writers.map(([, id]) => id)).size]).toEqual([112, 1]);
+  });
+
+  it('leaves its link to others when it is over', async () => {
+    const own = await ownShop({ limits: { linksMax: 5 } });
+    const space = await own.withNails(20);
+    for (let i = 0; i < 12; i++) {
+      expect((await own.call(await tokenOf(`visitor-${i}`), 'pick', { space, args: { id: 'nail', count: 1 } })).status).toBe(200);
+    }
+    expect(await own.nailsIn(space)).toBe(8);
   });
 
   it('reaches more spaces than a link can have open', async () => {
@@ -151,6 +170,7 @@ describe('an idempotency key', () => {
     const statuses: number[] = [];
     for (const key of ['a', 'b', 'c', 'd']) statuses.push((await note(key)).status);
     expect([statuses[0], statuses.at(-1)]).toEqual([200, 429]);
+    expect((await note('e')).body['message']).toContain('was not executed');
     expect(await note('k')).toEqual({ status: 200, body: { outcome: { kind: 'applied' }, timestamp, repeated: true } });
   });
 
@@ -167,6 +187,33 @@ describe('an idempotency key', () => {
       expect(after[i]?.body['repeated'] === true).toBe(answer.status === 200);
     }
     expect(await own.nailsIn(space)).toBe(60);
+  });
+});
+
+describe('after a new version of the app, an old call', () => {
+  const Old = z.object({ due: z.date(), printed: z.string() });
+  const tables = { note: table<{ id: string; value: unknown }>()({ key: 'id' }) };
+  const appOf = (version: number, options: object) => defineApp({
+    name: 'shop', version, tables,
+    mutations: { remind: mutation({ description: 'Reminds.', args: z.unknown(), apply: (tx, value) => tx.note.put({ id: 'a', value }), ...options }) },
+  });
+  const next = {
+    version: 2, args: z.object({ dueMs: z.number(), printed: z.date() }),
+    upgrade: { 1: ({ due, printed }: z.infer<typeof Old>) => ({ dueMs: due.getTime(), printed: new Date(printed.slice(0, 10)) }) },
+  };
+  const body = { space: 'a', args: { due: '1970-01-01T00:00:01Z', printed: '2030-01-31T09:00:00Z' } };
+
+  it('has the dates of its own schema, is refused without that, and still learns of its key', async () => {
+    const own = await ownShop({ app: appOf(1, { args: Old }) });
+    await own.call(ann, 'remind', body, 'k');
+    await own.restart({ app: appOf(2, next) });
+    const old = { ...body, version: 1 };
+    expect(await own.call(ann, 'remind', old, 'new'))
+      .toMatchObject({ status: 400, body: { code: 'mutation-outdated', message: expect.stringContaining('olderArgs') as string } });
+    for (const repeat of [old, body]) expect((await own.call(ann, 'remind', repeat, 'k')).body).toMatchObject({ repeated: true });
+    await own.restart({ app: appOf(2, { ...next, olderArgs: { 1: Old } }) });
+    expect((await own.call(ann, 'remind', old, 'new')).body)
+      .toMatchObject({ rows: [{ row: { value: { dueMs: 1_000, printed: '2030-01-31T00:00:00.000Z' } } }] });
   });
 });
 

@@ -1,8 +1,12 @@
 /** The OpenAPI document, checked against its specification and by a client that is made from it. */
 import { join } from 'node:path';
 import { createClient } from '@hey-api/openapi-ts';
+import { defineApp, mutation } from '@oxbow/sdk/model';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { z } from 'zod';
+import { offersOf } from '../../packages/server/src/calls/offers.js';
+import { openApiOf } from '../../packages/server/src/calls/openapi.js';
 import { Shop, tokenOf } from './shop.js';
 
 const shop = new Shop();
@@ -30,6 +34,24 @@ it('the document has the offered mutations with their versions, and no others', 
   expect(paths).not.toHaveProperty(['/sync/call/hidden']);
   expect(paths['/sync/call/note']).toHaveProperty(
     ['post', 'requestBody', 'content', 'application/json', 'schema', 'properties', 'version', 'default'], 2);
+});
+
+it('a schema that the app has named is one component, and arguments that may be missing are optional', async () => {
+  const Address = z.object({ since: z.instanceof(Date) }).meta({ id: 'Address' });
+  const taking = (args: z.ZodType) => mutation({ description: 'Takes it.', args, apply: () => undefined });
+  const mutations = { a: taking(Address), b: taking(z.object({ to: Address }).optional()), c: taking(z.string().meta({ id: 'Problem' })) };
+  const app = defineApp({ name: 'post', version: 1, tables: {}, mutations });
+  const own = openApiOf(app, offersOf(app));
+  expect(await new Validator().validate(structuredClone(own))).toEqual({ valid: true });
+  expect(own['components']).toMatchObject({
+    schemas: {
+      Address: { properties: { since: { format: 'date-time' } } }, Problem: { type: 'object' },
+      aArgs: { type: 'object' }, bArgs: { properties: { to: { $ref: '#/components/schemas/Address' } } },
+    },
+  });
+  const required = (name: string) => ['paths', `/sync/call/${name}`, 'post', 'requestBody', 'content', 'application/json', 'schema', 'required'];
+  expect(own).toHaveProperty(required('a'), ['space', 'args']);
+  expect(own).toHaveProperty(required('b'), ['space']);
 });
 
 type Operation = (options: object) => Promise<{ readonly data?: unknown; readonly error?: unknown }>;

@@ -28,7 +28,8 @@ describe('a query over HTTP', () => {
     await shop.call(ann, 'invite', { space: 'some/c', args: { id: 'bob', right: 'r' } });
     const bob = await tokenOf('bob', { 'some/a': 'r', 'some/*': 'ask' });
     expect((await ask('total', { spaces: 'some/*' }, bob)).body).toEqual({ value: 5 });
-    for (const spaces of [['some/a', 'some/b'], 'some/b', ['other']]) {
+    expect((await ask('total', { spaces: ['some/c', 'none/*', 'some/*'] }, bob)).body).toEqual({ value: 5 });
+    for (const spaces of [['some/a', 'some/b'], ['other']]) {
       expect(await ask('total', { spaces }, bob)).toMatchObject({ status: 403, body: { code: 'forbidden' } });
     }
     expect((await ask('total', { spaces: 'none/*' }, bob)).body).toMatchObject({ value: null });
@@ -62,6 +63,10 @@ describe('httpQuery', () => {
     expect(await httpQuery(app, 'low', { ...options(), args: { below: 5, dueBy: due } })).toEqual([{ id: 'nail', stock: 1, due }]);
     expect(await httpQuery(app, 'low', { ...options(), args: { below: 5, dueBy: new Date(0) } })).toEqual([]);
     expect(await httpQuery(app, 'total', { ...options(), spaces: [] })).toBeUndefined();
+  });
+
+  it('also takes the address to which replicas connect', async () => {
+    expect(await httpQuery(app, 'total', { ...options(), origin: `${shop.http.replace('http:', 'ws:')}/sync`, spaces: ['empty'] })).toBe(0);
   });
 
   it('rejects with the code of the route, or says that there is no such route', async () => {

@@ -19,6 +19,7 @@ const Plan = z.object({
     z.object({ kind: z.literal('text'), at: z.string() }), z.object({ kind: z.literal('date'), at: z.date() }),
   ])).optional(),
   byName: z.record(z.string(), z.union([z.date(), z.string()])).optional(),
+  dayOrMoment: z.array(z.union([z.iso.date(), z.date()])).optional(),
   pair: z.tuple([z.string(), z.date()]).optional(),
 });
 

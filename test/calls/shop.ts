@@ -35,7 +35,7 @@ export class Shop {
   server: OxbowServer;
   /** The origin of the server. */
   http = '';
-  readonly #options: Partial<ServerOptions>;
+  #options: Partial<ServerOptions>;
   readonly #devices: Replica<typeof app>[] = [];
   #spaces = 0;
 
@@ -55,8 +55,9 @@ export class Shop {
     return this;
   }
 
-  async restart(): Promise<void> {
+  async restart(options: Partial<ServerOptions> = {}): Promise<void> {
     await this.server.close();
+    this.#options = { ...this.#options, ...options };
     this.server = this.#newServer();
     await this.start();
   }

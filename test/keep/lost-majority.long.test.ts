@@ -10,7 +10,7 @@ import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.j
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
-import { overheard } from '../ways/site.js';
+import { overheard } from '../spaces/overheard.js';
 import { app } from './tally-app.js';
 
 const WAIT = { timeout: 120_000, interval: 100 };

@@ -41,6 +41,7 @@
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world healing (six such programs whose links fall silent, see healing.ts),
+ * --world calls (combined, with calls over HTTP; --calls 1 adds them to any scene with servers),
  * --world combined (--combined 1), --world postgres (--postgres 1), --world regrouping
  * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1),
  * --world queries (combined, with named queries; --queries 1 adds them to any scene),
@@ -62,13 +63,13 @@ import type { Scene } from './swarm.js';
 import { WORLDS } from './worlds.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
-  '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
+  '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
-  ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
+  ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
   ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1],
@@ -104,6 +105,7 @@ function parsed() {
         combined: { type: 'string' },
         regrouping: { type: 'string' },
         backends: { type: 'string' },
+        calls: { type: 'string' },
         presence: { type: 'string' },
         text: { type: 'string' },
         queries: { type: 'string' },

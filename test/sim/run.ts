@@ -15,6 +15,7 @@
  */
 import { Backends } from './backends/backends.js';
 import { spacesOf } from './backends/draw.js';
+import { Callers } from './calls/callers.js';
 import { AccessChecks } from './checks/access.js';
 import { Authors } from './checks/authors.js';
 import {
@@ -131,6 +132,7 @@ class Run {
   readonly #keep: KeepWorld | undefined;
   readonly #staff: Staff | undefined;
   readonly #traveller: Traveller | undefined;
+  readonly #callers: Callers | undefined;
   readonly #parts: readonly Part[];
   readonly #coverage = emptyCoverage();
 
@@ -157,7 +159,7 @@ class Run {
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
       authors: new Authors(world, truths), access, files: () => this.#files, keepOf: (server) => this.#keep?.partOf(server),
-      serverless: () => this.#devices,
+      serverless: () => this.#devices, serverStarted: (server, node) => this.#callers?.started(server, node),
       rights: new Rights({
         world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
@@ -173,6 +175,7 @@ class Run {
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
     this.#keep = swarm.keep && new KeepWorld(this.#setting, swarm.keep);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
+    this.#callers = swarm.calls && new Callers(this.#setting);
     this.#staff = hasStaff ? new Staff(this.#setting) : undefined;
     this.#traveller = hasFeature(swarm, 'offline spaces') ? new Traveller(this.#setting) : undefined;
     const clients = (): readonly string[] => [
@@ -182,7 +185,7 @@ class Run {
     this.#servers = this.#people() ?? (swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients));
-    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff, this.#traveller]
+    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff, this.#traveller, this.#callers]
       .filter((part) => part !== undefined);
   }
 
@@ -209,7 +212,7 @@ class Run {
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
-      deeds: this.#servers instanceof People ? this.#servers.deeds : { ...this.#staff?.checks.counts, ...this.#askers?.counts },
+      deeds: this.#servers instanceof People ? this.#servers.deeds : { ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts },
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }

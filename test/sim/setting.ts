@@ -58,6 +58,8 @@ export interface Setting {
   readonly files: () => ServerFiles | undefined;
   /** What a server needs to keep updates (keep/keep-world.ts). Default: it keeps none. */
   readonly keepOf?: (server: Process) => NodeParts['keep'];
+  /** Called whenever a server has started. */
+  readonly serverStarted?: (server: Process, node: Node<ServingEngine>) => void;
   /** Undefined: the run has servers from its start. */
   readonly serverless: () => Devices | undefined;
 }

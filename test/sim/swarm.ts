@@ -29,6 +29,8 @@ import type { Random } from './world/random.js';
 
 /** What the caller fixes for a run. The random seed decides everything else. */
 export interface Scene extends SharingScene {
+  /** 1: programs also call over HTTP (calls/). It adds to any other scene with servers. */
+  readonly calls?: number;
   /** 1: the servers have no disks, and use the PostgreSQL engine (database.ts). */
   readonly postgres?: number;
   /** How many servers there are, 1 to 5. On a database there may be more. */
@@ -170,6 +172,7 @@ export interface Swarm {
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
+  readonly calls?: true;
   /** Missing: the run has servers from its start. */
   readonly serverless?: Serverless;
   readonly outage: Outage | undefined;
@@ -483,6 +486,7 @@ function drawWithText(random: Random, scene: Scene): Swarm {
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   if (scene.queries === 1) return { ...drawSwarm(random, { ...scene, queries: 0 }), queries: true };
   if (scene.text === 1) return drawWithText(random, scene);
+  if (scene.calls === 1) return { ...drawSwarm(random, { ...scene, calls: 0 }), calls: true };
   if (scene.presence === 1) return drawWithPresence(random, scene);
   if (scene.snapshots === 1) {
     const faults = { ...scene.faults, mesh: { ...scene.faults?.mesh, snapshotEveryMs: 400 } };
@@ -900,7 +904,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'queries' | 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

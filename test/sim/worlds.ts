@@ -34,5 +34,6 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },
+  calls: { combined: 1, calls: 1 },
   serverless: { serverless: 1, reads: 1 },
 };

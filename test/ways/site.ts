@@ -20,6 +20,7 @@ import { bundledApp } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
 import { evenlyShared } from '../postgres/tables.js';
 import { app } from '../spaces/cards-app.js';
+import { overheard } from '../spaces/overheard.js';
 import type { Way } from './ways.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -218,18 +219,6 @@ export class Site {
 
 const tokenOf = (user: string, claims: Record<string, unknown>): Promise<string> => new SignJWT(claims)
   .setProtectedHeader({ alg: 'HS256' }).setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
-
-export const overheard = (transport: Transport, onFrame: (frame: string) => void): Transport => ({
-  ...transport,
-  connect: (events, address) => transport.connect({
-    opened: (link) => events.opened(link),
-    closed: (reason) => events.closed(reason),
-    received: (frame) => {
-      onFrame(frame);
-      events.received(frame);
-    },
-  }, address),
-});
 
 /** Waits for the commits. Returns the code of each rejection, and the kind of other outcomes. */
 export const endsOf = (receipts: readonly Receipt[]): Promise<string[]> =>

@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { BACKEND_BUGS } from './backends.js';
+import { CALL_BUGS } from './calls.js';
 import { CLOSING_BUGS } from './closing.js';
 import { COMBINED_BUGS } from './combined.js';
 import { AUTHOR_ORDER_BUGS } from './author-order.js';
@@ -41,7 +42,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
-  ...OFFLINE_BUGS, ...QUERY_BUGS,
+  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS,
 ];
 
 /**

@@ -313,6 +313,8 @@ export class Truth {
     if (table !== TRANSACTED_TABLE || row === null) return;
     // The key consists of the day and the id of the call.
     const [, id = ''] = String(keyValue(key)).split('/');
+    // calls/callers.ts checks the keys of calls, which may be used again after a deletion.
+    if (id.startsWith('.call.')) return;
     must(!this.#workDone.has(id), 'the work of an id is done once', () => id);
     this.#workDone.add(id);
   }

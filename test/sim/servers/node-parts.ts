@@ -125,6 +125,7 @@ export function listen(setting: Setting, process: Process, node: Node<ServingEng
   const tokenMs = tokenMsOf(swarm);
   const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined || swarm.slowCode !== undefined;
   const lateMs = TOKEN_LATE_MS[mayPause ? 'paused' : 'running'];
+  setting.serverStarted?.(process, node);
   network.listen(process, {
     accept: (link) => {
       const since = world.now;

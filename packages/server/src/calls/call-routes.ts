@@ -89,6 +89,7 @@ export class CallRoutes {
   #handlerOf(head: RequestHead): Handler | Problem {
     const { path, idempotencyKey, mcpVersion } = head;
     if (path === MCP_PATH) {
+      if (idempotencyKey !== undefined) return KEY_IN_HEADER;
       return (body, respond) => this.#mcp.answer(head, body, mcpVersion, respond);
     }
     const [, route, name = ''] = NAMED_PATH.exec(path) ?? [];
@@ -114,14 +115,33 @@ export class CallRoutes {
 function parse(text: string): { readonly json: unknown } | Problem {
   if (isTooDeep(text)) return badRequest(`The body is nested too deeply. Values may have ${limits.valueDepthMax} levels.`);
   try {
-    return { json: JSON.parse(text) };
+    const json: unknown = JSON.parse(text);
+    const rounded = roundedNumberIn(text);
+    if (rounded === undefined) return { json };
+    return badRequest(`The number ${rounded.slice(0, 40)} is too large for JavaScript, which would round it. Send it as a string.`);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return badRequest(`The body is not valid JSON: ${error.message}`);
   }
 }
 
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** Other languages have integers of 64 bits, and a rounded id would name another row. */
+function roundedNumberIn(json: string): string | undefined {
+  if (!/\d{16}|[eE]\+?\d{3}/.test(json)) return undefined;
+  for (const [token] of json.matchAll(STRING_OR_NUMBER)) {
+    if (token.startsWith('"')) continue;
+    const number = Number(token);
+    if (!Number.isFinite(number)) return token;
+    const isLong = /^-?\d{16,}$/.test(token) && String(number) !== token;
+    if (isLong && BigInt(number) !== BigInt(token)) return token;
+  }
+  return undefined;
+}
+
 const JSON_TYPE = /^application\/json\s*(;\s*charset="?utf-?8"?\s*)?;?$/i;
+const KEY_IN_HEADER = badRequest('A tool takes its idempotency key as the argument `key`, not as a header.');
 const NOT_JSON: Problem = {
   code: 'content-type-unsupported', message: 'Send JSON in UTF-8, with the header Content-Type: application/json.',
 };

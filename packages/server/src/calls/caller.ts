@@ -42,6 +42,8 @@ export interface CallerParts {
     now(): number;
     after(delayMs: number, task: () => void): () => void;
   };
+  /** See `NodeLimits`. Links that are kept for later requests take only a small share of it. */
+  readonly linksMax: number;
   readonly newId: () => ReplicaId;
   readonly connect: (address: string | undefined, events: ConnectionEvents) => Connection;
 }
@@ -69,6 +71,7 @@ const LASTING = new Set([
 export class Caller {
   readonly #parts: CallerParts;
   readonly #writers: Writers;
+  /** The links that take requests. The one that was used last comes last. */
   readonly #byToken = new Map<string | undefined, TokenLink>();
   /** The oldest link of a user comes first. */
   readonly #byUser = new Map<string | null, Set<CallLink>>();
@@ -198,10 +201,18 @@ export class Caller {
 
   #linkOf(who: Credentials): CallLink {
     const known = this.#byToken.get(who.token);
+    this.#byToken.delete(who.token);
     if (known?.link.isServing === true && this.#parts.clock.now() < known.expiresAtMs) {
+      this.#byToken.set(who.token, known);
       return known.link;
     }
     known?.link.retire();
+    const [oldest] = this.#byToken;
+    const keptMax = this.#parts.linksMax * callLimits.linksShare;
+    if (oldest !== undefined && this.#byToken.size >= keptMax) {
+      this.#byToken.delete(oldest[0]);
+      oldest[1].link.retire();
+    }
     return this.#connect(who);
   }
 

@@ -9,42 +9,76 @@ import { asType } from '@oxbow/sdk/internal';
 import { isObject, type JsonObject } from './reply.js';
 
 const DATE = { type: 'string', format: 'date-time', $comment: 'Date' } as const;
-/** Kinds of Zod's schemas that no JSON value can satisfy. */
-const NOT_JSON = new Set(['bigint', 'map', 'set', 'symbol', 'nan', 'file', 'function', 'promise']);
+/** Kinds of schemas in Zod and Valibot that no JSON value can satisfy. */
+const NOT_JSON = new Set(['bigint', 'map', 'set', 'symbol', 'nan', 'file', 'blob', 'function', 'promise']);
 
 interface ZodPart {
-  readonly zodSchema: { readonly _zod: { readonly def: { readonly type: string } } };
+  readonly zodSchema: {
+    readonly _zod: {
+      readonly def: { readonly type: string };
+      /** `Class` is set by `z.instanceof`. */
+      readonly bag: { readonly Class?: unknown };
+    };
+  };
   readonly jsonSchema: object;
+  readonly path: readonly unknown[];
 }
 
-/** What each library must be told, because it refuses to describe a date by itself. */
+type ArkPart = Readonly<Record<'base' | 'domain' | 'proto', object>>;
+
+function refuse(what: unknown, path: readonly unknown[] = []): never {
+  const fields = path.filter((_, at) => path[at - 1] === 'properties').join('.');
+  throw new Error(`JSON has no ${typeof what === 'function' ? what.name : String(what)}${fields && `, as in '${fields}'`}`);
+}
+
+/**
+ * What each library must be told: to describe dates, to refuse other types that JSON lacks, and to
+ * leave out checks that it cannot describe. The schema itself still makes those.
+ */
 const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
   zod: {
     unrepresentable: 'any',
-    override: ({ zodSchema: { _zod: { def: { type } } }, jsonSchema }: ZodPart): void => {
-      if (NOT_JSON.has(type)) throw new Error(`JSON has no ${type}`);
-      if (type === 'date') Object.assign(jsonSchema, DATE);
+    override: ({ zodSchema, jsonSchema, path }: ZodPart): void => {
+      const { def: { type }, bag } = zodSchema._zod;
+      if (type === 'date' || bag.Class === Date) Object.assign(jsonSchema, DATE);
+      else if (NOT_JSON.has(type) || bag.Class !== undefined) refuse(bag.Class ?? type, path);
     },
   },
-  arktype: { fallback: { date: ({ base }: { readonly base: object }) => ({ ...base, ...DATE }) } },
+  arktype: {
+    fallback: {
+      date: ({ base }: ArkPart) => ({ ...base, ...DATE }),
+      domain: ({ domain }: ArkPart) => refuse(domain),
+      proto: ({ proto }: ArkPart) => refuse(proto),
+    },
+  },
   valibot: {
-    overrideSchema: ({ valibotSchema }: { readonly valibotSchema: { readonly type: string } }) =>
-      (valibotSchema.type === 'date' ? { ...DATE } : undefined),
+    errorMode: 'ignore',
+    overrideSchema: ({ valibotSchema: { type } }: { readonly valibotSchema: { type: string } }) => {
+      if (NOT_JSON.has(type)) refuse(type);
+      return type === 'date' ? { ...DATE } : undefined;
+    },
   },
 };
 
 export interface DescribedSchema {
   readonly '~standard': {
     readonly vendor: string;
+    readonly validate: (value: unknown) => object;
     readonly jsonSchema?: { readonly input: (options: object) => JsonObject };
   };
 }
 
 /** Throws if the schema cannot be described. */
 export function jsonSchemaOf({ '~standard': standard }: DescribedSchema): JsonObject {
-  if (standard.jsonSchema === undefined) throw new Error('it has no `~standard.jsonSchema`');
+  if (standard.jsonSchema === undefined) {
+    throw new Error('it has no `~standard.jsonSchema`. Use `zod` instead of `zod/mini`, or `toStandardJsonSchema` for Valibot');
+  }
   const libraryOptions = LIBRARY_OPTIONS[standard.vendor];
-  return standard.jsonSchema.input({ target: 'draft-2020-12', libraryOptions });
+  const schema = standard.jsonSchema.input({ target: 'draft-2020-12', libraryOptions });
+  // Some clients send an argument as text if its schema is only a reference.
+  const { $ref, ...rest } = schema;
+  const target = typeof $ref === 'string' ? own(schema['$defs'], definitionIn($ref)) : undefined;
+  return isObject(target) ? { ...target, ...rest } : schema;
 }
 
 // A schema as a part of another document.
@@ -56,16 +90,17 @@ const NAMED = new Set(['properties', 'patternProperties', 'dependentSchemas']);
 
 /**
  * Returns the schema under `name`, and beside it the definitions that it refers to. A reference
- * starts at the root of its document, so all of them are rewritten to start with `place`.
+ * starts at the root of its document, so all of them are rewritten to start with `place`. The
+ * definitions in `shared` keep their names.
  */
 export function definitionsOf(
-  schema: JsonObject, name: string, place: string,
+  schema: JsonObject, name: string, place: string, shared: ReadonlySet<string> = new Set(),
 ): Readonly<Record<string, JsonObject>> {
   const { $schema: _dialect, $id: _id, $defs = {}, ...root } = schema;
   const defs = Object.entries(isObject($defs) ? $defs : {});
   // OpenAPI allows only these characters in a name. The number keeps similar names apart.
   const names = new Map(defs.map(([def], at) =>
-    [def, `${name}.${at}.${def.replace(/[^\w-]/g, '_')}`]));
+    [def, shared.has(def) ? def : `${name}.${at}.${def.replace(/[^\w-]/g, '_')}`]));
   const moved = (part: unknown): unknown => {
     if (Array.isArray(part)) return part.map(moved);
     if (!isObject(part)) return part;
@@ -79,6 +114,29 @@ export function definitionsOf(
   return Object.fromEntries(all.map(([key, part]) => [key, moved(part)]));
 }
 
+/**
+ * The definitions that the app has named, and that mean the same in all these schemas. A generated
+ * client then has one type for each of them.
+ */
+export function sharedDefinitions(
+  schemas: readonly JsonObject[], taken: readonly string[],
+): Set<string> {
+  const texts = schemas.flatMap(({ $defs }) => Object.entries(isObject($defs) ? $defs : {}))
+    .map(([def, part]) => [def, JSON.stringify(part)] as const);
+  const last = new Map(texts);
+  const shared = new Set([...last.keys()]
+    .filter((def) => /^[A-Za-z][\w-]*$/.test(def) && !taken.includes(def)));
+  const dependsOnOthers = (text: string): boolean => [...text.matchAll(/"\$ref":"(.*?)"/g)]
+    .some(([, reference = '']) => !shared.has(definitionIn(reference)));
+  for (let before = Infinity; shared.size < before;) {
+    before = shared.size;
+    for (const [def, text] of texts) {
+      if (text !== last.get(def) || dependsOnOthers(text)) shared.delete(def);
+    }
+  }
+  return shared;
+}
+
 const definitionIn = (reference: string): string =>
   reference.replace(/^#\/\$defs\//, '').replaceAll('~1', '/').replaceAll('~0', '~');
 
@@ -89,6 +147,10 @@ const mapValues = (object: JsonObject, map: (value: unknown, key: string) => unk
 
 export const hasDates = (schema: JsonObject): boolean =>
   JSON.stringify(schema).includes(`"$comment":"${DATE.$comment}"`);
+
+/** True if some text in the JSON could stand for a date. */
+export const hasDateText = (json: unknown): boolean => (typeof json === 'object' && json !== null
+  ? Object.values(json).some(hasDateText) : asType(json, 'Date').length > 0);
 
 /** Returns the arguments with their dates, and the paths of texts that should have been dates. */
 export function withDates(
@@ -112,6 +174,8 @@ export function withDates(
 }
 
 const isDate = ({ $comment }: JsonObject): boolean => $comment === DATE.$comment;
+const isOtherText = ({ format, pattern, maxLength }: JsonObject): boolean =>
+  format !== DATE.format && (format ?? pattern ?? maxLength) !== undefined;
 const listIn = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const own = (object: unknown, key: string): unknown =>
   (isObject(object) && Object.hasOwn(object, key) ? object[key] : undefined);
@@ -135,10 +199,10 @@ function schemasFor(
   const target = typeof $ref === 'string' && (own(root['$defs'], definitionIn($ref)) ?? root);
   const branches = listIn(anyOf ?? oneOf).map(expand);
   const fitting = branches.filter((branch) => branch.every((part) => fits(value, part)));
-  // A text that is no date belongs to another branch, if there is one.
-  const isBadDate = (branch: readonly JsonObject[]): boolean =>
-    branch.some(isDate) && asType(value, 'Date').length === 0;
-  const branch = fitting.find((one) => !isBadDate(one)) ?? fitting[0];
+  // A date goes to its branch rather than to a text of some other form, and any other text to a
+  // branch that is no date. The app's own patterns are not run here, outside the watchdog.
+  const isUnlikely = fitting.length > 1 && asType(value, 'Date').length > 0 ? isOtherText : isDate;
+  const branch = fitting.find((one) => !one.some(isUnlikely)) ?? fitting[0];
   if (branches.length > 0 && branch === undefined) return [NOTHING];
   return [schema, ...expand(target), ...listIn(allOf).flatMap(expand), ...branch ?? []];
 }

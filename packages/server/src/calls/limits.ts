@@ -16,6 +16,8 @@ export const callLimits = {
   requestsPerUserMax: 64,
   /** A link takes new requests for this long. The next link checks the token again. */
   linkMs: 60_000,
+  /** The share of a node's links that may be kept for later requests. Devices need the rest. */
+  linksShare: 0.05,
   /** A backend may sign a new token for each request, and each token has its own link. */
   linksPerUserMax: 8,
   /** How many spaces a link keeps open for later calls. */
@@ -25,6 +27,8 @@ export const callLimits = {
   /** The spaces of one query (`too-many-spaces`), and how many of them are asked at a time. */
   querySpacesMax: 1_024,
   querySpacesAtOnce: 16,
+  /** The patterns among them (`too-many-spaces`). Each costs a search. */
+  queryPatternsMax: 16,
   /** The results of all spaces of one query together (`query-too-large`). */
   queryCharsMax: 8 * MI,
 } as const;

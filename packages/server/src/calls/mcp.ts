@@ -120,9 +120,7 @@ export class Mcp {
     const offer = typeof name === 'string' ? this.#offers.get(name) : undefined;
     if (offer === undefined) return done(error(RPC_ERRORS.params, 'There is no tool of this name.'));
     if (offer.kind === 'query') return this.#operations.query(who, offer, given, respond);
-    const { key, ...body } = given;
-    // Some models fill every optional field, with null.
-    this.#operations.mutate(who, offer, { body, key: key ?? undefined }, respond);
+    this.#operations.mutate(who, offer, { body: given, isTool: true }, respond);
   }
 }
 
@@ -132,9 +130,11 @@ const INSTRUCTIONS = `The data of this app is divided into spaces, and each tool
   `${LIST_SPACES} tells you which spaces this user has.`;
 
 function toolOf(offer: Offer): JsonObject {
-  const { kind, name, description } = offer;
+  const { kind, name, description, version } = offer;
   const definitions = offer.args && definitionsOf(offer.args, 'args', '#/$defs/');
-  const request = requestSchema(offer, definitions?.['args'], kind === 'mutation' ? { key: KEY_SCHEMA } : {});
+  const request = requestSchema(
+    offer, definitions?.['args'], kind === 'mutation' ? { key: KEY_SCHEMA } : {},
+    version === 1 ? {} : { version: { type: 'integer', minimum: version, maximum: version, description: `Always ${version}.` } });
   // Some models cannot follow references, so there are none unless the app's schema has some.
   const hasReferences = JSON.stringify(definitions ?? {}).includes('"$ref"');
   return {

@@ -1,6 +1,6 @@
 /** Describes the routes of an app in OpenAPI 3.1, whose schemas are JSON Schema 2020-12. */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { definitionsOf } from './json-schema.js';
+import { definitionsOf, sharedDefinitions } from './json-schema.js';
 import { KEY_SCHEMA, requestSchema, type Offer, type Offers } from './offers.js';
 import type { JsonObject } from './reply.js';
 
@@ -54,7 +54,7 @@ const PROBLEMS = {
 
 const MUTATION_RESPONSES = {
   200: response('The call is committed.', 'Committed'),
-  409: response('The mutation has rejected the call. Nothing was written.', 'Rejected'),
+  409: response('The call was rejected, by the mutation or by the server. Nothing was written.', 'Rejected'),
   422: response('The idempotency key was used for another call.', 'Problem'),
   503: response('Try again. After `call-unconfirmed` the call may have taken effect, so use the same key.', 'Problem'),
   ...PROBLEMS,
@@ -70,8 +70,10 @@ const QUERY_RESPONSES = {
 /** The document has no `servers`, so its paths belong to the host from which it was fetched. */
 export function openApiOf(app: Pick<AppDefinition, 'name' | 'version'>, offers: Offers): JsonObject {
   const all = [...offers.values()];
+  const taken = [...Object.keys(REPLIES), ...all.map(({ name }) => `${name}Args`)];
+  const shared = sharedDefinitions(all.map(({ args }) => args ?? {}), taken);
   const args = all.flatMap(({ name, args: schema }) =>
-    (schema === undefined ? [] : Object.entries(definitionsOf(schema, `${name}Args`, SCHEMAS))));
+    (schema ? Object.entries(definitionsOf(schema, `${name}Args`, SCHEMAS, shared)) : []));
   return {
     openapi: '3.1.0',
     info: { title: app.name, version: String(app.version) },

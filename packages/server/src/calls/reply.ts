@@ -13,20 +13,24 @@ export interface Reply {
   readonly status: number;
   /** Undefined: the reply has no body. */
   readonly body: object | undefined;
+  /** After how many seconds another attempt makes sense. */
+  readonly retryAfterS?: number;
 }
+
+const QUOTA_USED = 'user-quota-used';
 
 /** Every other code says that the server cannot serve the request now. */
 const CODES_BY_STATUS: Readonly<Record<number, readonly string[]>> = {
   400: ['bad-request', 'args-invalid', 'mutation-outdated', 'too-many-spaces', 'history-off', 'history-missing'],
   401: ['token-missing', 'token-invalid', 'token-expired'],
-  403: ['forbidden', 'origin-refused'],
+  403: ['forbidden', RIGHT_ENDED.code, 'origin-refused'],
   404: ['mutation-unknown', 'query-unknown'],
   405: ['method-not-allowed'],
   408: ['body-too-slow'],
   413: ['body-too-large'],
   415: ['content-type-unsupported'],
   422: ['key-reused', 'query-failed', 'query-too-large', 'query-too-slow'],
-  429: ['too-many-calls', 'user-quota-used'],
+  429: ['too-many-calls', QUOTA_USED],
   500: ['internal-error', 'body-already-read', 'schema-async'],
 };
 
@@ -35,10 +39,21 @@ const STATUSES = new Map(Object.entries(CODES_BY_STATUS)
 
 export const statusOf = (code: string): number => STATUSES.get(code) ?? 503;
 
+/** The server's own messages for these codes speak to a device. */
+const FOR_CALLERS = new Map([
+  ['token-missing', 'Send a token in the header Authorization: Bearer TOKEN.'],
+  [QUOTA_USED, 'You have written as much as this server takes from one user in an hour. The call was not executed, so repeat it later.'],
+]);
+
 export function failure({ code: given, message }: Problem): Reply {
   // A device must tell these two apart, because it has rows to drop. A caller has none.
   const code = given === RIGHT_ENDED.code ? 'forbidden' : given;
-  return { status: statusOf(code), body: { code, message } };
+  const status = statusOf(code);
+  const isPassing = status === 429 || status === 503;
+  return {
+    status, body: { code, message: FOR_CALLERS.get(code) ?? message },
+    ...(isPassing && { retryAfterS: code === QUOTA_USED ? 60 : 1 }),
+  };
 }
 
 /** Dates, sets and the like become JSON, and the field `types` says where they were. */

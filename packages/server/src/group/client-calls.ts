@@ -43,6 +43,10 @@ export class ClientCalls {
     const { actor } = feed;
     const key = call.key && { id: keyIdOf(user, call.key.text), digest: call.key.digest };
     const begun = this.#waiting?.call === call ? this.#waiting.update : undefined;
+    if (begun === undefined && this.#owedCount >= OWED_MAX) {
+      this.#answer(actor.space, call.id, TOO_MANY);
+      return true;
+    }
     const update = begun ?? this.#updateOf(call, actor);
     this.#waiting = undefined;
     const reception = feed.receiveCall(update, { key });
@@ -53,6 +57,12 @@ export class ClientCalls {
     if (reception.kind === 'refused') this.#answer(actor.space, call.id, reception);
     else this.#owe(actor, { id: call.id, ...this.#resultOf(actor, update, key) });
     return true;
+  }
+
+  get #owedCount(): number {
+    let count = 0;
+    for (const { length } of this.#owed.values()) count += length;
+    return count;
   }
 
   /** The update has seen everything that is committed, so it is newer than any deletion. */
@@ -119,6 +129,9 @@ export class ClientCalls {
   }
 }
 
+/** Repeats make no commits, so a full log would not hold them back. */
+const OWED_MAX = 256;
+const TOO_MANY: CallAnswer = { code: 'too-many-calls', message: 'Too many calls wait for their commits. Try again.' };
 const NO_COMMIT = { outcome: undefined, timestampUs: undefined };
 const KEY_REUSED: CallAnswer = {
   code: 'key-reused',

@@ -162,10 +162,14 @@ describe('an update that writes to several spaces', () => {
 
 describe('the ids of `transact`', () => {
   /** Changes one row by as many calls of `transact`, and returns their outcomes. */
-  function outcomesOf(calls: number, limits: Partial<NodeLimits>) {
+  function outcomesOf(calls: number, limits: Partial<NodeLimits>, laterDays = 0) {
     const server = new TestServer({ limits }).start();
     const robot = server.client('r1', 'robot', { spaces: { '*': 'all' } }).open('shop');
-    for (let total = 0; total < calls; total++) {
+    for (let total = 0; total < calls + laterDays; total++) {
+      if (total >= calls) {
+        server.settle();
+        server.now += 86_400_000;
+      }
       const part = { space: 'shop', keys: [], ranges: [], digest: '', writes: [['counter', 'c', { id: 'c', total }]] };
       robot.bring('shop', robot.update('.transact', { id: `t${total}`, app: 2, isDeclined: false, spaces: [part] }));
     }
@@ -181,5 +185,10 @@ describe('the ids of `transact`', () => {
     expect(outcomesOf(50, { spaceFullBytes: 1_000, spaceBytesMax: 5_000 }).at(-1)).toMatchObject({
       code: 'space-full', detail: { message: expect.stringContaining('ids of `transact`') },
     });
+  });
+
+  it('grow old although they have filled the space, so that it takes writes again', () => {
+    const kinds = outcomesOf(50, { spaceFullBytes: 1_000, spaceBytesMax: 5_000 }, 12).slice(50).map(({ kind }) => kind);
+    expect([kinds[0], kinds[6], kinds.at(-1)]).toEqual(['rejected', 'rejected', 'applied']);
   });
 });

@@ -218,7 +218,7 @@ export class NodeServer implements OxbowServer {
     const hasDevAuth = 'devAuth' in options.auth && options.auth.devAuth;
     this.#origins = options.origins?.map(mustBeOrigin) ?? (hasDevAuth ? 'near' : undefined);
     this.#calls = openCalls(options, {
-      logger: this.#logger, origins: this.#origins,
+      logger: this.#logger, origins: this.#origins, linksMax: this.#limits.linksMax,
       accept: (link) => this.#node?.acceptCaller(link) ?? notYet(link),
       runApp: (call, run) => (this.#asApp ?? plainly)(call, this.#limits.appCodeMs, run),
     });

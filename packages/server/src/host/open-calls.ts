@@ -15,8 +15,8 @@ export interface OpenCalls {
   close(): Promise<void>;
 }
 
-type CallsParts = Pick<NodeCallerParts, 'accept' | 'logger'> & Pick<CallsHttpOptions, 'origins'>
-  & Pick<OperationsParts, 'runApp'>;
+type CallsParts = Pick<NodeCallerParts, 'accept' | 'logger' | 'linksMax'>
+  & Pick<CallsHttpOptions, 'origins'> & Pick<OperationsParts, 'runApp'>;
 
 /** Undefined: calls are off. Errors: `bad-app`, `config-invalid`. */
 export function openCalls(options: ServerOptions, parts: CallsParts): OpenCalls | undefined {
@@ -31,7 +31,7 @@ export function openCalls(options: ServerOptions, parts: CallsParts): OpenCalls 
   // reason: a UUID is a valid replica id.
   const newId = (): ReplicaId => randomUUID() as ReplicaId;
   const caller = nodeCaller({ ...parts, app, newId, clock: systemClock });
-  const routes = new CallRoutes(offers, { app, caller, runApp: parts.runApp });
+  const routes = new CallRoutes(offers, { ...parts, app, caller, now: systemClock.now });
   const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   return {
     http: new CallsHttp({ ...parts, routes, issuer, behindProxy }),

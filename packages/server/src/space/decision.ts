@@ -6,7 +6,7 @@
 import { execute, refusalByNeeds } from '@oxbow/sdk/model';
 import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
 import type { CommitEntry, Effect, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { ALREADY_RUN, OtherSpaces, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
+import { ALREADY_RUN, OtherSpaces, remembering, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
 import type { Rejection, Visit } from '../transactions/message.js';
 import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './access-rule.js';
 import { wasStopped, type AppCode, type Stopped } from './app-code.js';
@@ -190,7 +190,10 @@ export class Decider<N extends Neighbour> {
       if (why !== undefined) return refusedBy(actor, why);
     }
     const full = this.#parts.size.whyFull(decision.effects);
-    return full === undefined ? decision : refusedBy(this.#parts, full);
+    if (full === undefined) return decision;
+    const refusal = refusedBy(this.#parts, full);
+    // Ids grow old only by the days on which the table is written, so a full space must write it.
+    return full === 'full' ? refusal : { ...refusal, effects: remembering(this.#rows, '.day', now) };
   }
 
   /** A rejected call has changed nothing, so its idempotency key stays free. */

@@ -9,7 +9,10 @@ import { applyTypes } from '../../protocol/data/typed-json.js';
 import type { WithQueryArgs } from '../queries/query-call.js';
 
 export interface HttpQueryOptions {
-  /** Where the server runs, such as `https://shop.example`. It must run with `--calls`. */
+  /**
+   * Where the server runs, such as `https://shop.example`, or the address to which replicas
+   * connect. It must run with `--calls`.
+   */
   readonly origin: string;
   /** The token of the user for whom you ask. */
   readonly token: string;
@@ -35,7 +38,7 @@ export async function httpQuery(
   app: AppDefinition, name: string, options: HttpQueryOptions & { readonly args?: Value },
 ): Promise<Value> {
   const { origin, token, spaces, args, at, signal = null } = options;
-  const url = `${origin.replace(/\/$/, '')}/sync/query/${encodeURIComponent(name)}`;
+  const url = `${origin.replace(/^ws/, 'http').replace(/(\/sync)?\/?$/, '')}/sync/query/${encodeURIComponent(name)}`;
   const unavailable = (cause: unknown): OxbowError => new OxbowError(
     'query-unavailable',
     `Cannot ask the query '${name}' of '${app.name}' at ${url}: ${errorMessage(cause)}. Check that the server runs there with --calls.`,

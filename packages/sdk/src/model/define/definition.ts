@@ -86,6 +86,7 @@ export interface MutationDefinition {
   readonly inverse?: (args: Value, deed: Deed) => Inverse | undefined;
   /** For each older version of the arguments, a function that converts them to the next version. */
   readonly upgrade?: Readonly<Record<number, (args: Value) => Value>>;
+  readonly olderArgs?: Readonly<Record<number, AnySchema>>;
   readonly spaces?: SpacesOf;
   /**
    * Only for mutations of this package. An author keeps the arguments of its recent commits, in

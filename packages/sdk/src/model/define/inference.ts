@@ -237,6 +237,11 @@ export interface MutationOptions<T, S, Names = string, N = string> {
    */
   readonly upgrade?: Steps;
   /**
+   * The schemas of older versions, for calls over HTTP that still send one. They only tell the
+   * server which texts in the JSON are dates, so that `upgrade` gets what a device would send.
+   */
+  readonly olderArgs?: Readonly<Record<number, StandardSchemaV1>>;
+  /**
    * What happens to this update if another update that it was built on is rejected in the end. An
    * update is built on another one if it read or overwrote rows that the other one had written,
    * while the other one was still tentative.

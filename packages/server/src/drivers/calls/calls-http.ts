@@ -48,6 +48,11 @@ export class CallsHttp {
   }
 
   answer(path: string, request: IncomingMessage, response: ServerResponse): void {
+    // A pipelined request waits for its turn, so each connection has only one under way.
+    if (response.socket === null) {
+      response.once('socket', () => queueMicrotask(() => this.answer(path, request, response)));
+      return;
+    }
     this.#serve(path, request, response).catch((error: unknown) => {
       this.#options.logger.log('error', 'internal-error', { error });
       if (response.headersSent) response.destroy();
@@ -105,7 +110,7 @@ export class CallsHttp {
   }
 
   #send(path: string, request: IncomingMessage, response: ServerResponse, reply: Reply): void {
-    const { status, body } = reply;
+    const { status, body, retryAfterS } = reply;
     const text = body === undefined ? '' : JSON.stringify(body);
     response.writeHead(status, {
       'Cache-Control': 'no-store',
@@ -114,7 +119,7 @@ export class CallsHttp {
       ...(status !== 204 && { 'Content-Length': Buffer.byteLength(text) }),
       ...(status === 401 && { 'WWW-Authenticate': this.#challenge(request) }),
       ...(status === 405 && { Allow: methodFor(path) }),
-      ...((status === 429 || status === 503) && { 'Retry-After': 1 }),
+      ...(retryAfterS !== undefined && { 'Retry-After': retryAfterS }),
     }).end(text);
     if (!request.complete) discardBody(request);
   }

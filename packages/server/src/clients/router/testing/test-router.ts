@@ -2,6 +2,7 @@
  * A router with groups behind it. Each group is a real node with one member. The spaces `a/…`
  * belong to group 1, and `b/…` to group 2.
  */
+import { decodeCalled, kindOf, type CallAnswer } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame } from '@oxbow/sdk/protocol';
 import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
@@ -33,6 +34,8 @@ export class TestRouter implements ClientSide {
   readonly certified = new Map<LinkId, PeerMessage[]>();
   /** The frames of presence. */
   readonly others = new Map<LinkId, readonly string[]>();
+  /** The answers to calls, of all links. */
+  readonly called: CallAnswer[] = [];
   readonly closed = new Map<LinkId, string>();
   readonly counts = new Map<string, number>();
   readonly logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = [];
@@ -65,6 +68,7 @@ export class TestRouter implements ClientSide {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
         else if (isOthersFrame(frame)) this.others.set(link, [...this.others.get(link) ?? [], frame]);
+        else if (kindOf(frame) === 'called') this.called.push(decodeCalled(frame)[1]);
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),
