@@ -11,7 +11,7 @@ import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { fetchQuery, openQuery, type OpenedQuery, type QueryState } from '@oxbow/sdk/queries';
 import { SignJWT } from 'jose';
 import { Nodes } from '../cluster/nodes.js';
-import { overheard } from '../ways/site.js';
+import { overheard } from '../spaces/overheard.js';
 import { bundle } from './bundle.js';
 import { scratch } from './own-server.js';
 import { heapBytes, startClock } from './processor-time.js';
