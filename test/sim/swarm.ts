@@ -9,7 +9,7 @@
  */
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
 import { drawBackends, drawGrowth, type BackendSwarm, type RoleName } from './backends/draw.js';
-import { drawFeatures, withOneRule, type Feature } from './combined.js';
+import { drawFeatures, hasFeature, withOneRule, type Feature } from './combined.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
@@ -1207,7 +1207,9 @@ export const showsGone = (swarm: Swarm): boolean =>
 export function payloadBytesMaxOf(
   { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads, backends, features, text }: Swarm,
 ): number {
-  const parts = gifts > 0 ? spaces.length - 1 : 0;
+  // Renaming a workspace writes to the homes of its three users.
+  const homes = hasFeature({ features: features ?? [] }, 'workspaces') ? 3 : 0;
+  const parts = homes + (gifts > 0 ? spaces.length - 1 : 0);
   // The whole map of the partitions is one commit, and so are the marks of all files.
   const filesBytes = 1_024 * (uploads?.contents ?? 0);
   // A commit of a lock may write a row for each ticket.

@@ -138,6 +138,25 @@ const bugs: readonly CombinedBug[] = [
     find: 'if (by === user) tx.invitation.delete(id);',
     put: "if (by === '') tx.invitation.delete(id);",
   },
+  {
+    name: 'restore-revives-invitations',
+    what: 'an invitation of the backup can be accepted again after a restore',
+    breaks: 'a restore revives no invitation that was used',
+    features: ['workspaces', 'restore'],
+    faults: { ...KEEPS_ALL, restore: { backupAtMs: 2_000, restoreAfterMs: 500, deaf: 0 } },
+    file: invitations,
+    find: ' || (invitation.history ?? history) !== history',
+    put: ' && history !== undefined',
+  },
+  {
+    name: 'last-manager-leaves',
+    what: 'the only manager of a workspace can leave it',
+    breaks: 'a workspace keeps a manager',
+    features: ['workspaces'],
+    file: `${sdk}/features/workspaces/machine/definition.ts`,
+    find: "if (isLastManager(roles, there.member.all(), user)) return reject('last-manager');",
+    put: '',
+  },
 ];
 
 export const COMBINED_BUGS: readonly PlantedBug[] = bugs.map(({ features, faults, ...bug }) =>

@@ -3,7 +3,7 @@
  * the rows before and after a commit, and share no code with the mutations or the access rule.
  */
 import type { CommitEntry } from '@oxbow/sdk/protocol';
-import { homeSpace, type InvitationRow, type MemberRow } from '@oxbow/sdk/workspaces';
+import { homeSpace, type InvitationRow, type MemberRow, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { canonical, rowsAfter, Violation } from '../checks/checkers.js';
 import { truthOf, type Setting } from '../setting.js';
 import { CONTENT_SPACE, FOUNDER, INVITATION_MS, MEMBERS_SPACE, STAFF, type Role } from './app.js';
@@ -11,8 +11,10 @@ import { CONTENT_SPACE, FOUNDER, INVITATION_MS, MEMBERS_SPACE, STAFF, type Role 
 const BY_INVITATION = 'a stranger joins a workspace only by a valid invitation, which is then used up';
 const BY_MANAGER = 'only a manager changes the members and invitations of a workspace';
 const SERVER_CLOCK = "the server's clock decides when an invitation ends";
+const ONCE = 'a restore revives no invitation that was used';
 
 interface Roster {
+  readonly workspace: WorkspaceRow | undefined;
   readonly roles: ReadonlyMap<string, Role>;
   readonly invitations: ReadonlyMap<string, InvitationRow<Role>>;
 }
@@ -24,6 +26,8 @@ export class WorkspaceChecks {
   readonly #events = new Map<CommitEntry, number>();
   /** The users and invitations that they have tried to accept, each pair as one text. */
   readonly #tried = new Set<string>();
+  /** The invitations that were used in any history, each with the history that has made it. */
+  readonly #used = new Set<string>();
 
   constructor(setting: Setting) {
     this.#setting = setting;
@@ -34,7 +38,7 @@ export class WorkspaceChecks {
   }
 
   roleOf(user: string): Role | undefined {
-    return this.#rosterAt(Infinity).roles.get(user);
+    return this.#roleAt(Infinity, user);
   }
 
   /** Call this for each commit. After a restore, the commits of the backup come again. */
@@ -50,6 +54,8 @@ export class WorkspaceChecks {
 
   /** Call this at the end of the run. */
   checkHomes(): void {
+    // It takes a backend to remove a deleted workspace from the homes, and this world has none.
+    if (this.#rosterAt(Infinity).workspace?.isDeleted) return;
     for (const user of STAFF) {
       const { workspace = [] } = rowsAfter(truthOf(this.#setting, homeSpace(user)).entries);
       if ((workspace.length > 0) === (this.roleOf(user) !== undefined)) continue;
@@ -66,7 +72,11 @@ export class WorkspaceChecks {
     const changed = STAFF.filter((user) => before.roles.get(user) !== after.roles.get(user));
     const created = [...after.invitations.values()].filter(({ id }) => !before.invitations.has(id));
     const deleted = [...before.invitations.values()].filter(({ id }) => !after.invitations.has(id));
-    if (changed.length + created.length + deleted.length === 0) return;
+    const isWorkspaceChanged = before.workspace !== undefined && canonical(before.workspace) !== canonical(after.workspace);
+    const changes = changed.length + created.length + deleted.length;
+    if (before.workspace?.isDeleted && (isWorkspaceChanged || changes > 0)) fail('a deleted workspace does not change');
+    if (isWorkspaceChanged && before.roles.get(author) !== 'admin') fail('only a manager renames or deletes a workspace');
+    if (changes === 0) return;
     if (before.roles.size === 0) {
       if (author !== FOUNDER || changed.join() !== FOUNDER) fail(BY_INVITATION);
     } else if (!before.roles.has(author)) {
@@ -75,9 +85,14 @@ export class WorkspaceChecks {
       const isOnlyChange = changed.join() === author && others.length + created.length === 0;
       if (used === undefined || !hasLink || !isOnlyChange || after.roles.get(author) !== used.role) return fail(BY_INVITATION);
       if (this.#hasExactDates && entry.at >= used.endsAt) fail(SERVER_CLOCK);
+      if (this.#used.has(`${used.id} ${used.history}`)) fail(ONCE);
+      this.#used.add(`${used.id} ${used.history}`);
       this.counts['joined a workspace'] += 1;
     } else {
-      if (before.roles.get(author) !== 'admin' || changed.includes(author)) fail(BY_MANAGER);
+      const onlyLeaves = changed.join() === author && !after.roles.has(author) && created.length === 0 &&
+        deleted.every(({ by }) => by === author);
+      if (before.roles.get(author) !== 'admin' && !onlyLeaves) fail(BY_MANAGER);
+      if (changed.includes(author) && changed.length > 1) fail(BY_MANAGER);
       if (changed.some((user) => !before.roles.has(user))) fail(BY_INVITATION);
       this.counts['changed in a workspace'] += changed.length;
     }
@@ -99,16 +114,24 @@ export class WorkspaceChecks {
     if (user === null || outcome.kind === 'rejected') return;
     const { entries } = truthOf(this.#setting, MEMBERS_SPACE);
     const earlier = entries.filter((entry) => this.#events.get(entry) !== event).length;
-    const roles = Array.from({ length: entries.length - earlier + 1 }, (_, more) => this.#rosterAt(earlier + more).roles.get(user));
+    const roles = Array.from({ length: entries.length - earlier + 1 }, (_, more) => this.#roleAt(earlier + more, user));
     this.counts['written in a workspace'] += 1;
     if (roles.includes('admin') || roles.includes('editor')) return;
     throw new Violation('an applied update had the right at its place', `commit ${csn} of ${user}, who is '${roles.join()}'`);
   }
 
+  /** The members of a deleted workspace have no role any more. */
+  #roleAt(csn: number, user: string): Role | undefined {
+    const { workspace, roles } = this.#rosterAt(csn);
+    return workspace?.isDeleted ? undefined : roles.get(user);
+  }
+
   #rosterAt(csn: number): Roster {
-    const { member = [], invitation = [] } = rowsAfter(truthOf(this.#setting, MEMBERS_SPACE).entries.slice(0, csn));
+    const { workspace = [], member = [], invitation = [] } = rowsAfter(truthOf(this.#setting, MEMBERS_SPACE).entries.slice(0, csn));
     return {
       // reason: rows of the tables of `defineWorkspaces`.
+      workspace: workspace[0]?.[1] as WorkspaceRow | undefined,
+      // reason: the same.
       roles: new Map(member.map(([, row]) => row as MemberRow<Role>).map(({ user, role }) => [user, role])),
       // reason: the same.
       invitations: new Map(invitation.map(([, row]) => row as InvitationRow<Role>).map((row) => [row.id, row])),

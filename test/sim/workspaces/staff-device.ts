@@ -31,6 +31,7 @@ export class StaffDevice {
   readonly process: Process;
   readonly #parts: StaffParts;
   readonly #random: Random;
+  readonly #departures: Random;
   readonly #disk: ProgramDisk;
   readonly #home: string;
   #host: ReplicaHost<typeof app> | undefined;
@@ -40,6 +41,7 @@ export class StaffDevice {
     const { world, seeds, swarm: { programs } } = parts.setting;
     this.#parts = parts;
     this.#random = seeds.fork(name);
+    this.#departures = seeds.fork(`departures of ${name}`);
     this.#home = homeSpace(name);
     this.process = new Process(world, name, this.#random.pick([-SKEW_MS, SKEW_MS]));
     this.#disk = new ProgramDisk(world, this.process, { random: this.#random.fork('disk'), faults: { ...programs.disk, broken: 0 } });
@@ -111,6 +113,23 @@ export class StaffDevice {
         return this.#mutate(MEMBERS_SPACE, 'removeMember', { user });
       case 'write':
         return this.#mutate(CONTENT_SPACE, 'pinAnyhow', { id: `p${random.uint32().toString(36)}`, booking: 'none' });
+    }
+  }
+
+  /** Leaves, steps down, renames the workspace, or rarely deletes it. */
+  depart(): void {
+    if (!this.#isOpen || this.#rowsIn(this.#home) === 0) return;
+    const random = this.#departures;
+    const workspace = WORKSPACE;
+    if (random.chance(0.04)) return this.#mutate(this.#home, 'deleteWorkspace', { workspace });
+    switch (random.pick(['leave', 'step down', 'rename'] as const)) {
+      case 'leave':
+        return this.#mutate(this.#home, 'leaveWorkspace', { workspace });
+      case 'step down':
+        return this.#mutate(MEMBERS_SPACE, 'stepDown', { role: random.pick(['editor', 'viewer']) });
+      case 'rename':
+        this.#mutate(MEMBERS_SPACE, 'renameWorkspace', { name: `Studio ${random.uint32()}` });
+        return this.#mutate(MEMBERS_SPACE, 'refreshHomes', { workspace, homes: STAFF.map(homeSpace) });
     }
   }
 

@@ -6,6 +6,7 @@ import { WorkspaceChecks } from './checks.js';
 import { StaffDevice } from './staff-device.js';
 
 const ACT_EVERY_MS = 250;
+const DEPART_EVERY_MS = 1_500;
 const CRASH_EVERY_MS = 8_000;
 const OFFLINE_EVERY_MS = 6_000;
 const RESTED_MS = 120_000;
@@ -15,11 +16,15 @@ export class Staff implements Part {
   readonly checks: WorkspaceChecks;
   readonly #setting: Setting;
   readonly #turmoil: Turmoil;
+  /** In half of the runs, users also leave, step down, rename and delete. */
+  readonly #departures: Turmoil | undefined;
   readonly #devices: readonly StaffDevice[];
 
   constructor(setting: Setting) {
     this.#setting = setting;
     this.#turmoil = new Turmoil(setting.world, setting.seeds.fork('faults of staff'));
+    const departures = setting.seeds.fork('departures');
+    this.#departures = departures.chance(0.5) ? new Turmoil(setting.world, departures) : undefined;
     this.checks = new WorkspaceChecks(setting);
     const parts = { setting, checks: this.checks, secrets: [] };
     this.#devices = STAFF.map((name) => new StaffDevice(name, parts));
@@ -30,6 +35,7 @@ export class Staff implements Part {
     for (const device of this.#devices) {
       device.start();
       turmoil.every(ACT_EVERY_MS, () => device.act());
+      this.#departures?.every(DEPART_EVERY_MS, () => device.depart());
       turmoil.every(CRASH_EVERY_MS, () => {
         if (!device.process.isAlive) return;
         device.crash();
@@ -44,6 +50,7 @@ export class Staff implements Part {
 
   heal(): void {
     this.#turmoil.end();
+    this.#departures?.end();
     for (const device of this.#devices) {
       if (!device.process.isAlive) device.start();
       device.setOnline(true);
