@@ -9,8 +9,8 @@ import { SMTPServer } from 'smtp-server';
 import { expect, onTestFinished } from 'vitest';
 import { textsIn } from '../spaces/workspace-site.js';
 import {
-  add, click, createAccount, found, invite, job, mustShow, opened, PASSWORD, press, pressAndAnswer, production, shoot,
-  submit, titles, visit, type MadeApp,
+  add, click, createAccount, found, invite, job, mustShow, opened, PASSWORD, press, pressAndAnswer, production,
+  setOffline, shoot, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
 const ZOLTAN = { name: 'Zoltan Quill', email: 'zoltan.quill@example.com' };
@@ -70,6 +70,12 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   const { origin, start } = await production(app, { DATA, SMTP_URL: mailbox.url, MAIL_FROM: 'app@example.com' });
   let server = await start();
   const tokenStatus = async (page: Page) => (await page.context().request.get(`${origin}/api/auth/token`)).status();
+  const tokenOf = async (page: Page) =>
+    (await (await page.context().request.get(`${origin}/api/auth/token`)).json() as { token: string }).token;
+  const callWith = async (token: string) => (await fetch(`${origin}/sync/call/add`, {
+    method: 'POST', headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ space: 'nobody', args: { id: 'a', title: 'A' } }),
+  })).status;
 
   const ann = await visit(app.browser, origin);
   await createAccount(ann, 'Ann', 'ann@example.com');
@@ -112,20 +118,25 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   // On his phone he has forgotten that he has an account, and then his password.
   const phone = await visit(app.browser, origin);
   await createAccount(phone, 'Somebody', ZOLTAN.email);
-  expect(await mailbox.next(ZOLTAN.email)).toContain('this address has one');
+  const olderLink = await mailbox.nextLink(ZOLTAN.email);
+  expect(olderLink).toContain('#reset=');
   await press(phone, 'Back to sign-in');
   await press(phone, 'Forgot your password?');
   await shoot(phone, 'forgot');
   await phone.getByLabel('Email').fill(ZOLTAN.email);
   await press(phone, 'Send the link');
+  const oldToken = await tokenOf(laptop);
+  expect(await callWith(oldToken)).toBe(403);
   const resetLink = await mailbox.nextLink(ZOLTAN.email);
-  for (const answer of ['Your password is changed.', 'This link was used already']) {
-    await phone.goto(resetLink);
+  const isUsed = 'This link was used already';
+  for (const [link, answer] of [[resetLink, 'Your password is changed.'], [resetLink, isUsed], [olderLink, isUsed]] as const) {
+    await phone.goto(link);
     await phone.getByLabel('Password').fill(NEW_PASSWORD);
     await press(phone, 'Change it');
     await phone.getByText(answer).waitFor();
   }
   await shoot(phone, 'reset');
+  expect(await callWith(oldToken)).toBe(401);
   await phone.getByRole('link', { name: 'Go to sign-in' }).click();
   await submit(phone, ZOLTAN.email, 'Sign in', PASSWORD);
   await phone.getByText('Invalid email or password').waitFor();
@@ -145,16 +156,23 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await job(ann, 'Tune the piano').waitFor();
   await secondTab.close();
 
-  // He signs out on the phone while it is offline, and the session ends when it is back.
+  // Offline, the phone has both workspaces. He signs out there, and the session ends later.
   await phone.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
   await phone.reload();
   await mustShow(phone, `${ZOLTAN.name} · Online`);
+  await expect.poll(() => stored(phone), PATIENT).toContain(PRIVATE.job);
+  const phonesTab = await newTab(phone, origin);
+  await mustShow(phonesTab, `${ZOLTAN.name} · Online`);
   await server.stop();
+  await choose(phone, PRIVATE.workspace);
+  await job(phone, PRIVATE.job).waitFor();
   await add(phone, 'Never sent');
+  expect(await phone.getByRole('button', { name: 'Delete this workspace' }).isDisabled()).toBe(true);
   await expect.poll(() => pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain('1 unsent change');
   await pressAndAnswer(phone, 'Sign out', 'accept');
-  await mustHaveHeading(phone, 'Sign in');
-  expect(await phone.evaluate(() => indexedDB.databases())).toEqual([]);
+  for (const page of [phone, phonesTab]) await mustHaveHeading(page, 'Sign in');
+  await expect.poll(() => phone.evaluate(() => indexedDB.databases())).toEqual([]);
+  await phonesTab.close();
 
   // The server returns with a new version of the page.
   const worker = join(app.folder, 'dist/page/sw.js');
@@ -162,7 +180,9 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   for (const ending of ['.br', '.gz']) rmSync(worker + ending, { force: true });
   server = await start();
   await expect.poll(() => tokenStatus(phone), PATIENT).toBe(401);
-  await phone.context().close();
+  await submit(phone, ZOLTAN.email, 'Sign in', NEW_PASSWORD);
+  await mustShow(phone, `${ZOLTAN.name} · Online`);
+  await setOffline(phone, true);
   await laptop.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
   await laptop.getByText('There is a new version of this app.').waitFor();
   await shoot(laptop, 'new-version');
@@ -171,16 +191,24 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   // He is removed while he works offline, and gives that work up.
   await choose(laptop, 'Choir');
   await mustShow(laptop, `${ZOLTAN.name} · Online`);
-  await laptop.getByLabel('Work offline').check();
+  const otherTab = await newTab(laptop, origin);
+  await mustShow(otherTab, `${ZOLTAN.name} · Online`);
+  await setOffline(laptop, true);
+  await expect.poll(() => otherTab.getByLabel('Work offline').isChecked(), PATIENT).toBe(true);
+  await otherTab.close();
   await add(laptop, 'Too late');
+  await laptop.getByRole('link', { name: 'Account' }).click();
+  await laptop.getByLabel('Password').fill(NEW_PASSWORD);
+  expect(await pressAndAnswer(laptop, 'Delete my account', 'dismiss')).toContain('You will lose 1 unsent change.');
+  await laptop.getByRole('link', { name: 'Go back' }).click();
   await ann.reload();
   await press(ann, `Remove ${ZOLTAN.name}`);
   await mustShow(ann, 'Ann · Online');
-  await laptop.getByLabel('Work offline').uncheck();
+  await setOffline(laptop, false);
   await laptop.getByText('You were removed from “Choir”.').waitFor();
   await laptop.getByText('1 change cannot be sent').waitFor();
   await shoot(laptop, 'lost-work');
-  await press(laptop, 'Discard');
+  await pressAndAnswer(laptop, 'Discard', 'accept');
   await mustShow(laptop, `${ZOLTAN.name} · Online`);
 
   // As the only admin he can neither leave nor delete his account. As a viewer he can leave.
@@ -217,13 +245,35 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await askToDeleteAccount(laptop, NEW_PASSWORD);
   await mustHaveHeading(laptop, 'Sign in');
   await expect.poll(() => textsIn(DATA, his), PATIENT).toEqual([]);
-  expect(await laptop.evaluate(() => indexedDB.databases())).toEqual([]);
+  await expect.poll(() => laptop.evaluate(() => indexedDB.databases())).toEqual([]);
   expect(await laptop.evaluate(() => JSON.stringify(localStorage))).not.toMatch(/zoltan/i);
   await submit(laptop, ZOLTAN.email, 'Sign in', NEW_PASSWORD);
   await laptop.getByText('Invalid email or password').waitFor();
   expect((await titles(ann)).sort()).toEqual(['Copy the scores', 'Tune the piano']);
   await job(ann, 'Copy the scores').getByText('A former member').waitFor();
 
-  for (const page of [ann, laptop]) await page.context().close();
+  // His phone was offline meanwhile. A frozen tab delays the deletion, but not the sign-out.
+  await phone.getByLabel('Work offline').click();
+  await mustHaveHeading(phone, 'This account was deleted');
+  await shoot(phone, 'account-deleted');
+  const frozen = await newTab(phone, origin);
+  await mustHaveHeading(frozen, 'This account was deleted');
+  const pause = await frozen.context().newCDPSession(frozen);
+  await pause.send('Debugger.enable');
+  await pause.send('Debugger.pause');
+  expect(await pressAndAnswer(phone, 'Sign out', 'accept')).toContain('Close the other tabs');
+  await mustHaveHeading(phone, 'Sign in');
+  await frozen.close();
+  await expect.poll(() => phone.evaluate(() => indexedDB.databases()), PATIENT).toEqual([]);
+
+  // The address is free again, and the new account has nothing of the old one.
+  await createAccount(phone, 'Newcomer', ZOLTAN.email);
+  await phone.goto(await mailbox.nextLink(ZOLTAN.email));
+  await press(phone, 'Confirm');
+  await submit(phone, ZOLTAN.email, 'Sign in');
+  await mustShow(phone, 'Newcomer · Online');
+  await mustHaveHeading(phone, 'A new workspace');
+
+  for (const page of [ann, laptop, phone]) await page.context().close();
   await server.stop();
 }

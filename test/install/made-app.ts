@@ -8,7 +8,7 @@ import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
 import {
   accept, add, click, createAccount, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
-  pressAndAnswer, production, shoot, signUp, stored, submit, titles, visit, type MadeApp,
+  pressAndAnswer, production, setOffline, shoot, signUp, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
 const chromium = chromiumFor('the app that create-oxbow makes');
@@ -120,7 +120,7 @@ async function produce(app: MadeApp): Promise<void> {
   await ben.reload();
   await mustShow(ben, 'Ben · Offline · 4 waiting');
   await expect.poll(() => pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 4 unsent changes.');
-  await ben.getByLabel('Work offline').check();
+  await setOffline(ben, true);
   await ben.getByRole('button', { name: 'Move Hang the lights up' }).click();
   await (await opened(ben, 'Book the hall')).getByLabel('Description').fill('For 40 people. ');
   await click(ann, 'Book the hall', 'Take');
@@ -131,7 +131,7 @@ async function produce(app: MadeApp): Promise<void> {
   await ann.reload();
   await opened(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
-  await ben.getByLabel('Work offline').uncheck();
+  await setOffline(ben, false);
   await ben.getByText('Your change was undone. Somebody else took “Book the hall” first.').waitFor();
   await mustShow(ben, 'Ben · Online');
   expect(await pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 1 unread conflict.');
@@ -166,7 +166,7 @@ async function produce(app: MadeApp): Promise<void> {
   await shoot(ben, 'removed');
   await ben.getByRole('button', { name: 'Sign out' }).click();
   await ben.getByRole('heading', { name: 'Sign in' }).waitFor();
-  expect(await ben.evaluate(() => indexedDB.databases())).toEqual([]);
+  await expect.poll(() => ben.evaluate(() => indexedDB.databases())).toEqual([]);
   await mustRefuseStrangers(app, origin);
   for (const page of [ann, ben, other]) await page.context().close();
   await second.stop();
@@ -282,8 +282,8 @@ async function mustBeLight(browser: Browser, signedIn: Page): Promise<void> {
   const kib = files.reduce((sum, file) => sum + file.kib, 0);
   const report = `The starter loads ${kib.toFixed(1)} KiB gzip: ${files.map((file) => `${file.path} ${file.kib.toFixed(1)}`).join(', ')}`;
   process.stdout.write(`${report}\n`);
-  expect(files.length, report).toBeLessThanOrEqual(5);
-  expect(kib, report).toBeLessThan(262);
+  expect(files.length, report).toBeLessThanOrEqual(6);
+  expect(kib, report).toBeLessThan(272);
 }
 
 async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): Promise<void> {

@@ -53,6 +53,12 @@ export async function pressAndAnswer(page: Page, name: string, answer: 'accept' 
   return asked;
 }
 
+/** The box follows the replica, so it changes a moment after the click. */
+export async function setOffline(page: Page, isOffline: boolean): Promise<void> {
+  await page.getByLabel('Work offline').click();
+  await page.getByRole('checkbox', { name: 'Work offline', checked: isOffline }).waitFor();
+}
+
 export async function createAccount(page: Page, name: string, email: string): Promise<void> {
   if (!page.url().includes('#invitation')) await press(page, 'Create an account');
   await page.getByLabel('Name').fill(name);

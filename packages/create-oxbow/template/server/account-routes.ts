@@ -10,7 +10,7 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
   const handleByBetterAuth = toNodeHandler(auth);
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { url, headers } = request;
+    const { url = '', headers } = request;
     response.setHeader('cache-control', 'no-store');
     if (headers['transfer-encoding'] || Number(headers['content-length']) > BODY_BYTES_MAX) {
       response.writeHead(413).end();
@@ -18,7 +18,7 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
     }
     // The rate limits count by this header, so it must not say whatever the client likes.
     headers['x-forwarded-for'] = addressOf(request);
-    if (url === '/api/auth/token') await sendToken(request, response);
+    if (url.split('?')[0] === '/api/auth/token') await sendToken(request, response);
     else await handleByBetterAuth(request, response);
   }
 
@@ -33,8 +33,17 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
     });
     // Using a session extends it, and its cookie with it.
     response.setHeader('set-cookie', headers.getSetCookie());
-    response.writeHead(session === null ? 401 : 200, { 'content-type': 'application/json' });
+    const status = session === null ? await whyNoSession(request) : 200;
+    response.writeHead(status, { 'content-type': 'application/json' });
     response.end(JSON.stringify({ token: headers.get('set-auth-jwt') }));
+  }
+
+  /** The page names its user, so that it learns whether signing in again can help. */
+  async function whyNoSession({ url = '' }: IncomingMessage): Promise<401 | 410> {
+    const user = new URLSearchParams(url.split('?')[1]).get('user');
+    const { internalAdapter } = await auth.$context;
+    const isDeleted = user !== null && (await internalAdapter.findUserById(user)) === null;
+    return isDeleted ? 410 : 401;
   }
 
   return (request: IncomingMessage, response: ServerResponse, next: () => void): void => {

@@ -38,18 +38,32 @@ export async function openAccounts(options: AccountsOptions) {
     }
   }
 
+  /** Ends the user's open links for a new password. */
+  async function revokeResetLinks(user: string): Promise<void> {
+    await adapter.deleteMany({ model: 'verification', where: [{ field: 'value', value: user }] });
+  }
+
   const config = {
     baseURL: options.baseURL,
     ...options.store,
     emailAndPassword: {
       enabled: true,
       requireEmailVerification: options.verifiesEmail,
-      // The form does not reveal that an address has an account, so its owner is told by mail.
-      onExistingUserSignUp: async ({ user }) => sendMail(user.email, MAILS.accountExists()),
+      // The form does not reveal that an address has an account. Its owner gets a way in by mail,
+      // which also helps if somebody else has signed up with that address first.
+      onExistingUserSignUp: async ({ user }, request): Promise<void> => {
+        const body = { email: user.email };
+        await auth.api.requestPasswordReset({ body, headers: request?.headers });
+      },
       sendResetPassword: async ({ user, url, token }) =>
         sendMail(user.email, MAILS.resetPassword(new URL(`/#reset=${token}`, url))),
       revokeSessionsOnPasswordReset: true,
-      onPasswordReset: ({ user }) => reauthorize(user.id),
+      onPasswordReset: async ({ user }): Promise<void> => {
+        // The link has proved that the address is the user's.
+        await internalAdapter.updateUser(user.id, { emailVerified: true });
+        await revokeResetLinks(user.id);
+        await reauthorize(user.id);
+      },
     },
     emailVerification: {
       sendOnSignIn: true,
@@ -62,9 +76,10 @@ export async function openAccounts(options: AccountsOptions) {
         // The data goes first, so that after a failure the user still exists and can try again.
         beforeDelete: (user) => eraseOrRefuse(user.id),
         // Until now the user's other devices could write, so cut them off and erase once more.
-        afterDelete: async (user) => {
+        afterDelete: async (user): Promise<void> => {
           await reauthorize(user.id);
           await eraseData(user.id);
+          await revokeResetLinks(user.id);
         },
       },
     },
@@ -81,7 +96,7 @@ export async function openAccounts(options: AccountsOptions) {
   const { runMigrations } = await getMigrations(config);
   await runMigrations();
   const auth = betterAuth(config);
-  const { adapter } = await auth.$context;
+  const { adapter, internalAdapter } = await auth.$context;
 
   /** The sync server calls this for each connection. A token ends together with its session. */
   const authorize: Authorize = async (token = '') => {

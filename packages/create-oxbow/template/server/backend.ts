@@ -14,7 +14,16 @@ const handlers = {
 };
 
 function connect({ url, token }: ServerAccess) {
-  return openReplica({ app, user: 'backend', storage: memory(), sync: [server(url, { token })] });
+  return openReplica({
+    app,
+    user: 'backend',
+    storage: memory(),
+    sync: [server(url, { token })],
+    onReport(problem) {
+      // The backend deletes spaces itself, so that is no news.
+      if (problem.code !== 'space-deleted') console.warn(`Backend: ${problem.message}`);
+    },
+  });
 }
 
 /** Runs beside the server until `context.signal` aborts. */

@@ -18,11 +18,7 @@ export const MAILS = {
   }),
   resetPassword: (link: URL): Mail => ({
     subject: 'Choose a new password for oxbow-app',
-    text: `You have asked for a new password. Choose it here:\n\n${link}\n\n${IF_NOT_YOU}`,
-  }),
-  accountExists: (): Mail => ({
-    subject: 'You have an account for oxbow-app',
-    text: `You tried to create an account, but this address has one. Sign in, or ask for a new password there.\n\n${IF_NOT_YOU}`,
+    text: `This address already has an account. To choose a new password, open this link:\n\n${link}\n\n${IF_NOT_YOU}`,
   }),
 };
 

@@ -1,6 +1,6 @@
 /** Chooses the screen by the address, and by whether somebody is signed in. */
 import { Account } from './account/Account.tsx';
-import { ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
+import { MailLinkResult, ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
 import { SignIn } from './account/SignIn.tsx';
 import { Frame } from './frame/Frame.tsx';
 import { useHash } from './frame/hash.ts';
@@ -13,6 +13,7 @@ export function Page({ session }: { session: Session | null }) {
   return (
     <>
       <NewVersion />
+      <MailLinkResult />
       <Screen session={session} />
     </>
   );

@@ -1,6 +1,6 @@
 import { createRoot } from 'react-dom/client';
 import { Page } from './Page.tsx';
-import { finishSignOutWhenOnline, openSession, rememberedUser } from './session.ts';
+import { keepFinishingSignOut, openSession, rememberedUser } from './session.ts';
 import './style.css';
 
 const root = createRoot(document.getElementById('root') ?? document.body);
@@ -8,10 +8,16 @@ const root = createRoot(document.getElementById('root') ?? document.body);
 async function start() {
   const user = rememberedUser();
   if (user === null) {
-    finishSignOutWhenOnline();
+    keepFinishingSignOut();
     root.render(<Page session={null} />);
   } else {
-    root.render(<Page session={await openSession(user)} />);
+    const session = await openSession(user);
+    root.render(<Page session={session} />);
+    // The first screen does not need this code, so it loads afterwards.
+    import('./workspaces/offline.ts').then(
+      ({ keepWorkspacesOffline }) => keepWorkspacesOffline(session),
+      reportError,
+    );
   }
 }
 

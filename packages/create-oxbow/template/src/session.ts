@@ -2,7 +2,7 @@
 import { destroyStorage, indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { callAuth, UnverifiedError } from './account/auth.ts';
-import { setExpired } from './account/expiry.ts';
+import { setSessionEnd } from './account/session-end.ts';
 import app from './app.ts';
 import { restart } from './frame/hash.ts';
 
@@ -17,17 +17,18 @@ export type Session = Awaited<ReturnType<typeof openSession>>;
 export type Space = Session['home'];
 
 const USER_KEY = 'oxbow-app-user';
+/** Has the id of a user whose sign-out is not finished yet. */
 const SIGN_OUT_KEY = 'oxbow-app-signing-out';
 const SIGN_OUT_RETRY_MS = 10_000;
 
-const storageOf = (user: User) => indexedDb(`oxbow-app-${user.id}`);
+const storageOf = (id: string) => indexedDb(`oxbow-app-${id}`);
 
 export function rememberedUser(): User | null {
   return JSON.parse(localStorage.getItem(USER_KEY) ?? 'null');
 }
 
 function remember(user: User | null): void {
-  setExpired(false);
+  setSessionEnd(null);
   localStorage.setItem(USER_KEY, JSON.stringify(user));
   restart();
 }
@@ -41,19 +42,20 @@ export async function openSession(user: User) {
   const replica = await openReplica({
     app,
     user: user.id,
-    storage: storageOf(user),
-    sync: [server('/sync', { token: fetchToken }), tabs()],
+    storage: storageOf(user.id),
+    sync: [server('/sync', { token: () => fetchToken(user) }), tabs()],
   });
   const home = await replica.open(homeSpace(user.id));
   return { user, replica, home };
 }
 
 /** The replica calls this for each connection. While it fails, changes wait on the device. */
-async function fetchToken(): Promise<string> {
-  const response = await fetch('/api/auth/token');
-  if (response.status === 401) setExpired(true);
+async function fetchToken(user: User): Promise<string> {
+  const response = await fetch(`/api/auth/token?user=${user.id}`);
+  if (response.status === 401) setSessionEnd('expired');
+  if (response.status === 410) setSessionEnd('account-deleted');
   if (!response.ok) throw new Error(`The server gave no token (status ${response.status}).`);
-  setExpired(false);
+  setSessionEnd(null);
   const { token } = await response.json();
   return token;
 }
@@ -71,24 +73,47 @@ export async function signIn(form: FormData): Promise<void> {
       ? await callAuth((auth) => auth.signIn.email(login))
       : await callAuth((auth) => auth.signUp.email({ ...login, name: String(name) }));
   if (token === null) throw new UnverifiedError();
+
+  const previous = rememberedUser();
+  if (previous !== null && previous.id !== user.id) {
+    // The address has a new account, so the old one was deleted and its data must go first.
+    localStorage.setItem(SIGN_OUT_KEY, previous.id);
+    remember(null);
+    return;
+  }
   remember({ id: user.id, name: user.name, email: user.email });
 }
 
-/** Deletes the user's data on this device, including unsent changes. It works offline. */
+/**
+ * Deletes the user's data on this device, including unsent changes. It works offline, because
+ * `finishSignOut` does later what cannot be done now.
+ */
 export async function signOut({ user, replica }: Session): Promise<void> {
   await replica.close();
-  await destroyStorage(storageOf(user));
-  // Only the server can end the session and remove its cookie, and it may be out of reach now.
-  localStorage.setItem(SIGN_OUT_KEY, 'true');
+  await deleteStore(user.id).catch((error: Error) => alert(error.message));
+  localStorage.setItem(SIGN_OUT_KEY, user.id);
   remember(null);
 }
 
+async function deleteStore(id: string): Promise<void> {
+  try {
+    await destroyStorage(storageOf(id));
+  } catch (cause) {
+    // The usual cause is a tab that the browser has frozen.
+    throw new Error('Some data is still on this device. Close the other tabs of this app.', {
+      cause,
+    });
+  }
+}
+
+/** Only the server can end the session and remove its cookie. */
 async function finishSignOut(): Promise<void> {
-  if (localStorage.getItem(SIGN_OUT_KEY) === null) return;
-  await callAuth((auth) => auth.signOut());
+  const id = localStorage.getItem(SIGN_OUT_KEY);
+  if (id === null) return;
+  await Promise.all([callAuth((auth) => auth.signOut()), deleteStore(id)]);
   localStorage.removeItem(SIGN_OUT_KEY);
 }
 
-export function finishSignOutWhenOnline(): void {
-  finishSignOut().catch(() => setTimeout(finishSignOutWhenOnline, SIGN_OUT_RETRY_MS));
+export function keepFinishingSignOut(): void {
+  finishSignOut().catch(() => setTimeout(keepFinishingSignOut, SIGN_OUT_RETRY_MS));
 }

@@ -1,6 +1,7 @@
 /** The screens behind the links in mails. They wait for a click, as mail scanners open links. */
 import { Card, Form } from '../frame/Form.tsx';
-import { navigate } from '../frame/hash.ts';
+import { navigate, useHash } from '../frame/hash.ts';
+import { Notice } from '../frame/Notice.tsx';
 import { callAuth } from './auth.ts';
 import { PasswordField } from './fields.tsx';
 
@@ -49,5 +50,17 @@ export function ResetPassword({ token }: { token: string }) {
         Go to sign-in
       </a>
     </Card>
+  );
+}
+
+/** Says what a link has done. Somebody else may be signed in, so it appears above any screen. */
+export function MailLinkResult() {
+  const done = useHash('done');
+  const invitation = useHash('invitation');
+  if (done === null) return null;
+  return (
+    <Notice onClick={() => navigate({ invitation })}>
+      {done === 'verified' ? 'Your address is confirmed.' : 'Your password is changed.'}
+    </Notice>
   );
 }

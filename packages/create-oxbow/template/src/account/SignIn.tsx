@@ -9,16 +9,11 @@ import { keepInvitation } from './MailLinks.tsx';
 
 type Step = 'sign-in' | 'sign-up' | 'forgot' | 'check-mail';
 
-const NEWS: Record<string, string> = {
-  verified: 'Your address is confirmed.',
-  reset: 'Your password is changed.',
-};
-
 /** With `email`, this user signs in again after their session has expired. */
 export function SignIn({ email }: { email?: string }) {
   const invitation = useHash('invitation');
-  const news = NEWS[useHash('done') ?? ''];
-  const [step, setStep] = useState<Step>(invitation && !news ? 'sign-up' : 'sign-in');
+  const comesFromMail = useHash('done') !== null;
+  const [step, setStep] = useState<Step>(invitation && !comesFromMail ? 'sign-up' : 'sign-in');
 
   async function submit(form: FormData) {
     try {
@@ -41,7 +36,7 @@ export function SignIn({ email }: { email?: string }) {
       {text}
     </button>
   );
-  const hint = news ?? (invitation && 'You are invited to a workspace.');
+  const hint = invitation && 'You are invited to a workspace.';
 
   switch (step) {
     case 'sign-in':

@@ -1,55 +1,72 @@
 /** What surrounds each screen of a signed-in user: the top bar and the notices. */
-import type { ReplicaHealth } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { useState, type ReactNode } from 'react';
-import { useIsExpired } from '../account/expiry.ts';
+import { useSessionEnd } from '../account/session-end.ts';
 import { signOut, type Session } from '../session.ts';
+import { Card, Form } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
 import { countOf, Notice } from './Notice.tsx';
 import { UnfinishedWork } from './UnfinishedWork.tsx';
+import { confirmLoss, unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
-  const { user, replica, home } = session;
-  const { online, stalled } = useHealth(home);
-  const unsent = useHealth(replica, unsentOf);
-  const [error, setError] = useState<Error>();
+  const { replica } = session;
+  const { isAccountDeleted } = useSessionEnd();
+  const [isSigningOut, setSigningOut] = useState(false);
 
-  function setOffline(isOffline: boolean) {
-    if (isOffline) replica.goOffline();
-    else replica.goOnline();
+  async function askAndSignOut() {
+    if (!confirmLoss(replica.health, 'Sign out anyway?')) return;
+    setSigningOut(true);
+    await signOut(session);
   }
 
-  function askAndSignOut() {
-    const warning = warningOf(replica.health);
-    if (warning === undefined || confirm(`${warning} Sign out anyway?`)) {
-      signOut(session).catch(setError);
-    }
+  if (isSigningOut) return <Card title="Signing out…" />;
+  if (isAccountDeleted) {
+    return (
+      <Card title="This account was deleted" hint="Sign out to remove its data from this device.">
+        <Form button="Sign out" onSubmit={askAndSignOut} />
+      </Card>
+    );
   }
-
   return (
     <>
-      <header className="row">
-        <span role="status" className={online ? 'online' : ''} title={stalled?.message}>
-          <b>{user.name}</b> · {online ? 'Online' : 'Offline'}
-          {unsent > 0 && ` · ${unsent} waiting`}
-        </span>
-        <label>
-          <input type="checkbox" onChange={({ target }) => setOffline(target.checked)} /> Work
-          offline
-        </label>
-        <a href="#screen=account">Account</a>
-        <button onClick={askAndSignOut}>Sign out</button>
-      </header>
-      {error && <Notice onClick={() => setError(undefined)}>{error.message}</Notice>}
-      <ExpiredSession unsent={unsent} />
+      <TopBar session={session} onSignOut={askAndSignOut} />
+      <ExpiredSession session={session} />
       <UnfinishedWork replica={replica} />
       {children}
     </>
   );
 }
 
-function ExpiredSession({ unsent }: { unsent: number }) {
-  const isExpired = useIsExpired();
+function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => void }) {
+  const { user, replica, home } = session;
+  const { online, stalled, links } = useHealth(home);
+  const unsent = useHealth(replica, unsentOf);
+  const worksOffline = links.some(({ state }) => state === 'offline');
+
+  function toggleOffline() {
+    if (worksOffline) replica.goOnline();
+    else replica.goOffline();
+  }
+
+  return (
+    <header className="row">
+      <span role="status" className={online ? 'online' : ''} title={stalled?.message}>
+        <b>{user.name}</b> · {online ? 'Online' : 'Offline'}
+        {unsent > 0 && ` · ${unsent} waiting`}
+      </span>
+      <label>
+        <input type="checkbox" checked={worksOffline} onChange={toggleOffline} /> Work offline
+      </label>
+      <a href="#screen=account">Account</a>
+      <button onClick={onSignOut}>Sign out</button>
+    </header>
+  );
+}
+
+function ExpiredSession({ session }: { session: Session }) {
+  const { isExpired } = useSessionEnd();
+  const unsent = useHealth(session.replica, unsentOf);
   const isSigningIn = useHash('screen') === 'sign-in';
   if (!isExpired || isSigningIn) return null;
   return (
@@ -58,22 +75,4 @@ function ExpiredSession({ unsent }: { unsent: number }) {
       {unsent > 0 && ` This device keeps ${countOf(unsent, 'unsent change')} until you sign in.`}
     </Notice>
   );
-}
-
-/** How many changes and files exist only on this device, in all workspaces and tabs. */
-function unsentOf({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>): number {
-  return unsynced + (files?.unsynced ?? 0);
-}
-
-/** Says what signing out would delete. A conflict may be the only copy of what the user wrote. */
-function warningOf(health: ReplicaHealth): string | undefined {
-  const { conflicts } = health;
-  // The replica has not read its whole store yet.
-  if (conflicts === undefined) return 'This device may have changes that are not sent yet.';
-
-  const unsent = unsentOf(health);
-  const losses = [];
-  if (unsent > 0) losses.push(countOf(unsent, 'unsent change'));
-  if (conflicts > 0) losses.push(countOf(conflicts, 'unread conflict'));
-  return losses.length > 0 ? `You will lose ${losses.join(' and ')}.` : undefined;
 }

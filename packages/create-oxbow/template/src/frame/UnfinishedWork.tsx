@@ -1,7 +1,7 @@
 /** Tells the user about changes that did not go as planned, in any workspace, open or not. */
-import type { FinalOutcome } from '@oxbow/sdk';
+import type { FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
 import { useConflicts, useSpace, useUnfinished } from '@oxbow/sdk/react';
-import { Suspense, useState } from 'react';
+import { Suspense } from 'react';
 import type { Session } from '../session.ts';
 import { countOf, Notice } from './Notice.tsx';
 
@@ -17,12 +17,18 @@ const REASONS: Record<string, string> = {
 
 export function UnfinishedWork({ replica }: { replica: Replica }) {
   const spaces = useUnfinished(replica) ?? [];
-  return spaces.map(({ space, conflicts, pending, files, lost }) => (
-    <Suspense key={space}>
-      {conflicts > 0 && <Conflicts replica={replica} name={space} />}
-      {lost && <LostWork replica={replica} name={space} count={pending + files} />}
-    </Suspense>
-  ));
+  const withConflicts = spaces.filter(({ conflicts }) => conflicts > 0);
+  const lost = spaces.filter(({ lost }) => lost);
+  return (
+    <>
+      {withConflicts.map(({ space }) => (
+        <Suspense key={space}>
+          <Conflicts replica={replica} name={space} />
+        </Suspense>
+      ))}
+      {lost.length > 0 && <LostWork replica={replica} lost={lost} />}
+    </>
+  );
 }
 
 function Conflicts({ replica, name }: { replica: Replica; name: string }) {
@@ -43,12 +49,19 @@ function explain(outcome: FinalOutcome): string {
 }
 
 /** These changes would wait for ever, unless the user gets their right back. */
-function LostWork({ replica, name, count }: { replica: Replica; name: string; count: number }) {
-  const [error, setError] = useState<Error>();
+function LostWork({ replica, lost }: { replica: Replica; lost: UnfinishedSpace[] }) {
+  const count = lost.reduce((sum, { pending, files }) => sum + pending + files, 0);
+  const changes = countOf(count, 'change');
+
+  function discard() {
+    if (!confirm(`Discard ${changes} for good?`)) return;
+    const discarded = lost.map(({ space }) => replica.discard(space));
+    Promise.all(discarded).catch((error: Error) => alert(error.message));
+  }
+
   return (
-    <Notice button="Discard" onClick={() => replica.discard(name).catch(setError)}>
-      {countOf(count, 'change')} cannot be sent to a workspace that you can no longer edit.
-      {error && ` ${error.message}`}
+    <Notice button="Discard" onClick={discard}>
+      {changes} cannot be sent to a workspace that you can no longer edit.
     </Notice>
   );
 }

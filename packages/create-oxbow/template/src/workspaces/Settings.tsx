@@ -1,4 +1,5 @@
-/** Renaming, leaving and deleting a workspace. All three work offline. */
+/** Renaming, leaving and deleting a workspace. */
+import type { SpaceHealth } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { renameWorkspace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { Form, NameField } from '../frame/Form.tsx';
@@ -12,20 +13,24 @@ interface SettingsProps {
   team: Space;
 }
 
+function isWaiting({ pending, files }: Pick<SpaceHealth, 'pending' | 'files'>): boolean {
+  return pending > 0 || (files?.unsynced ?? 0) > 0;
+}
+
 export function Settings({ session, workspace, people, team }: SettingsProps) {
   const { home, user } = session;
   const { isAdmin, isOnlyAdmin } = useStanding(people, user);
-  const hasUnsent = useHealth(team, ({ pending }) => pending > 0);
+  // Leaving and deleting end the user's right, after which waiting changes cannot arrive.
+  const isTeamWaiting = useHealth(team, isWaiting);
+  const arePeopleWaiting = useHealth(people, isWaiting);
+  const mustWait = isTeamWaiting || arePeopleWaiting;
 
   function rename(form: FormData) {
     renameWorkspace(people, String(form.get('name')));
   }
 
   function leave() {
-    const warning = hasUnsent
-      ? 'Your unsent changes may never arrive.'
-      : 'You will need a new link to return.';
-    if (confirm(`Leave “${workspace.name}”? ${warning}`)) {
+    if (confirm(`Leave “${workspace.name}”? You will need a new link to return.`)) {
       home.mutate.leaveWorkspace({ workspace: workspace.id });
     }
   }
@@ -45,15 +50,16 @@ export function Settings({ session, workspace, people, team }: SettingsProps) {
         </Form>
       )}
       <p className="row wrapping">
-        <button onClick={leave} disabled={isOnlyAdmin}>
+        <button onClick={leave} disabled={isOnlyAdmin || mustWait}>
           Leave this workspace
         </button>
         {isAdmin && (
-          <button className="danger" onClick={deleteForAll}>
+          <button className="danger" onClick={deleteForAll} disabled={mustWait}>
             Delete this workspace
           </button>
         )}
       </p>
+      {mustWait && <p className="hint">You can leave or delete once your changes are sent.</p>}
       {isOnlyAdmin && <p className="hint">To leave, first make another member an admin.</p>}
     </section>
   );

@@ -14,14 +14,14 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
   const team = useSpace(replica, teamSpace(workspace.id));
   const members = useLive(people, (tx) => tx.member.all());
   const isReadOnly = useRight(team) === 'r';
-  const isRefused = useHealth(people, ({ stalled }) => stalled?.code === 'access-ended');
+  const { loading, stalled } = useHealth(people);
 
   function nameOf(id: string): string {
     return members.find((member) => member.user === id)?.name ?? 'A former member';
   }
 
   // The home can be behind the members, for example while the backend is not running.
-  if (isRefused && members.length === 0) {
+  if (members.length === 0 && stalled?.code === 'access-ended') {
     return (
       <Notice
         button="Remove it"
@@ -29,6 +29,14 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
       >
         You no longer have access to this workspace.
       </Notice>
+    );
+  }
+  // A workspace always has a member, so this one has not arrived yet.
+  if (members.length === 0) {
+    return (
+      <p className="hint">
+        {loading ? 'Loading…' : 'This workspace will load when you are online.'}
+      </p>
     );
   }
   return (
