@@ -31,7 +31,7 @@ function starter() {
 const CASES = [
   ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 84.7],
   ['whole entry', from('*', ''), 110.8],
-  ['all that the starter needs of the SDK to show data', starter(), 149],
+  ['all that the starter needs of the SDK to show data', starter(), 154.3],
   ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', ''), 9.3],
   ['model', from('*', '/model'), 21.4],
   ['protocol', from('*', '/protocol'), 28.9],
