@@ -127,7 +127,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         // held, and then no event may come any more.
         this.#letGo.push(this.#driver.lock(name(`seat:${seat}`), 'at-once', {
           held: () => {
-            if (this.config.app.presence !== undefined) {
+            if (this.#watchesTabs) {
               this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
             }
             this.#election.seatHeld();
@@ -516,7 +516,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (!this.#isLeading || tabs === undefined || this.phase !== 'running') return undefined;
     const link = tabs.accept(seat, this.now);
     this.#ends.set(link, far);
-    if (this.config.app.presence !== undefined) this.#watchSeat(link, seat);
+    if (this.#watchesTabs) this.#watchSeat(link, seat);
     return {
       received: (text) => this.machine.frame(link, text, this.now),
       word: (word) => {
@@ -533,9 +533,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   /**
    * A tab that is closed or crashes says nothing, and its link ends only after a long silence. Its
-   * presence should end at once. So it holds one more lock, for which the leader tab waits. Waiting
-   * for the seat itself could take it from a tab that must ask for its locks again
-   * (moved-locks.ts).
+   * presence and its queries should end at once. So it holds one more lock, for which the leader
+   * tab waits. Waiting for the seat itself could take it from a tab that must ask for its locks
+   * again (moved-locks.ts).
    */
   #watchSeat(link: LinkId, seat: number): void {
     const stop = this.#whenAliveLock(seat, () => {
@@ -543,6 +543,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       this.#tabs?.tabGone(link, this.now);
     });
     this.#seatWatches.set(link, stop);
+  }
+
+  get #watchesTabs(): boolean {
+    const { presence, queries = {} } = this.config.app;
+    return presence !== undefined || Object.keys(queries).length > 0;
   }
 
   #whenAliveLock(seat: number, held: () => void): () => void {
