@@ -116,6 +116,15 @@ describe('deleting', () => {
     expect(await site.membersOf(workspace)).toEqual(['ann admin', 'bob member']);
   });
 
+  test('several backends can erase the same space at once', async () => {
+    const { site, workspace } = await party();
+    const notes = workspaceSpace(workspace, 'notes');
+    await Promise.all([forgetHistory, deleteSpace, deleteSpace, forgetHistory].map(async (erase) => {
+      for (let round = 0; round < 3; round++) await erase(site.access, notes);
+    }));
+    await expect.poll(() => site.onDisk('Note of Party', 'File of Party'), PATIENT).toEqual([]);
+  });
+
   test('only backends and operators can erase a space, and the token of backends opens no other route', async () => {
     const { site, ann } = await party();
     const { url, token } = site.access;

@@ -11,6 +11,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { json as readJson } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isFileId, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
 import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
 import { isNodeName } from '../cluster/node-name.js';
@@ -71,6 +72,9 @@ export interface FileOrders {
 
 export const ADMIN_PATH = '/cluster';
 const ERASE_PATH = '/cluster/space/erase';
+const PASSING = ['files-unavailable', 'server-busy', 'not-leader'];
+const ATTEMPTS_MAX = 40;
+const PAUSE_MS = 250;
 const TOKEN_CHARS_MIN = 32;
 
 const ORDERS: Readonly<Record<string, Order['kind']>> = {
@@ -233,11 +237,24 @@ async function answerErase(
   }
   const kind = searchParams.has('history') ? 'forget-history' : 'delete-space';
   // The rows of files go first, so that the history forgets them, too.
-  if (kind === 'forget-history') await options.files.collect(space);
+  if (kind === 'forget-history') await patiently(() => options.files.collect(space));
   const result = await new Promise<OrderResult>((done) =>
     options.order({ kind, name: space }, done));
-  if (result.code === 'done') await options.files.sweep(space);
+  if (result.code === 'done') await patiently(() => options.files.sweep(space));
   json(response, result.code === 'done' ? 200 : 409, result);
+}
+
+/** Repeats a step while the space is closed, for another erasure or for lack of a leader. */
+async function patiently(step: () => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await step();
+    } catch (error) {
+      const isPassing = error instanceof OxbowError && PASSING.includes(error.code);
+      if (!isPassing || attempt === ATTEMPTS_MAX) throw error;
+    }
+    await sleep(PAUSE_MS);
+  }
 }
 
 /** `piece` takes `?name=&id=&place=&piece=`. `collect` and `sweep` take the `name` of a space. */
