@@ -9,7 +9,7 @@ import { createServer, silentLogger } from '@oxbow/server';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundleForPage, chromiumFor, launchProfile, servePage } from './browser.js';
-import { notes } from './notes-app.js';
+import { PAGES_PER_UPDATE, textOf, wikiApp } from './offline-spaces-app.js';
 import type { WikiPage } from './offline-spaces.page.js';
 
 declare const wiki: WikiPage;
@@ -20,15 +20,10 @@ const HEAP_BYTES_MAX = 20e6;
 const CHECK_BEGUN_MS = 4_000;
 const chromium = chromiumFor('spaces that are kept offline');
 
-const textOf = (n: number): string => `Page ${n}. ${'Lorem ipsum dolor sit amet. '.repeat(20)}`;
-
-async function write(writer: Replica<typeof notes>, pages: readonly number[], id: string): Promise<void> {
-  for (let from = 0; from < pages.length; from += 100) {
-    await Promise.all(pages.slice(from, from + 100).map(async (n) => {
-      const space = await writer.open(`page/${n}`);
-      await space.mutate.write({ id, text: id === 'body' ? textOf(n) : id }).until('committed');
-      space.close();
-    }));
+async function write(writer: Replica<typeof wikiApp>, names: readonly string[], id: string): Promise<void> {
+  const home = await writer.open('home');
+  for (let from = 0; from < names.length; from += PAGES_PER_UPDATE) {
+    await home.mutate.write({ id, pages: names.slice(from, from + PAGES_PER_UPDATE) }).until('committed');
   }
 }
 
@@ -60,12 +55,12 @@ async function signOutDuringDownload(page: Page, url: string): Promise<void> {
 test.runIf(chromium)('a device downloads many spaces with little memory, opens them offline, and later fetches only the changed ones', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-offline-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }));
-  const node = createServer({ app: notes, data: join(folder, 'data'), port: 0, auth: { devAuth: true }, logger: silentLogger });
+  const node = createServer({ app: wikiApp, data: join(folder, 'data'), port: 0, auth: { devAuth: true }, logger: silentLogger });
   onTestFinished(() => node.close());
   const { url } = await node.listen();
-  const writer = await openReplica({ app: notes, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
+  const writer = await openReplica({ app: wikiApp, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
   onTestFinished(() => writer.close());
-  await write(writer, Array.from({ length: COUNT }, (_, n) => n), 'body');
+  await write(writer, Array.from({ length: COUNT }, (_, n) => `page/${n}`), 'body');
 
   const site = await servePage(await bundleForPage(new URL('offline-spaces.page.ts', import.meta.url)));
   onTestFinished(() => site.close());
@@ -86,7 +81,7 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
   await page.evaluate((count) => wiki.keep(count), COUNT);
   let most = before;
   for (let isCurrent = false; !isCurrent;) {
-    await sleep(1_000);
+    await sleep(2_000);
     isCurrent = await page.evaluate(() => wiki.progress().current);
     most = Math.max(most, await heapBytes());
   }
@@ -102,13 +97,12 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
   await page.evaluate((count) => wiki.keep(count), COUNT);
   await page.waitForFunction((count) => wiki.progress().available === count, COUNT);
   for (let n = COUNT - 1; n >= 0; n -= 53) {
-    expect(await page.evaluate((name) => wiki.textsOf(name), `page/${n}`)).toEqual([textOf(n)]);
+    expect(await page.evaluate((name) => wiki.textsOf(name), `page/${n}`)).toEqual([textOf('body', `page/${n}`)]);
   }
   expect(frames.size).toBe(0);
 
-  const changed = Array.from({ length: 10 }, (_, tenth) => Math.floor(tenth * COUNT / 10) + 1);
-  const names = changed.map((n) => `page/${n}`).sort();
-  await write(writer, changed, 'news');
+  const names = Array.from({ length: 10 }, (_, tenth) => `page/${Math.floor(tenth * COUNT / 10) + 1}`).sort();
+  await write(writer, names, 'news');
   await page.evaluate(() => wiki.setOnline(true));
   expect(await page.evaluate(() => wiki.whenCurrent())).toMatchObject({ available: COUNT, waiting: 0 });
   await sleep(CHECK_BEGUN_MS);
@@ -117,8 +111,9 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
   expect(spacesIn('commits', 'page')).toEqual(names);
   expect(spacesIn(...frames.keys())).toEqual(names);
   await page.evaluate(() => wiki.setOnline(false));
-  for (const n of changed) {
-    expect(await page.evaluate((name) => wiki.textsOf(name), `page/${n}`)).toEqual([textOf(n), 'news']);
+  for (const changed of names) {
+    expect(await page.evaluate((name) => wiki.textsOf(name), changed))
+      .toEqual([textOf('body', changed), textOf('news', changed)]);
   }
   expect(await page.evaluate(() => wiki.reports)).toEqual([]);
 }, 600_000);

@@ -1,9 +1,9 @@
 /** The page of offline-spaces.browser.long.test.ts. */
 import { destroyStorage, indexedDb, openReplica, server, tabs, type Replica } from '@oxbow/sdk';
 import { keepOffline, type OfflineSpaces } from '@oxbow/sdk/offline';
-import { notes } from './notes-app.js';
+import { wikiApp } from './offline-spaces-app.js';
 
-let replica: Replica<typeof notes>;
+let replica: Replica<typeof wikiApp>;
 let kept: OfflineSpaces;
 const reports: string[] = [];
 
@@ -11,7 +11,7 @@ const wiki = {
   reports,
   async start(url: string, offline: boolean): Promise<void> {
     replica = await openReplica({
-      app: notes, storage: indexedDb('wiki'), offline, dev: false,
+      app: wikiApp, storage: indexedDb('wiki'), offline, dev: false,
       sync: [server(url, { token: 'dev:bob' }), tabs()], onReport: ({ code }) => reports.push(code),
     });
   },
@@ -24,7 +24,7 @@ const wiki = {
   setOnline: (isOnline: boolean) => (isOnline ? replica.goOnline() : replica.goOffline()),
   async textsOf(name: string): Promise<string[]> {
     const space = await replica.open(name);
-    const texts = space.query((tx) => tx.note.all().map(({ text }) => text));
+    const texts = space.query((tx) => tx.block.all().map(({ text }) => text));
     space.close();
     return texts;
   },

@@ -4,11 +4,14 @@
  * makes a linearizable read of each open space, and asks its live queries anew, until a round has
  * changed nothing.
  */
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 
 const POLL_MS = 2;
+/** Closed spaces with waiting updates are in memory, too, and may be more than an app can open. */
+const SPACES_AT_ONCE = 32;
 
 /** The part of the SDK's `Inspection` that tells which spaces are in memory. */
 interface Host {
@@ -42,6 +45,7 @@ export async function settle<A extends AppDefinition>(
   replicas: readonly Replica<A>[], timeoutMs: number,
 ): Promise<void> {
   const signal = AbortSignal.timeout(timeoutMs);
+  setMaxListeners(0, signal);
   let before: string | undefined;
   try {
     for (;;) {
@@ -84,14 +88,17 @@ function describe<A extends AppDefinition>(replica: Replica<A>): string[] {
 async function catchUp<A extends AppDefinition>(
   replica: Replica<A>, signal: AbortSignal,
 ): Promise<void> {
-  await Promise.all(namesIn(replica).map(async (name) => {
-    const space = await replica.open(name, { signal });
-    try {
-      await catchUpIn(replica, space, signal);
-    } finally {
-      space.close();
-    }
-  }));
+  const names = namesIn(replica);
+  while (names.length > 0) {
+    await Promise.all(names.splice(0, SPACES_AT_ONCE).map(async (name) => {
+      const space = await replica.open(name, { signal });
+      try {
+        await catchUpIn(replica, space, signal);
+      } finally {
+        space.close();
+      }
+    }));
+  }
   for (const query of queriesOf(replica)) query.askAgain();
   const isAwaited = ({ parts }: LiveQuery): boolean => parts.some((part) => part.isAwaited);
   while (queriesOf(replica).some(isAwaited)) await sleep(POLL_MS, undefined, { signal });

@@ -44,6 +44,19 @@ test('devices agree after settle, and one that is offline is left behind', async
   expect(secret.outcome).toEqual({ kind: 'rejected', code: 'refused', detail: 'bob' });
 });
 
+test('settle waits for more closed spaces than an app can open', async () => {
+  const { server, ann: { replica } } = await start();
+  replica.goOffline();
+  for (let n = 0; n < 270; n++) {
+    const page = await replica.open(`page/${n}`);
+    page.mutate.add({ id: 'a' });
+    page.close();
+  }
+  replica.goOnline();
+  await server.settle({ timeoutMs: 100_000 });
+  expect(replica.health.unsynced).toBe(0);
+}, 120_000);
+
 test.each(['eve', 'backend'])('the stranger %s reads and writes only while a row allows it', async (user) => {
   const { server, setRight, device, ann } = await start();
   ann.team.mutate.add({ id: 'a' });
