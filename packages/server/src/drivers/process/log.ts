@@ -52,7 +52,8 @@ const UNWRITTEN_CHARS_MAX = 1024 * 1024;
 function standardOutput(): DestinationStream {
   if (isPiped()) {
     const { stdout } = process;
-    stdout.on('error', () => undefined);
+    // A program may create many loggers, for example one for each test server.
+    stdout.off('error', ignore).on('error', ignore);
     return {
       write: (line) => {
         if (stdout.writableLength < UNWRITTEN_CHARS_MAX) stdout.write(line);
@@ -60,9 +61,11 @@ function standardOutput(): DestinationStream {
     };
   }
   const output = pino.destination({ fd: 1, sync: true });
-  output.on('error', () => undefined);
+  output.on('error', ignore);
   return output;
 }
+
+const ignore = (): void => undefined;
 
 function isPiped(): boolean {
   // Without `bigint`, Node keeps the result in a buffer that its `realpathSync` reads by mistake.
