@@ -98,7 +98,7 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       const wereTogether = (one: string): boolean => author.earlier.every((chars) => !chars.has(char) || !chars.has(one) || areTogether(chars, 'block', char, one));
       const isClear = neighbours.length > 0 && neighbours.every((one) => merged.has(one) && wereTogether(one))
         && (neighbours.length === 2 || !others.some(({ earlier }) => earlier.some((chars) => hasSplitThere(chars, base, { left, right, own }))));
-      const isJoinCrossed = left === undefined && right !== undefined && author.earlier.some((chars) => hasJoined(chars, base))
+      const isJoinCrossed = left === undefined && right !== undefined && author.hasRemoved
         && others.some(({ chars }) => hasNewBlockBefore(chars, base, right));
       if (isClear && !isJoinCrossed && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
 

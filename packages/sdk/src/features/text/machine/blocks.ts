@@ -72,7 +72,7 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
     left = row;
   }
   const isAtEnd = left.next === null && !isFirstChild;
-  if (next === undefined) return { left: isAtEnd ? left : gap ?? start, add };
+  if (next === undefined) return { left: gap ?? (isAtEnd ? left : start), add };
   if (isFirstChild && !isReached) return { left: start, add };
 
   const { row, marker } = next;
@@ -81,8 +81,8 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   if (!isRelated || sharedTypes(add, marker) < shares) return { left: gap ?? next.left, add };
   if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
-  const keep = marker.keep < shares || isFirstChild ? marker.keep : add.keep;
-  return { left: next.left, add: { block, keep } };
+  if (marker.keep < shares || isFirstChild) return { left: next.left, add: { ...marker, block } };
+  return { left: gap ?? next.left, add: { ...add, block } };
 }
 
 /**
