@@ -120,8 +120,10 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 }
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
-export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): void {
-  const opener = takeOpeningBack(rows, row, marker);
+export function reviveBlock(
+  rows: TextRows, row: TextRow, marker: BlockMarker, before: CharId | undefined,
+): void {
+  const opener = takeOpeningBack(rows, row, marker, before);
   // Others may have made the block open more nodes than its author knew.
   const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
   const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
@@ -130,16 +132,19 @@ export function reviveBlock(rows: TextRows, row: TextRow, marker: BlockMarker): 
 
 /**
  * Returns `marker` with the nodes that the next block has opened in its stead. If several blocks
- * were deleted, the opening has passed through all of them.
+ * were deleted, the opening has passed through all of them, also through those that have stayed for
+ * the words of others. `before` is the next marker that the author saw.
  */
-function takeOpeningBack(rows: TextRows, row: TextRow, marker: BlockMarker): BlockMarker {
+function takeOpeningBack(
+  rows: TextRows, row: TextRow, marker: BlockMarker, before?: CharId,
+): BlockMarker {
   let heir = row.remains?.heir;
   for (const one of rowsBehind(rows, row)) {
     if (heir === undefined) break;
     const { id, keep } = heir;
     const [next] = one.parts;
     const isHeir = one.id === rows.prefix + id;
-    if (!isMarker(next) || (isHeir && one.remains !== undefined)) {
+    if (!isMarker(next) || (isHeir && one.remains !== undefined && id !== before)) {
       const later = one.remains?.heir;
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
       continue;

@@ -91,6 +91,8 @@ export interface Replace {
  * longer have their content, so the operation carries it, with all its marks.
  */
 export interface Revive {
+  /** For a marker: the next marker. */
+  readonly before?: CharId;
   readonly id: CharId;
   readonly revive: Piece;
   /** For inline content of a rich text: the marker of its block. */

@@ -73,7 +73,9 @@ export class TextEditor<R> {
   /** For own markers that end a line typed at the start of a block: that block's old marker. */
   readonly #lineEnds = new Map<CharId, CharId>();
   /** Set if the present edit, or the last one, is an undo or a redo. */
-  #undo: { turns: ReadonlySet<number>; copies: Set<CharId>; revived: Set<CharId> } | undefined;
+  #undo: {
+    turns: ReadonlySet<number>; copies: Set<CharId>; revived: Set<CharId>; deleted: Found[];
+  } | undefined;
   #bunchCount = 0;
   /** Set while the replica has no rows of the text. */
   #unborn: { readonly initial: InitialText | undefined } | undefined;
@@ -115,12 +117,19 @@ export class TextEditor<R> {
     };
   }
 
+  /** The words of others that the last undo or redo has deleted, unless it may have moved them. */
+  get undoneOfOthers(): readonly Found[] {
+    const { copies, deleted = [] } = this.#undo ?? {};
+    return copies?.size === 0
+      ? deleted.filter(({ id, piece }) => !isMarker(piece) && !this.#ends.has(bunchOf(id))) : [];
+  }
+
   /**
    * If `change` throws, the shown rows and the draft are as they were before it. For an undo or a
    * redo, `undone` has the turns of the edits that it takes back, as far as they are known.
    */
   atomically<T>(change: () => T, undone?: ReadonlySet<number>): T {
-    this.#undo = undone && { turns: undone, copies: new Set(), revived: new Set() };
+    this.#undo = undone && { turns: undone, copies: new Set(), revived: new Set(), deleted: [] };
     const units = this.#units;
     const rollback: (() => void)[] = this.#rollback = [];
     this.#deleted.beginEdit();
@@ -215,8 +224,9 @@ export class TextEditor<R> {
     const at = this.shown.positionOf(id, 0) ?? 0;
     const isInBlock = !isMarker(piece) && isMarker(this.shown.spans(0, 1)[0]?.piece);
     const block = isInBlock && this.#blockBefore(at)?.id;
+    const before = isMarker(piece) && nextBlockOf(this.shown.spans(at, at + 1)[0]?.node)?.id;
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
-      const context = { ...(marks && { marks }), ...(block && { block }) };
+      const context = { ...(marks && { marks }), ...(block && { block }), ...(before && { before }) };
       this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
       offset += sizeOf(revive);
     }
@@ -284,6 +294,9 @@ export class TextEditor<R> {
   }
 
   #drop(spans: readonly Span[]): void {
+    for (const span of spans) {
+      this.#undo?.deleted.push({ id: idOf(span), piece: span.piece, marks: span.marks });
+    }
     for (const { id, count } of rangesOf(spans)) {
       const last = this.#draft.at(-1)?.at(-1);
       const op = { id, drop: count };
@@ -468,6 +481,13 @@ function addIds(ids: Set<CharId>, first: CharId, piece: Piece): void {
 function blockOf(start: RowNode): RowNode | undefined {
   let node: RowNode | undefined = start;
   while (node !== undefined && !isMarker(node.row.parts[0])) node = node.previous;
+  return node;
+}
+
+/** The first row with a marker from this one on. */
+function nextBlockOf(start: RowNode | undefined): RowNode | undefined {
+  let node = start;
+  while (node !== undefined && !isMarker(node.row.parts[0])) node = node.next;
   return node;
 }
 

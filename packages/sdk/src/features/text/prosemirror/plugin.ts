@@ -266,6 +266,7 @@ class Bound implements PluginView, Binding {
         return update;
       }, { binding: this, isUndo, undone: isUndo ? undoneBy(transactions) : [] });
       noteTurn(transactions, text.editor.turn);
+      if (transactions.some((tr) => tr.getMeta('history$')?.redo === false)) this.#spareOthers();
       this.#exchangeCopies();
     } catch (error) {
       text.report(error);
@@ -275,6 +276,19 @@ class Bound implements PluginView, Binding {
     // Anchors of deleted words have a place again, so decorations must be drawn anew.
     if (isUndo) this.#soon(() => this.refresh());
     return true;
+  }
+
+  /**
+   * The history knows words only by their positions, and after many merges these can point at the
+   * words of others. Their ids tell them apart, so they are put back.
+   */
+  #spareOthers(): void {
+    const { text } = this.#shared;
+    const { editor, editor: { undoneOfOthers } } = text;
+    if (undoneOfOthers.length === 0) return;
+    text.edit(() => editor.compared(() => {
+      for (const { id, piece, marks } of undoneOfOthers) editor.revive(id, piece, marks);
+    }));
   }
 
   /** The editor is told of this edit like of one by another person. */
