@@ -51,7 +51,7 @@ export const FRAMES = {
   'presence': PRESENCE, 'others': PRESENCE, 'list': LISTS, 'listed': LISTS,
   'watch': HEADS, 'heads': HEADS, 'keep': KEEP, 'keep-find': KEEP, 'kept': KEEP,
   // queries.ts
-  'query': QUERY, 'unquery': QUERY, 'answer': { ...QUERY, isCounted: true },
+  'query': QUERY, 'unquery': QUERY, 'answer': { of: 'space', feature: 'queries', isCounted: true },
 } as const satisfies Readonly<Record<string, FrameRule>>;
 
 export type FrameKind = keyof typeof FRAMES;
