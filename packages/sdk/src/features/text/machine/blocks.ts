@@ -144,7 +144,8 @@ function takeOpeningBack(
     const { id, keep } = heir;
     const [next] = one.parts;
     const isHeir = one.id === rows.prefix + id;
-    if (!isMarker(next) || (isHeir && one.remains !== undefined && id !== before)) {
+    const isUnseen = isHeir && one.remains !== undefined && id !== before;
+    if (!isMarker(next) || (isUnseen && next.keep >= keep)) {
       const later = one.remains?.heir;
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
       continue;
