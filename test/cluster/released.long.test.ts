@@ -36,7 +36,11 @@ function releasedApp(folder: string, name: string): string {
 async function todaysApp(folder: string): Promise<string> {
   const outfile = join(folder, 'app.mjs');
   // With files, today's nodes want a link that the released ones do not know.
-  const contents = "import { app } from './app.ts';\nexport default { ...app, files: {} };\n";
+  const contents = `
+    import { z } from 'zod';
+    import { app } from './app.ts';
+    const book = { ...app.definitions.get('book'), args: z.looseObject({}), description: 'Books a room.' };
+    export default { ...app, definitions: new Map(app.definitions).set('book', book), files: {} };`;
   await build({
     stdin: { contents, resolveDir: RELEASED, loader: 'ts' }, outfile,
     bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
@@ -193,3 +197,42 @@ test('a partitioned cluster of build 4166b556 is updated node by node, and old a
     rmSync(folder, { recursive: true, force: true });
   }
 }, 300_000);
+
+test('a call over HTTP waits for an updated leader, and then runs once', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-calls-'));
+  const name = '1311e094';
+  const nodes = await Nodes.start({
+    folder, command: join(RELEASED, name, 'server.mjs'), app: releasedApp(folder, name),
+  });
+  const today = { command: 'packages/server/bin/oxbow.js', app: await todaysApp(folder), flags: ['--calls'] };
+  const update = async (node: number): Promise<void> => {
+    await nodes.signal(node, 'SIGTERM');
+    nodes.spawn(node, today);
+    await nodes.ready();
+  };
+  const book = async (node: number, key: string): Promise<Response> =>
+    fetch(`${nodes.urls[node]?.replace('ws:', 'http:') ?? ''}/call/book`, {
+      method: 'POST',
+      headers: { 'Authorization': 'Bearer dev:eve', 'Content-Type': 'application/json', 'Idempotency-Key': key },
+      body: JSON.stringify({ space: 'team', args: { id: key, room: key, hour: 1, title: '', orElse: [] } }),
+    });
+  try {
+    const leader = await nodes.mustLeader();
+    const [first = 0, last = 0] = nodes.numbers.filter((node) => node !== leader);
+    await update(first);
+    const early = await book(first, 'one');
+    expect(early.status).toBe(503);
+
+    await nodes.signal(last, 'SIGTERM');
+    await update(leader);
+    nodes.spawn(last);
+    await nodes.ready();
+    // A second run would be rejected, because the room is taken. One node is still old.
+    for (const node of [first, leader]) expect((await book(node, 'one')).status).toBe(200);
+    await update(last);
+    expect((await book(last, 'one')).status).toBe(200);
+  } finally {
+    await nodes.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}, 180_000);
