@@ -63,6 +63,8 @@ export interface ConnectionParts {
   readonly certifier?: Pick<Certifier, 'publicKeys'> | undefined;
   /** What the welcome announces. Default: what the app and the outputs offer. */
   readonly features?: readonly string[];
+  /** Whether a client that asks for calls over HTTP may send them. Default: no. */
+  readonly takesCalls?: boolean;
   readonly turn: Turn;
   readonly outputs: ConnectionOutputs;
   readonly count: (counter: Counter) => void;
@@ -286,7 +288,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
     const { features: usual = featuresOf(this.#parts) } = this.#parts;
-    const features = client.hello.features?.includes(CALLS) === true ? [...usual, CALLS] : usual;
+    const hasCalls = this.#parts.takesCalls && client.hello.features?.includes(CALLS);
+    const features = hasCalls === true ? [...usual, CALLS] : usual;
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),

@@ -4,7 +4,7 @@
  * leader numbers it, that a known idempotency key stops it, and that its author gets one answer
  * instead of the commits of the space.
  */
-import { encodeCalled, type CallAnswer, type CallFrame } from '@oxbow/sdk/internal';
+import { decodeCall, encodeCalled, type CallAnswer, type CallFrame } from '@oxbow/sdk/internal';
 import type { SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../space/actor.js';
 import { keyIdOf, keyRowIn, type CallKey } from '../space/call-keys.js';
@@ -27,7 +27,11 @@ interface Owed {
   readonly answer: CallAnswer;
 }
 
+/** For `GroupConfig.calls`. */
+export const clientCalls = (parts: ClientCallsParts): ClientCalls => new ClientCalls(parts);
+
 export class ClientCalls {
+  readonly decode = decodeCall;
   readonly #parts: ClientCallsParts;
   readonly #owed = new Map<SpaceActor, Owed[]>();
   /** A call that waits keeps its update, because a transaction with other groups may commit it. */

@@ -98,7 +98,7 @@ export class GroupMachine {
       ended: (client) => this.#toPump.delete(client),
     };
     this.#connections = new ConnectionTable({
-      app, limits, certifier, turn, outputs,
+      app, limits, certifier, turn, outputs, takesCalls: config.calls !== undefined,
       count: (counter) => tally.add(counter),
       closedFor: () => this.#group.closedFor,
     }, (connection, client) => new ServedClient(connection, client, owner));

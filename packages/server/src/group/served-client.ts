@@ -3,7 +3,7 @@
  * updates that must wait because the log is full. No message can do more than its sender has the
  * right to.
  */
-import { CALLS, decodeCall, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
+import { CALLS, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
   BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, SMALL_MESSAGES, decodePeerMessage, encodeMessage,
   encodePastPage, encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
@@ -23,7 +23,7 @@ import type { SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
-import { ClientCalls } from './client-calls.js';
+import type { ClientCalls } from './client-calls.js';
 import { ClientTasks } from './tasks/client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import type { GroupContext } from './parts/config.js';
@@ -107,7 +107,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#awaited = new AwaitedSpaces(
       group.spaces, () => this.user, node.config.limits.retryMs);
     this.#beatMs = connection.openedMs;
-    this.#calls = features?.includes(CALLS) !== true ? undefined : new ClientCalls({
+    this.#calls = features?.includes(CALLS) !== true ? undefined : node.config.calls?.({
       node, user: this.user, send: (frame) => connection.send(frame),
       isInDoubt: (space) => this.#watches.get(space)?.isInDoubt() === true,
     });
@@ -154,7 +154,7 @@ export class ServedClient implements ClientHandler, PastReader {
     }
     if (kind === 'presence' && this.#node.config.app.presence) return this.#onPresence(frame);
     if (kind === 'query' || kind === 'unquery') return this.#onQueryFrame(frame, kind);
-    if (kind === 'call' && this.#calls !== undefined) return this.#onCall(frame);
+    if (kind === 'call' && this.#calls !== undefined) return this.#onCall(frame, this.#calls);
     const message = this.#connection.decode(frame);
     if (message !== undefined) this.#onMessage(message, frame.length);
   }
@@ -186,9 +186,9 @@ export class ServedClient implements ClientHandler, PastReader {
     }
   }
 
-  #onCall(frame: string): void {
+  #onCall(frame: string, calls: ClientCalls): void {
     try {
-      this.#onUpdates(decodeCall(frame), frame.length);
+      this.#onUpdates(calls.decode(frame), frame.length);
     } catch (error) {
       this.#connection.blame(error);
     }

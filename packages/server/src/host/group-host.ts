@@ -58,6 +58,8 @@ export interface GroupHostParts {
   readonly certifier?: GroupConfig['certifier'];
   /** See `GroupConfig.tickets`. */
   readonly tickets?: GroupConfig['tickets'];
+  /** See `GroupConfig.calls`. */
+  readonly calls?: GroupConfig['calls'];
   /** Called with all commits, in order. After a crash, it may get the last ones again. */
   readonly committed?: ((batches: readonly SpaceEntries[]) => void) | undefined;
   /**
@@ -365,7 +367,7 @@ export class GroupHost {
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
-      tickets: this.#parts.tickets,
+      tickets: this.#parts.tickets, calls: this.#parts.calls,
       asApp, olderApps: this.#parts.olderApps,
       date: this.#parts.clock.date, uptime: this.#parts.clock.uptime, share: this.#parts.share,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,

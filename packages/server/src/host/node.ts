@@ -18,6 +18,7 @@ import {
   SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
 } from '../engine/engine.js';
 import type { Tickets } from '../files/tickets.js';
+import { clientCalls } from '../group/client-calls.js';
 import { NodeBudgets } from '../group/parts/budgets.js';
 import type { Damage, NodeDamage } from '../group/parts/damage-list.js';
 import { importSteps, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
@@ -245,7 +246,7 @@ export class Node<E extends ServingEngine = Engine> {
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
       search: this.#search, watchHeads: this.#watchHeads,
-      tickets: this.#tickets,
+      tickets: this.#tickets, calls: clientCalls,
       saved: (batches) => {
         saved?.(batches);
         this.files?.replicator?.saved(batches);

@@ -51,7 +51,7 @@ export class Router {
       forgetForwarded: (id) => void this.#forwarded.delete(id),
     };
     this.#connections = new ConnectionTable({
-      app, limits, certifier, turn, outputs,
+      app, limits, certifier, turn, outputs, takesCalls: true,
       count: (counter) => outputs.count(counter, 1),
       closedFor: () => this.#closedFor,
     }, (connection, client) => new RoutedClient(connection, client, this.#parts));

@@ -22,6 +22,7 @@ import type { NodeBudgets } from '../parts/budgets.js';
 import type { Certifier } from '../../clients/certifier.js';
 import { nodeLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
+import { clientCalls } from '../client-calls.js';
 import { GroupMachine } from '../machine.js';
 import type { Claims, LinkId, Refusal } from '../../clients/outputs.js';
 import type { GroupOutputs } from '../parts/outputs.js';
@@ -128,7 +129,7 @@ export class TestServer {
         date: () => this.now - this.jumpedMs,
         ...(this.#isOfGroup && { hasSpace: (space) => !this.foreign.has(space) }),
         ...(options.budgets && { budgets: options.budgets }),
-        certifier: options.certifier,
+        certifier: options.certifier, calls: clientCalls,
       },
       this.#outputs(),
     );
