@@ -39,18 +39,20 @@ const CASES = [
   ['a group without a server, with peers', from('*', '/group'), 78.6],
   ['files, without the part that openReplica loads', from('*', '/files'), 2.5],
   ['what an app with jobs gives its page', from('{ coordination, enqueue, report }', '/backend'), 2.6],
-  ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page'), 128.1],
+  ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page'), 137.5],
   ['watch', from('*', '/watch'), 3.1],
   ['ranked search', from('*', '/search'), 6.1],
   ['order', from('*', '/order'), 10.3],
   ['spaces for offline use, with what openReplica loads anyway', from('*', '/offline'), 11.9],
+  ['named queries, with what openReplica loads anyway', from('*', '/queries'), 15.1],
+  ['what an app with queries gives its page to define them', from('{ query }', '/queries'), 0.5],
   ['an undo stack', from('*', '/undo'), 1.7],
   ['shared text, without an editor', from('*', '/text'), 20.8],
   ['its binding for CodeMirror', from('*', '/text/codemirror'), 1.7],
   ['its binding for ProseMirror', from('*', '/text/prosemirror'), 14.9],
   ['React hooks', from('*', '/react'), 3.2],
   ['TanStack DB collections', from('*', '/tanstack'), 4.6],
-  ['inspector', from('*', '/inspector'), 18.7],
+  ['inspector', from('*', '/inspector'), 19.1],
 ];
 /** This margin allows a change to add a few bytes without first saving them elsewhere. */
 const SLACK = 0.02;

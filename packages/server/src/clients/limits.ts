@@ -383,7 +383,7 @@ export function resolveNodeLimits(
   const limits = {
     ...nodeLimits, ...room,
     keptCharsInAllMax: Math.max(nodeLimits.keptCharsMax, Math.floor(keptCharsInAllMax)),
-    queriesBytesMax: Math.floor(room.spacesBytesMax / 8),
+    queriesBytesMax: Math.min(nodeLimits.queriesBytesMax, Math.floor(room.spacesBytesMax / 8)),
     ...given,
   };
   checkNodeLimits(limits);

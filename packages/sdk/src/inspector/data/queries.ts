@@ -1,7 +1,6 @@
 /** The live named queries of this tab, and where the result of each space comes from. */
 import type { Inspection } from '../../api/inspection.js';
 import type { OpenQueries } from '../../features/queries/machine/open-queries.js';
-import { decodeQueryValue } from '../../protocol/wire/queries.js';
 import type { Extension } from '../../replica/machine.js';
 import type { Stall } from '../../replica/primitives/stall.js';
 
@@ -29,7 +28,7 @@ const hasQueries = (extension: Extension): extension is OpenQueries => 'liveQuer
 export function queriesOf({ host }: Inspection): readonly QueryView[] {
   const queries = host.machine.extensions.find(hasQueries)?.liveQueries ?? [];
   return queries.map(({ name, args, parts }) => ({
-    name, args: decodeQueryValue(args),
+    name, args,
     parts: parts.map(({ space, source, csn, result, isCurrent, stall }) => ({
       space, source, csn, value: result?.value, stalled: stall,
       state: isCurrent ? 'current' : result === undefined ? 'missing' : 'old',

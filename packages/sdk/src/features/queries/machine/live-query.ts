@@ -3,6 +3,7 @@ import { freezeValue, sameResult, sameValue, type AppDefinition } from '../../..
 import { reduceParts } from '../../../model/run/named-query.js';
 import { OxbowError, type Value } from '../../../protocol/index.js';
 import type { EncodedValue } from '../../../protocol/data/value.js';
+import { decodeQueryValue } from '../../../protocol/wire/queries.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { newListeners, type Report } from '../../../replica/primitives/listeners.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
@@ -72,13 +73,12 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   }
 
   get live(): LiveInsides {
-    const { name, args } = this;
     const parts = [...this.parts.values()];
     const askAgain = (): void => {
       for (const part of parts) part.askAgain();
       this.#queries?.machine.endTurnSoon();
     };
-    return { name, args, parts, askAgain };
+    return { name: this.name, args: decodeQueryValue(this.args), parts, askAgain };
   }
 
   /** Uses this machine until the returned function is called. */

@@ -3,7 +3,6 @@
  * import this file: it joins a machine when it is first used.
  */
 import type { Value } from '../../../protocol/index.js';
-import type { EncodedValue } from '../../../protocol/data/value.js';
 import type { Companion, Extension, ReplicaMachine } from '../../../replica/machine.js';
 import { Backoff } from '../../../replica/primitives/backoff.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
@@ -21,7 +20,7 @@ export interface OpenQuery {
 /** What the inspector and the tests of apps see of a live query. */
 export interface LiveInsides {
   readonly name: string;
-  readonly args: EncodedValue;
+  readonly args: Value;
   readonly parts: readonly PartFacts[];
   /** Asks the server anew, so that each part is awaited until it is up to date. */
   askAgain(): void;
