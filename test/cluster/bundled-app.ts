@@ -7,7 +7,7 @@ import type { Version } from '../e2e/upgrade-app.js';
 export async function bundledApp(
   folder: string,
   name: 'list-app' | 'account-app' | 'self-kill' | 'slow-app' | '../spaces/cards-server' | '../released/app'
-    | '../reports/ledger-app' | '../keep/tally-app' = 'list-app',
+    | '../reports/ledger-app' | '../keep/tally-app' | '../spaces/workspace-app' = 'list-app',
 ): Promise<string> {
   const outfile = join(folder, `${basename(name)}.mjs`);
   await build({

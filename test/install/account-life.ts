@@ -16,7 +16,7 @@ import {
 const ZOLTAN = { name: 'Zoltan Quill', email: 'zoltan.quill@example.com' };
 const NEW_PASSWORD = 'another long password';
 const PRIVATE = { workspace: 'Private diary', job: 'Buy a unicycle', file: 'Contents of a private file' };
-const PATIENT = { timeout: 60_000 };
+const PATIENT = { timeout: 60_000, interval: 300 };
 
 /** A mail server. `next` returns the oldest mail to an address that has not been read yet. */
 async function startMailbox() {

@@ -2,7 +2,8 @@
 import { deleteSpace, eraseUser, forgetHistory } from '@oxbow/sdk/backend';
 import { homeSpace, renameWorkspace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { describe, expect, test } from 'vitest';
-import { endOf, moment, PATIENT, roles, startSite } from './workspace-site.js';
+import { roles } from './workspace-app.js';
+import { BACKEND_TOKEN, endOf, moment, PATIENT, startSite } from './workspace-site.js';
 
 async function party(role: keyof typeof roles = 'member') {
   const site = await startSite();
@@ -127,13 +128,13 @@ describe('deleting', () => {
 
   test('only backends and operators can erase a space, and the token of backends opens no other route', async () => {
     const { site, ann } = await party();
-    const { url, token } = site.access;
+    const [{ url }, token] = [site.access, BACKEND_TOKEN];
     await expect(deleteSpace({ url, token: 'ann' }, ann.home.id)).rejects.toMatchObject({ code: 'admin-unauthorized' });
     await expect(deleteSpace(site.access, 'home/*')).rejects.toMatchObject({ code: 'bad-space' });
     await expect(forgetHistory({ url: 'nowhere', token }, 'a')).rejects.toMatchObject({ code: 'bad-argument' });
     const backup = await fetch(new URL('/cluster/backup', url.replace('ws', 'http')), { headers: { authorization: `Bearer ${token}` } });
     expect([backup.status, await ann.listed()]).toEqual([401, ['Party']]);
-    for (let round = 0; round < 2; round++) await deleteSpace(site.access, ann.home.id);
+    for (let round = 0; round < 2; round++) await deleteSpace({ url, token }, ann.home.id);
     expect(await ann.listed()).toEqual([]);
   });
 });

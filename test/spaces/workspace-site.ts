@@ -6,35 +6,23 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { coordination, maintainWorkspaces } from '@oxbow/sdk/backend';
+import { maintainWorkspaces } from '@oxbow/sdk/backend';
 import { files } from '@oxbow/sdk/files';
-import { defineApp, memory, mutation, openReplica, server, table, unchecked, type Receipt } from '@oxbow/sdk/node';
+import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
 import {
-  acceptInvitation, createInvitation, defineWorkspaces, foundWorkspace, homeSpace, workspaceRights, workspaceSpace,
+  acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceRights, workspaceSpace,
 } from '@oxbow/sdk/workspaces';
 import { createServer, silentLogger, type ServerOptions } from '@oxbow/server';
+import { SignJWT } from 'jose';
 import { expect, onTestFinished } from 'vitest';
-
-export const roles = { admin: 'manage', member: 'rw', viewer: 'r' } as const;
-const workspaces = defineWorkspaces({ roles });
-interface Note { id: string; file?: string }
-
-const app = defineApp({
-  name: 'notes', version: 1, access: workspaces.access, files: { bytesMax: 1e6 },
-  tables: { ...workspaces.tables, ...coordination.tables, note: table<Note>()({ key: 'id' }) },
-  mutations: {
-    ...workspaces.mutations, ...coordination.mutations,
-    write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
-    send: mutation({
-      args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }),
-    }),
-  },
-});
+import app, { type roles } from './workspace-app.js';
 
 const OXBOW = fileURLToPath(new URL('../../packages/server/bin/oxbow.js', import.meta.url));
 const ADMIN_TOKEN = 'a'.repeat(32);
-const BACKEND_TOKEN = 'b'.repeat(32);
-export const PATIENT = { timeout: 20_000 };
+export const BACKEND_TOKEN = 'b'.repeat(32);
+const JWT_SECRET = 'j'.repeat(32);
+/** Reading all files of the server blocks it for a moment, so the polls leave it time to work. */
+export const PATIENT = { timeout: 60_000, interval: 300 };
 
 /** Waits for the commit. Returns the code of a rejection, or the kind of another outcome. */
 export async function endOf(receipt: Receipt): Promise<string> {
@@ -50,19 +38,27 @@ export async function moment(): Promise<string> {
   return now;
 }
 
-export type Place = (folder: string) => Pick<ServerOptions, 'data' | 'engine' | 'cluster'>;
-export const inFolder: Place = (folder) => ({ data: join(folder, 'data') });
+interface Running {
+  readonly url: string;
+  close(): Promise<void>;
+}
+/** Starts a server. The folder has the files `admin-token` and `jwt-secret`. */
+export type Serve = (folder: string) => Promise<Running>;
 
-export async function startSite(place: Place = inFolder) {
+export async function serveHere(options: Pick<ServerOptions, 'data' | 'engine' | 'port'>): Promise<Running> {
+  const node = createServer({
+    app, port: 0, ...options, adminToken: ADMIN_TOKEN, backendToken: BACKEND_TOKEN, logger: silentLogger,
+    limits: { historyMs: 3_600_000 }, auth: { secret: JWT_SECRET },
+  });
+  return { ...await node.listen(), close: () => node.close() };
+}
+
+export async function startSite(serve: Serve = (folder) => serveHere({ data: join(folder, 'data') })) {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-workspaces-'));
   writeFileSync(join(folder, 'admin-token'), ADMIN_TOKEN, { mode: 0o600 });
-  const serve = (options: ReturnType<Place>, port: number) => createServer({
-    app, ...options, port, adminToken: ADMIN_TOKEN, backendToken: BACKEND_TOKEN, logger: silentLogger,
-    limits: { historyMs: 3_600_000 },
-    auth: { authorize: (user = '') => ({ user, spaces: workspaceRights(user) }) },
-  });
-  let node = serve(place(folder), 0);
-  const { url } = await node.listen();
+  writeFileSync(join(folder, 'jwt-secret'), JWT_SECRET, { mode: 0o600 });
+  let node = await serve(folder);
+  const { url } = node;
   const endings: (() => Promise<void>)[] = [];
   onTestFinished(async () => {
     for (const end of endings.reverse()) await end();
@@ -71,19 +67,21 @@ export async function startSite(place: Place = inFolder) {
   });
 
   const reports: string[] = [];
-  async function open(user: string, token: string) {
-    const onReport = ({ message }: Error) => token === BACKEND_TOKEN && reports.push(message);
+  async function open(user: string, spaces: Record<string, string>) {
+    const token = await new SignJWT({ spaces }).setProtectedHeader({ alg: 'HS256' }).setSubject(user).setExpirationTime('1h')
+      .sign(Buffer.from(JWT_SECRET));
+    const onReport = ({ message }: Error) => user === 'backend' && reports.push(message);
     const replica = await openReplica({ app, user, storage: memory(), sync: [server(url, { token })], onReport });
     endings.push(() => replica.close());
     return replica;
   }
-  const backend = await open('backend', BACKEND_TOKEN);
-  const access = { url, token: BACKEND_TOKEN };
+  const backend = await open('backend', { '*': 'all' });
+  const access = { url, token: ADMIN_TOKEN };
   const oxbow = (...words: string[]) => promisify(execFile)(process.execPath, [OXBOW, ...words]);
   const door = ['--url', `http://127.0.0.1:${new URL(url).port}`, '--admin-token-file', join(folder, 'admin-token')];
 
   async function person(user: string) {
-    const replica = await open(user, user);
+    const replica = await open(user, workspaceRights(user));
     const home = await replica.open(homeSpace(user));
     const memberName = `Name of ${user.slice(0, 20)}`;
     const members = (id: string) => replica.open(workspaceSpace(id));
@@ -127,8 +125,7 @@ export async function startSite(place: Place = inFolder) {
     async restore() {
       await node.close();
       await oxbow('restore', '--from', join(folder, 'saved.backup'), '--data', join(folder, 'restored'));
-      node = serve({ data: join(folder, 'restored') }, Number(new URL(url).port));
-      await node.listen();
+      node = await serveHere({ data: join(folder, 'restored'), port: Number(new URL(url).port) });
     },
     /** Which of these texts are anywhere in the server's files. */
     onDisk: (...texts: string[]) => textsIn(folder, texts),
