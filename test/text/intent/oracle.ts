@@ -23,6 +23,8 @@ interface Char {
   /** The innermost node of each type around the character. Its own block is under `block`. */
   readonly boxes: Readonly<Record<string, Box | undefined>>;
   readonly marks: readonly string[];
+  /** The block before its own has no words. */
+  readonly followsEmpty: boolean;
 }
 
 type Chars = ReadonlyMap<string, Char>;
@@ -40,9 +42,11 @@ interface Round {
 
 function charsOf(doc: Node): Chars {
   const chars = new Map<string, Char>();
+  let [last, followsEmpty]: [Node | undefined, boolean] = [undefined, false];
   const visit = (node: Node, boxes: Char['boxes'], all: readonly Box[]): void => {
+    if (node.isTextblock) [last, followsEmpty] = [node, last?.content.size === 0];
     for (const char of node.text ?? '') {
-      chars.set(char, { boxes, marks: node.marks.map((mark) => JSON.stringify(mark)) });
+      chars.set(char, { boxes, followsEmpty, marks: node.marks.map((mark) => JSON.stringify(mark)) });
       for (const box of all) box.chars.push(char);
     }
     const box = { node, chars: [] };
@@ -112,11 +116,12 @@ function* places({ base, authors, merged }: Round): Generator<string> {
   }
 }
 
-/** True if the block before that of `char` ends with new words. */
+/** True if the block before that of `char` ends with new words, or is new and empty. */
 function hasNewBlockBefore(chars: Chars, base: Chars, char: string): boolean {
   const all = [...chars.keys()];
   const before = all[all.indexOf(chars.get(char)?.boxes['block']?.chars[0] ?? char) - 1];
-  return before !== undefined && !base.has(before);
+  const isNewlyEmpty = chars.get(char)?.followsEmpty === true && base.get(char)?.followsEmpty === false;
+  return isNewlyEmpty || (before !== undefined && !base.has(before));
 }
 
 /** True if words of `base` have come into another block than their own. */

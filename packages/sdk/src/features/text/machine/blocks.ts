@@ -77,7 +77,7 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
 
   const { row, marker } = next;
   // Behind a deleted sibling, the next marker may begin another cell or list.
-  const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isFirstChild);
+  const isRelated = isReached && (row.id === sibling || marker.keep >= shares);
   if (!isRelated || sharedTypes(add, marker) < shares) return { left: gap ?? next.left, add };
   if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
@@ -145,12 +145,13 @@ function takeOpeningBack(
     const [next] = one.parts;
     const isHeir = one.id === rows.prefix + id;
     const isUnseen = isHeir && one.remains !== undefined && id !== before;
-    if (!isMarker(next) || (isUnseen && next.keep >= keep)) {
+    const hasOpening = isMarker(next) && next.keep < keep && sharedTypes(marker, next) >= keep;
+    if (!isMarker(next) || (isUnseen && !hasOpening)) {
       const later = one.remains?.heir;
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
       continue;
     }
-    if (!isHeir || next.keep >= keep || sharedTypes(marker, next) < keep) break;
+    if (!isHeir || !hasOpening) break;
     rows.put({ ...one, parts: [{ ...next, keep }] });
     const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
     return { block, keep: Math.min(marker.keep, next.keep) };
