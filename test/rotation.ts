@@ -70,6 +70,8 @@ export const ROTATING_FILES: readonly string[] = [
   // test/docs/pages.test.ts follows the links of the Markdown files in each run.
   'test/e2e/site.long.test.ts',
   ...LESSER_CALENDAR_FILES,
+  // It downloads 5,000 spaces. test/spaces/offline.test.ts covers the feature in each run.
+  'test/e2e/offline-spaces.browser.long.test.ts',
 ];
 
 /** A part of the product, and the files above that test it. */
@@ -92,6 +94,7 @@ export const AREAS: readonly Area[] = [
   },
   { name: 'mirror', sources: [`${SDK}/features/mirror/`], minutes: 2, files: ['test/mirror/faults.postgres.long.test.ts'] },
   { name: 'tabs', sources: [`${SDK}/features/tabs/`, `${SDK}/features/page-cache/`], minutes: 1, files: ['test/e2e/left-pages.browser.long.test.ts'] },
+  { name: 'offline', sources: [`${SDK}/features/offline/`], minutes: 1, files: ['test/e2e/offline-spaces.browser.long.test.ts'] },
   { name: 'peers', sources: [`${SDK}/features/peers/`], minutes: 1, files: ['test/e2e/by-hand.long.test.ts'] },
   { name: 'inspector', sources: [`${SDK}/inspector/`], minutes: 1, files: ['test/e2e/inspector.long.test.ts'] },
   { name: 'frameworks', sources: [`${SDK}/react/`], minutes: 2, files: ['test/e2e/recipes.long.test.ts'] },
