@@ -9,15 +9,11 @@ import type { SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../space/actor.js';
 import { keyIdOf, keyRowIn, type CallKey } from '../space/call-keys.js';
 import { withoutWorkIds } from '../space/work-ids.js';
+import type { CallsLink, CallsPort, CallTarget } from './parts/calls-port.js';
 import type { GroupContext } from './parts/config.js';
-import type { SpaceFeed } from './space-feed.js';
 
-export interface ClientCallsParts {
+interface ClientCallsParts extends CallsLink {
   readonly node: GroupContext;
-  readonly user: string | null;
-  readonly send: (frame: string) => void;
-  /** See `RightWatch.isInDoubt`. */
-  readonly isInDoubt: (space: SpaceId) => boolean;
 }
 
 /** An answer that is true only when the commits of its space up to `csn` are chosen. */
@@ -28,9 +24,9 @@ interface Owed {
 }
 
 /** For `GroupConfig.calls`. */
-export const clientCalls = (parts: ClientCallsParts): ClientCalls => new ClientCalls(parts);
+export const clientCalls = (parts: ClientCallsParts): CallsPort => new ClientCalls(parts);
 
-export class ClientCalls {
+class ClientCalls implements CallsPort {
   readonly decode = decodeCall;
   readonly #parts: ClientCallsParts;
   readonly #owed = new Map<SpaceActor, Owed[]>();
@@ -42,7 +38,7 @@ export class ClientCalls {
   }
 
   /** Executes a call. Returns false if it must wait, and be passed again before any other. */
-  take(call: CallFrame, feed: SpaceFeed): boolean {
+  take(call: CallFrame, feed: CallTarget): boolean {
     const { user } = this.#parts;
     const { actor } = feed;
     const key = call.key && { id: keyIdOf(user, call.key.text), digest: call.key.digest };

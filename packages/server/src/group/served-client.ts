@@ -23,7 +23,7 @@ import type { SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
-import type { ClientCalls } from './client-calls.js';
+import type { CallsPort } from './parts/calls-port.js';
 import { ClientTasks } from './tasks/client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import type { GroupContext } from './parts/config.js';
@@ -74,7 +74,7 @@ export class ServedClient implements ClientHandler, PastReader {
   /** Undefined until the client first uses presence. */
   #presence: ClientPresence | undefined;
   /** Undefined unless the client makes calls without a replica. */
-  readonly #calls: ClientCalls | undefined;
+  readonly #calls: CallsPort | undefined;
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
   readonly #awaited: AwaitedSpaces;
@@ -186,7 +186,7 @@ export class ServedClient implements ClientHandler, PastReader {
     }
   }
 
-  #onCall(frame: string, calls: ClientCalls): void {
+  #onCall(frame: string, calls: CallsPort): void {
     try {
       this.#onUpdates(calls.decode(frame), frame.length);
     } catch (error) {

@@ -7,7 +7,7 @@ import type { Uptime } from '../../space/server-context.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { Share } from '../../cluster/placement/space-hash.js';
-import type { ClientCalls, ClientCallsParts } from '../client-calls.js';
+import type { CallsLink, CallsPort } from './calls-port.js';
 import type { Introductions } from '../peers/introductions.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { GroupOutputs } from './outputs.js';
@@ -78,7 +78,7 @@ export interface GroupConfig {
   /** Undefined: clients get no files. */
   readonly tickets?: { issue(grant: Grant, now: number): Ticket } | undefined;
   /** Undefined: no calls over HTTP are taken, so that a page need not load their code. */
-  readonly calls?: ((parts: ClientCallsParts) => ClientCalls) | undefined;
+  readonly calls?: ((parts: CallsLink & { readonly node: GroupContext }) => CallsPort) | undefined;
 }
 
 export interface GroupContext {
