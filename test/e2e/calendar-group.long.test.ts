@@ -79,6 +79,7 @@ class Member extends Person {
   }
 
   async closeDialog(): Promise<void> {
+    await this.page.locator('dialog[open]').waitFor();
     await this.page.keyboard.press('Escape');
     await this.page.locator('dialog').waitFor({ state: 'detached' });
   }

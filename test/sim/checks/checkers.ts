@@ -759,6 +759,8 @@ export function checkNeeds(truth: Truth): void {
     // The server may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.
     if (code === 'dependency-unknown' && needed.length > 0) continue;
+    // The guard may stop a run before it has looked at the needs. That is a rejection, too.
+    if (isRefused && code === 'limit-exceeded') continue;
     must(isByNeeds === isRefused, 'an update that depends on a rejected one is rejected, and no other', () =>
       `${updateKey(id)} is ${JSON.stringify(outcome)}, needs ${JSON.stringify(needs)}`);
     const expected = needs?.policy === 'review' ? 'dependency-review' : 'dependency-refused';

@@ -128,7 +128,7 @@ export function sketch(node: Node): string {
   return `${node.type.name.replace('table_', '')}${attrs.map(([, value]) => `:${value}`).join('')}(${node.children.map(sketch).join(' ')})`;
 }
 
-/** ProseMirror keeps overlapping marks of one type in the order in which they came, which means nothing. */
+/** The order of overlapping marks of one type only says which came first. */
 const areEqual = (a: Node, b: Node): boolean => a.eq(b) || withSortedMarks(a).eq(withSortedMarks(b));
 
 function withSortedMarks(node: Node): Node {

@@ -225,8 +225,8 @@ export class TextEditor<R> {
     const isInBlock = !isMarker(piece) && isMarker(this.shown.spans(0, 1)[0]?.piece);
     const block = isInBlock && this.#blockBefore(at)?.id;
     const before = isMarker(piece) && nextBlockOf(this.shown.spans(at, at + 1)[0]?.node)?.id;
+    const context = { ...(marks && { marks }), ...(block && { block }), ...(before && { before }) };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
-      const context = { ...(marks && { marks }), ...(block && { block }), ...(before && { before }) };
       this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
       offset += sizeOf(revive);
     }
