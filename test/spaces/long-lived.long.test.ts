@@ -41,6 +41,7 @@ const callsOfReplica = (replica: Replica<typeof app>): Calls => ({
   },
   stored: () => replica.stored(),
   forget: () => replica.forget('never'),
+  discard: () => replica.discard('never'),
   read: async () => {
     await replica.read(['team', 'other'], heavy(), waiting);
     await replica.read(['team', 'other'], heavy(), { ...waiting, at: 'now' });
