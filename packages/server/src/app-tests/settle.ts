@@ -10,6 +10,8 @@ import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } fr
 import type { AppDefinition } from '@oxbow/sdk/model';
 
 const POLL_MS = 2;
+/** Only the time limit of `settle` shall end the wait for a list of spaces. */
+const LISTING_MS = 3_600_000;
 /** Closed spaces with waiting updates are in memory, too, and may be more than an app can open. */
 const SPACES_AT_ONCE = 32;
 
@@ -112,7 +114,8 @@ async function catchUpIn<A extends AppDefinition>(
     while (!isDone()) await sleep(POLL_MS, undefined, { signal });
   };
   // The server lists a space only if the user may read it now. The device may not know that yet.
-  const isReadable = (await replica.spaces(space.id, { signal })).names.includes(space.id);
+  const { names } = await replica.spaces(space.id, { signal, timeoutMs: LISTING_MS });
+  const isReadable = names.includes(space.id);
   if (isReadable) await until(() => space.right !== undefined);
   await until(() =>
     lacksRight(health.stalled) || health.pending + (health.files?.unsynced ?? 0) === 0);
