@@ -102,7 +102,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     const dates = ann.at('notice-dates');
     await dates.locator('summary').click();
     expect(await dates.locator('li').first().textContent())
-      .toMatch(/Wed,? 16 Jun 2027, 09:00–10:00: Assembly is taken by “Bob’s” \(bob\)/);
+      .toMatch(/Wed,? 16 Jun, 09:00–10:00: Assembly is taken by “Bob’s” \(bob\)/);
     await shoot(ann, 'told');
     await dates.getByTestId('notice-retry').first().click();
     await ann.at('field-room').first().selectOption('room-kiln');
