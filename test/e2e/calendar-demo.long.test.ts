@@ -167,7 +167,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     await visitor.press('Bring both online');
     await visitor.reads('He is told that Ann deleted');
     for (const who of BOTH)
-      await visitor.agenda(who, 'Launch: we aim for March. We need two more testers.', 'Budget: on track. Nothing to decide.');
+      await visitor.agenda(who, 'Launch: we aim for March.', ' We need two more testers.', 'Budget: on track. Nothing to decide.');
     expect(await visitor.at('ben', 'notice-words').innerText()).toBe('We need two more testers.');
     expect(await visitor.barriers()).toEqual([]);
 

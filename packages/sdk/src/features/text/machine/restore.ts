@@ -45,6 +45,10 @@ function restoreStart(editor: TextEditor<unknown>, at: number, { id, piece, mark
   editor.delete(at, position);
   if (typeof part === 'number') {
     editor.revive(id, start, marks);
+    // A block that comes back may take over openings that it did not have in this version.
+    if (isMarker(start) && !sameValue(shown.get(id)?.parts[0], start)) {
+      editor.replaceAtom(at, start);
+    }
   } else {
     if (typeof start === 'object' && !sameValue(part, start)) editor.replaceAtom(at, start);
     const change = marksChange(row?.marks, marks);
