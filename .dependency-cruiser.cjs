@@ -37,6 +37,8 @@ module.exports = {
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),
+    ...serverRooms('space', ['running', 'store', 'ledger', '.']),
+    ...serverRooms('host', ['loop', 'questions', 'forwarding', '.']),
     ...serverRooms('cluster', ['.', 'placement', 'status']),
     ...serverRooms('clients', ['.', 'router']),
     ...serverRooms('group', ['peers', '.']),

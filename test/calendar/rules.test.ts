@@ -12,9 +12,9 @@ import type { Notice } from '../../packages/examples/calendar/src/session/notice
 import type { Session } from '../../packages/examples/calendar/src/session/session.js';
 import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
 import { bookingAt, clock, settle, useTeams } from '../../packages/examples/calendar/src/testing/team.js';
-import { formOf, submissionOf, type BookingForm, type Draft } from '../../packages/examples/calendar/src/view/form.js';
-import { useNotices } from '../../packages/examples/calendar/src/view/hooks.js';
-import { saveForm } from '../../packages/examples/calendar/src/view/save-form.js';
+import { formOf, submissionOf, type BookingForm, type Draft } from '../../packages/examples/calendar/src/view/booking/form.js';
+import { useNotices } from '../../packages/examples/calendar/src/view/status/hooks.js';
+import { saveForm } from '../../packages/examples/calendar/src/view/booking/save-form.js';
 
 const newTeam = useTeams();
 const MONDAY = Date.UTC(2031, 4, 12);

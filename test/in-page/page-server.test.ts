@@ -19,7 +19,7 @@ it('the bundle for a page has no module of Node', async () => {
     format: 'esm', platform: 'browser', conditions: ['oxbow-source'], logLevel: 'silent',
   });
   const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
-  expect(used).toContain('packages/server/src/host/group-host.ts');
+  expect(used).toContain('packages/server/src/host/loop/group-host.ts');
   expect(used.filter((path) => /server\/src\/(admin|backup|cli|engine|files)\/|import-task/.test(path))).toEqual([]);
 });
 

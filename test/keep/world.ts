@@ -21,7 +21,7 @@ import { testCertifier } from '../../packages/server/src/group/testing/test-cert
 import { replicaOf } from '../../packages/server/src/group/testing/test-server.js';
 import type { Brought } from '../../packages/server/src/group/kept-updates.js';
 import { NodeKeep } from '../../packages/server/src/host/node-keep.js';
-import { NodeQuestions } from '../../packages/server/src/host/node-questions.js';
+import { NodeQuestions } from '../../packages/server/src/host/questions/node-questions.js';
 import { keepLimits, type KeepLimits, type Quorum } from '../../packages/server/src/keep/surroundings.js';
 import { World, type Member } from '../peers/world.js';
 

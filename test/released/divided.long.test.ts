@@ -9,7 +9,7 @@ import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openLmdbStore, partitionsIn, StateFile } from '../../packages/server/src/store/lmdb/state-file.js';
 import { MAP_SPACE } from '../../packages/server/src/cluster/placement/map-space.js';
-import type { StateStore } from '../../packages/server/src/space/state-store.js';
+import type { StateStore } from '../../packages/server/src/space/store/state-store.js';
 import type { StateExport } from '../../packages/server/src/snapshots/state-transfer.js';
 import type { app } from './app.js';
 import { Author } from './author.js';

@@ -39,7 +39,7 @@ const bugs: readonly ListedBug[] = [
     what: 'a head from the list replaces a higher one that came before',
     breaks: 'a mark comes after all earlier heads',
     faults: SLOW_STORE,
-    file: `${server}/host/head-watch.ts`,
+    file: `${server}/host/questions/head-watch.ts`,
     find: 'Math.max(csn, this.#untold.get(space) ?? 0)',
     put: 'csn',
     without: {
@@ -53,7 +53,7 @@ const bugs: readonly ListedBug[] = [
     what: 'a client gets the heads of spaces that it may not read',
     breaks: 'heads name only readable spaces',
     faults: BUSY,
-    file: `${server}/host/head-watch.ts`,
+    file: `${server}/host/questions/head-watch.ts`,
     find: 'if (readable.has(space)) this.#untold',
     put: 'this.#untold',
   },

@@ -11,7 +11,7 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
     name: 'half-built-index-is-read',
     what: 'a check reads an index that still lacks rows',
     breaks: 'no room is booked twice',
-    file: 'packages/server/src/space/indexed-rows.ts',
+    file: 'packages/server/src/space/running/indexed-rows.ts',
     find: 'if (!index.isWhole) this.#code.need(index);',
     put: '',
   }]),

@@ -62,7 +62,7 @@ const bugs: readonly ListedBug[] = [
     name: 'drop-the-dedupe',
     what: 'the server forgets at a restart which updates it has settled',
     breaks: 'an update is committed once',
-    file: `${server}/space/ledger.ts`,
+    file: `${server}/space/ledger/ledger.ts`,
     find: 'for (const line of stored) {',
     put: 'for (const line of stored.slice(0, 0)) {',
   },
@@ -71,7 +71,7 @@ const bugs: readonly ListedBug[] = [
     what: 'the server forgets which updates of a replica are settled as soon as many other replicas have written',
     breaks: 'an update is committed once',
     faults: { burst: 5, programs: { runs: { everyMs: 1_000, activeMax: 1 } } },
-    file: `${server}/space/ledger.ts`,
+    file: `${server}/space/ledger/ledger.ts`,
     find: 'if (oldest !== undefined) this.#retire(...oldest);',
     put: `if (oldest !== undefined) {
       this.#retire(...oldest);
@@ -136,7 +136,7 @@ const bugs: readonly ListedBug[] = [
     name: 'trimmed-taken-for-empty',
     what: 'the server sends a client only the commits that it still has, although the client also lacks earlier ones',
     breaks: 'a server throws nothing while it serves a client',
-    file: `${server}/space/recent-log.ts`,
+    file: `${server}/space/store/recent-log.ts`,
     find: `if (csn + 1 < this.#first) return 'trimmed';`,
     put: '',
   },
@@ -158,7 +158,7 @@ const bugs: readonly ListedBug[] = [
     put: "if (lost !== 'base-lost') return true;",
     // The server recognises an update that comes again under a new id.
     without: {
-      file: `${server}/space/reissued.ts`,
+      file: `${server}/space/ledger/reissued.ts`,
       find: '?? (formerly && this.#originalsOf(formerly).find(isSame));',
       put: ';',
     },
@@ -226,7 +226,7 @@ const bugs: readonly ListedBug[] = [
     name: 'rows-lifted-twice',
     what: 'a new leader migrates rows again that were migrated before',
     breaks: 'a row is migrated once',
-    file: `${server}/space/lift.ts`,
+    file: `${server}/space/running/lift.ts`,
     find: "until: [lastTable, lastKey] = ['', undefined] } = form;",
     put: "} = form, lastTable = '', lastKey = undefined;",
   },
@@ -242,7 +242,7 @@ const bugs: readonly ListedBug[] = [
     name: 'outcomes-not-kept',
     what: 'the server keeps no outcomes, so a rejected update counts as applied when its commit is deleted',
     breaks: 'a receipt tells the truth',
-    file: `${server}/space/outcomes.ts`,
+    file: `${server}/space/ledger/outcomes.ts`,
     find: "if (outcome.kind === 'applied' && madeAt === undefined) return;",
     put: 'return;',
   },
@@ -288,7 +288,7 @@ const bugs: readonly ListedBug[] = [
     find: 'const isSettled = id.seq <= ledger.seqOf(id.replica);',
     put: 'const isSettled = !isNewHistory && id.seq <= ledger.seqOf(id.replica);',
     without: {
-      file: `${server}/space/reissued.ts`,
+      file: `${server}/space/ledger/reissued.ts`,
       find: '?? (formerly && this.#originalsOf(formerly).find(isSame));',
       put: ';',
     },

@@ -97,7 +97,7 @@ const bugs: readonly ListedBug[] = [
     find: 'own && (id.replica !== replica || isKept(entry))',
     put: 'own && id.replica !== replica',
     without: {
-      file: `${server}/space/reissued.ts`,
+      file: `${server}/space/ledger/reissued.ts`,
       find: 'one.user === user && one.name === name && one.at === at',
       put: 'one.at === -1',
     },
@@ -110,7 +110,7 @@ const bugs: readonly ListedBug[] = [
       keptEntries: 1_000, titleChars: 0, restore: undefined,
       browsers: { undos: 1, freezeEveryMs: 1_500, frozenMs: 4_000, alone: 0 },
     },
-    file: `${server}/space/reissued.ts`,
+    file: `${server}/space/ledger/reissued.ts`,
     find: 'undone?.find((one) => one.user === user)',
     put: 'undone?.find((one) => one.user === user && false)',
   },

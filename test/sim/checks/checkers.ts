@@ -13,9 +13,9 @@ import type { Transacted } from '../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
-import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
+import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/store/erasure.js';
 import { IMPORT_TABLE } from '../../../packages/server/src/space/import-mark.js';
-import { LIFTER } from '../../../packages/server/src/space/lift.js';
+import { LIFTER } from '../../../packages/server/src/space/running/lift.js';
 import { FILES } from '../../../packages/server/src/space/space-files.js';
 import { EUROS, OVER_SPACES, presentArgs, type Purse } from '../clients/app.js';
 

@@ -7,7 +7,7 @@ import { FORM_TABLE } from '@oxbow/sdk/model';
 import { decodeEntry, encodeRow, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Batch, CommitRecord } from '../../../packages/server/src/engine/postgres/database.js';
 import type { MemoryTables } from '../../../packages/server/src/engine/postgres/testing/memory-tables.js';
-import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
+import type { StoredSpace } from '../../../packages/server/src/space/store/state-store.js';
 import type { Found, List } from '../../checkers/list-workload.js';
 import { EUROS, type Purse } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';

@@ -3,7 +3,7 @@
  * client between the front of a node and the leader of a group. If only one end has closed it, the
  * client waits for a leader that has forgotten it, or the leader keeps a client that is gone.
  */
-import { decodeForwarded } from '../../../packages/server/src/host/forwarded-frame.js';
+import { decodeForwarded } from '../../../packages/server/src/host/forwarding/forwarded-frame.js';
 import type { World } from '../world/world.js';
 import { Violation } from './checkers.js';
 

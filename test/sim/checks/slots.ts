@@ -6,7 +6,7 @@
 import { decodeBatch, type EntryBatch } from '@oxbow/sdk/protocol';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
 import { hasParts, hasTransactions, PARTS_MARK } from '../../../packages/server/src/log/log-format.js';
-import { decodeErasure, isErasure } from '../../../packages/server/src/space/erasure.js';
+import { decodeErasure, isErasure } from '../../../packages/server/src/space/store/erasure.js';
 import { decodeLogEntry } from '../../../packages/server/src/transactions/log-words.js';
 import type { Setting } from '../setting.js';
 import { Violation } from './checkers.js';

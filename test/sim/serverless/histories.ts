@@ -5,7 +5,7 @@
  */
 import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
-import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
+import type { StoredSpace } from '../../../packages/server/src/space/store/state-store.js';
 import {
   canonical, checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation, type RowsByTable,
 } from '../checks/checkers.js';

@@ -12,7 +12,7 @@ import type { Done, Storage, Store, StoreOp } from '../../../packages/sdk/src/dr
 import {
   HEAD_PREFIX, PLACE_KEY, rangeOf, readSpace, type Place,
 } from '../../../packages/server/src/in-page/engine/page-records.js';
-import type { SpaceHead, StoredSpace } from '../../../packages/server/src/space/state-store.js';
+import type { SpaceHead, StoredSpace } from '../../../packages/server/src/space/store/state-store.js';
 import { spaceId } from '../clients/open-space.js';
 import { ProgramDisk } from '../clients/program-disk.js';
 import type { Setting } from '../setting.js';

@@ -3,7 +3,7 @@
  * backup` and `oxbow restore`.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { StateStore } from '../../../packages/server/src/space/state-store.js';
+import type { StateStore } from '../../../packages/server/src/space/store/state-store.js';
 import type { StateExport, StateImport } from '../../../packages/server/src/snapshots/state-transfer.js';
 
 export interface SimBackup {

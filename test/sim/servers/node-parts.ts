@@ -5,7 +5,7 @@ import { TRANSACT } from '@oxbow/sdk/model';
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import type { ServingEngine } from '../../../packages/server/src/engine/engine.js';
 import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
-import type { AsApp } from '../../../packages/server/src/space/app-code.js';
+import type { AsApp } from '../../../packages/server/src/space/running/app-code.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type Version } from '../clients/app.js';
 import { checkAnswer } from '../queries/checks.js';

@@ -4,7 +4,7 @@
  * committed, and the run does not settle.
  */
 import { updateKey } from '@oxbow/sdk/protocol';
-import type { AppCall } from '../../../packages/server/src/space/app-code.js';
+import type { AppCall } from '../../../packages/server/src/space/running/app-code.js';
 import type { Setting } from '../setting.js';
 import type { World } from '../world/world.js';
 

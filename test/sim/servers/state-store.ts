@@ -8,7 +8,7 @@ import type {
   LoggedSlot,
   PastAsk, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace, NamesAsk, NamesFound,
   TableAsk,
-} from '../../../packages/server/src/space/state-store.js';
+} from '../../../packages/server/src/space/store/state-store.js';
 import type {
   ImportHead, StateExport, StateImport,
 } from '../../../packages/server/src/snapshots/state-transfer.js';

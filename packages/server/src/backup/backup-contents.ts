@@ -9,7 +9,7 @@ import {
 } from '@oxbow/sdk/protocol';
 import { isPlace } from '../files/chunk-store.js';
 import type { PlacedFile } from '../files/file-copies.js';
-import { ifReadable } from '../space/stored-commits.js';
+import { ifReadable } from '../space/store/stored-commits.js';
 import type { TravellingRecord } from '../store/records/state-chunks.js';
 import {
   csnOf, isEntryKey, isLedgerKey, isRowKey, isSpaceKey, spaceNumberOf, spaceOf, tableOf,

@@ -14,7 +14,7 @@ import {
 } from './space-figures.js';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import type { StateStore, StoredSpace } from '../space/state-store.js';
+import type { StateStore, StoredSpace } from '../space/store/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { snapshotPartitions, type GroupCopy, type SnapshotNode } from './partitions-backup.js';
 import { patience, PATIENCE_MS } from './patience.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import type { StateStore } from '../space/state-store.js';
+import type { StateStore } from '../space/store/state-store.js';
 import {
   apply, close, committing, entry, gone, holding, load, mustLoad, opened, part, put, sorted, space, unsettled,
 } from '../space/testing/store-calls.js';

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
 import { randomFor } from '../../../../test/chance.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import type { SpaceEntries, StateStore } from '../space/state-store.js';
+import type { SpaceEntries, StateStore } from '../space/store/state-store.js';
 import {
   apply, close, committing, entry, gone, holding, load, mustLoad, opened, put, sorted, space,
 } from '../space/testing/store-calls.js';

@@ -15,9 +15,9 @@ import {
   decodeEntry, encodeEntry, ledgerLineOf, OxbowError,
   type LedgerLine, type ReplicaId, type SpaceId,
 } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry } from '../space/erasure.js';
-import { LIFTER } from '../space/lift.js';
-import type { SpaceHead } from '../space/state-store.js';
+import { ANY_USER, erasureEntry } from '../space/store/erasure.js';
+import { LIFTER } from '../space/running/lift.js';
+import type { SpaceHead } from '../space/store/state-store.js';
 import { NO_ROW } from '../store/records/former-rows.js';
 import type { PastTimeline } from '../store/records/past-timeline.js';
 import type { TravellingRecord } from '../store/records/state-chunks.js';

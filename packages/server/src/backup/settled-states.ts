@@ -9,9 +9,9 @@
  * decisions (backup/partitions-backup.ts).
  */
 import { invariant, type LedgerLine } from '@oxbow/sdk/protocol';
-import { LIFTER } from '../space/lift.js';
-import { partEntry } from '../space/part-entry.js';
-import type { SpaceEntries } from '../space/state-store.js';
+import { LIFTER } from '../space/running/lift.js';
+import { partEntry } from '../space/store/part-entry.js';
+import type { SpaceEntries } from '../space/store/state-store.js';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import type { Committed, Prepared, TransactionWord } from '../transactions/log-words.js';
 import { keyOf } from '../transactions/message.js';

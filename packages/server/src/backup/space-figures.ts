@@ -1,8 +1,8 @@
 /** Counts the rows and bytes of each space, for operators. */
 import { decodeRows, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
 import { rowLine } from '../space/import/row-line.js';
-import { LIFTER } from '../space/lift.js';
-import type { StateStore, StoredSpace } from '../space/state-store.js';
+import { LIFTER } from '../space/running/lift.js';
+import type { StateStore, StoredSpace } from '../space/store/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { readChunk } from './backup-file.js';
 import { decodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';

@@ -7,7 +7,7 @@ import { keyValue, type AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, LISTED_NAMES_MAX, OxbowError, valueForm } from '@oxbow/sdk/protocol';
 import type { SpaceId, Value } from '@oxbow/sdk/protocol';
 import { reduceParts } from '@oxbow/sdk/several-spaces';
-import { wasStopped, type AppCall, type Ran } from '../space/app-code.js';
+import { wasStopped, type AppCall, type Ran } from '../space/running/app-code.js';
 import type { Called } from './call-link.js';
 import type { Caller, Credentials } from './caller.js';
 import { callLimits } from './limits.js';

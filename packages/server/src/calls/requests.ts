@@ -7,7 +7,7 @@ import {
 } from '@oxbow/sdk/internal';
 import { isSpaceId, limits, OxbowError, valueForm } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Value } from '@oxbow/sdk/protocol';
-import { shortHash } from '../space/call-keys.js';
+import { shortHash } from '../space/ledger/call-keys.js';
 import type { Call } from './call-link.js';
 import type { Listing } from './caller.js';
 import { hasDateText, withDates } from './json-schema.js';

@@ -5,7 +5,7 @@
  * deterministic, so these functions may be called by machines.
  */
 import type { ReplicaId, Revocations, SignatureCheck, SpaceId } from '@oxbow/sdk/protocol';
-import type { Right } from '../space/right.js';
+import type { Right } from '../space/running/right.js';
 
 export interface Certifier {
   /** The keys that signed anything that is still in use. The first one signs now. */

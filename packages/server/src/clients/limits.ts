@@ -9,8 +9,8 @@
  */
 import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/protocol';
 import { BATCH_HEAD_CHARS, logLimits } from '../log/limits.js';
-import { INDEX_UNITS } from '../space/app-code.js';
-import { ROWS_SHARE } from '../space/space-size.js';
+import { INDEX_UNITS } from '../space/running/app-code.js';
+import { ROWS_SHARE } from '../space/store/space-size.js';
 
 const KI = 1024;
 const MI = 1024 * KI;
@@ -107,7 +107,7 @@ export interface NodeLimits {
   /**
    * A replica is one copy of the data at a client, such as a browser profile. For each user, the
    * server counts this many replicas as active in a space: those that wrote last. A client that
-   * gets all rows is told about the active replicas of its own user (space/ledger.ts).
+   * gets all rows is told about the active replicas of its own user (space/ledger/ledger.ts).
    */
   readonly replicasActiveMax: number;
   /**

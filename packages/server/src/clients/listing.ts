@@ -4,7 +4,7 @@
  * space that the user must not know.
  */
 import { limits, type ListAnswer, type ListQuestion, type SpaceId } from '@oxbow/sdk/protocol';
-import type { NameRange } from '../space/state-store.js';
+import type { NameRange } from '../space/store/state-store.js';
 import type { Claims, Search, Searched } from './outputs.js';
 
 const RANGES_MAX = 64;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seatId } from '@oxbow/sdk/protocol';
 import { hasAll, rightTo } from './rights.js';
-import { LEDGER_LINE_BYTES } from '../space/space-size.js';
+import { LEDGER_LINE_BYTES } from '../space/store/space-size.js';
 import { replicaOf, spaceOf, TestServer } from '../group/testing/test-server.js';
 
 /** Starts a server to which Ann has written once. She is disconnected now. */

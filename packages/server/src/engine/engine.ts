@@ -20,7 +20,7 @@ import type { Logger } from '../drivers/process/log.js';
 import type { CopyingEngine, ReplicatorEvents } from '../files/copies/surroundings.js';
 import type { MapChange } from '../group/spaces/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
-import type { GroupStore, SpaceEntries } from '../space/state-store.js';
+import type { GroupStore, SpaceEntries } from '../space/store/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 

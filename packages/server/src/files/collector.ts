@@ -4,7 +4,7 @@
  * changed and have no mark that is due, because a search must load the whole space.
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
-import type { SpaceEntries } from '../space/state-store.js';
+import type { SpaceEntries } from '../space/store/state-store.js';
 import type { FileParts } from './file-parts.js';
 import type { FileService } from './file-service.js';
 import { inTurn } from './in-turn.js';

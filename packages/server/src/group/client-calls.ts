@@ -7,8 +7,8 @@
 import { decodeCall, encodeCalled, type CallAnswer, type CallFrame } from '@oxbow/sdk/internal';
 import type { SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../space/actor.js';
-import { keyIdOf, keyRowIn, type CallKey } from '../space/call-keys.js';
-import { withoutWorkIds } from '../space/work-ids.js';
+import { keyIdOf, keyRowIn, type CallKey } from '../space/ledger/call-keys.js';
+import { withoutWorkIds } from '../space/ledger/work-ids.js';
 import type { CallsLink, CallsPort, CallTarget } from './parts/calls-port.js';
 import type { GroupContext } from './parts/config.js';
 

@@ -14,9 +14,9 @@ import { TRANSACTIONS_FORMAT } from '../log/log-format.js';
 import { hashOf } from '../cluster/placement/space-hash.js';
 import { stamped } from '../space/commit-forms.js';
 import type { Executed, SpaceActor } from '../space/actor.js';
-import type { Author } from '../space/author.js';
+import type { Author } from '../space/ledger/author.js';
 import type { Elsewhere } from '../space/decision.js';
-import type { SpaceEntries } from '../space/state-store.js';
+import type { SpaceEntries } from '../space/store/state-store.js';
 import { Lender } from '../transactions/lender.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type {

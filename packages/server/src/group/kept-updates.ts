@@ -13,7 +13,7 @@ import type {
 import type { Certifier } from '../clients/certifier.js';
 import { isTooDeep } from '../clients/nesting.js';
 import type { SpaceActor } from '../space/actor.js';
-import { SPACE_DELETED } from '../space/erasure.js';
+import { SPACE_DELETED } from '../space/store/erasure.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
 import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';

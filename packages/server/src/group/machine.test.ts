@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { OxbowError, PROTOCOL_NEWEST, type Message } from '@oxbow/sdk/protocol';
 import { isAtLength } from '../../../../test/chance.js';
-import { LIFTER } from '../space/lift.js';
+import { LIFTER } from '../space/running/lift.js';
 import { testApp } from './testing/test-app.js';
 import { replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';

@@ -8,8 +8,8 @@
  */
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { LogLeadership } from '../log/commit-log.js';
-import type { Erased } from '../space/erasure.js';
-import type { PastFound, StoredSpace } from '../space/state-store.js';
+import type { Erased } from '../space/store/erasure.js';
+import type { PastFound, StoredSpace } from '../space/store/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';

@@ -18,14 +18,14 @@ import { refusalByPredecessors } from '@oxbow/sdk/model';
 import type { Standing } from '@oxbow/sdk/model';
 import { updateKey } from '@oxbow/sdk/protocol';
 import type { Outcome, Predecessor, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { Inquiry, type AccessRule } from '../space/access-rule.js';
+import { Inquiry, type AccessRule } from '../space/running/access-rule.js';
 import type { Intake, SpaceActor } from '../space/actor.js';
-import type { Author } from '../space/author.js';
+import type { Author } from '../space/ledger/author.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
 import type { GroupContext } from './parts/config.js';
 import type { Wait } from './group-transactions.js';
-import { includesRead } from '../space/right.js';
+import { includesRead } from '../space/running/right.js';
 import type { SpaceDirectory } from './spaces/space-directory.js';
 import { SpaceOpener } from './spaces/space-opener.js';
 

@@ -4,7 +4,7 @@
  * users who write only once, and replicas that return after they were retired.
  */
 import { describe, expect, it } from 'vitest';
-import { LIFTER } from '../space/lift.js';
+import { LIFTER } from '../space/running/lift.js';
 import { testCertifier } from './testing/test-certifier.js';
 import { replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';

@@ -18,10 +18,10 @@ import { RIGHT_ENDED } from '../clients/refused.js';
 import {
   asks, hasAll, isExpired, isMap, mayGiveRead, rightTo, withAnswer,
 } from '../clients/rights.js';
-import { includesRead, type Ask, type Right } from '../space/right.js';
+import { includesRead, type Ask, type Right } from '../space/running/right.js';
 import type { SpaceActor } from '../space/actor.js';
-import type { Author } from '../space/author.js';
-import type { PastFound } from '../space/state-store.js';
+import type { Author } from '../space/ledger/author.js';
+import type { PastFound } from '../space/store/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
 import type { CallsPort } from './parts/calls-port.js';
 import { ClientTasks } from './tasks/client-tasks.js';

@@ -15,8 +15,8 @@ import { OneStore } from '../files/one-store.js';
 import { Tickets } from '../files/tickets.js';
 import { NO_LEADER } from '../group/tasks/file-tasks.js';
 import type { FileAnswer } from '../space/file-orders.js';
-import type { GroupHostParts } from './group-host.js';
-import type { NodeQuestions } from './node-questions.js';
+import type { GroupHostParts } from './loop/group-host.js';
+import type { NodeQuestions } from './questions/node-questions.js';
 
 /** What a node needs of the world to keep files. */
 export interface FileDrivers {

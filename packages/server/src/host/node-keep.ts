@@ -22,9 +22,9 @@ import {
   keepLimits, unavailable,
   type KeepAnswer, type KeepLimits, type KeepOrder, type KeptFigures, type Surroundings,
 } from '../keep/surroundings.js';
-import { ClientSockets } from './client-sockets.js';
-import type { GroupHostParts } from './group-host.js';
-import type { NodeQuestions } from './node-questions.js';
+import { ClientSockets } from './loop/client-sockets.js';
+import type { GroupHostParts } from './loop/group-host.js';
+import type { NodeQuestions } from './questions/node-questions.js';
 
 /** What a node needs of the world to keep updates. */
 export interface KeepDrivers extends Pick<Surroundings, 'store' | 'quorum' | 'sha256'> {

@@ -26,16 +26,16 @@ import type { Brought } from '../group/kept-updates.js';
 import {
   REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder,
 } from '../group/tasks/rewind-task.js';
-import type { SpaceEntries } from '../space/state-store.js';
-import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
+import type { SpaceEntries } from '../space/store/state-store.js';
+import { GroupHost, type GroupHostParts, type HostState } from './loop/group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
-import { HeadWatches } from './head-watches.js';
+import { HeadWatches } from './questions/head-watches.js';
 import type { NodeKeep, NodeKeepParts } from './node-keep.js';
-import { NodeQuestions } from './node-questions.js';
-import { atLeader, searchHandlers, type HostOf } from './question-handlers.js';
-import type { Handlers } from './question-kinds.js';
-import { RouterHost } from './router-host.js';
-import { SpaceSearch } from './space-search.js';
+import { NodeQuestions } from './questions/node-questions.js';
+import { atLeader, searchHandlers, type HostOf } from './questions/question-handlers.js';
+import type { Handlers } from './questions/question-kinds.js';
+import { RouterHost } from './forwarding/router-host.js';
+import { SpaceSearch } from './questions/space-search.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts,

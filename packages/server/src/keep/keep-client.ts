@@ -13,7 +13,7 @@ import type { ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
 import { asks, rightTo } from '../clients/rights.js';
 import type { Turn } from '../clients/turn.js';
-import { includesRead, type Right } from '../space/right.js';
+import { includesRead, type Right } from '../space/running/right.js';
 import type { SloppyQuorum } from './quorum.js';
 import type { KeepAnswer, KeepRefusal, Surroundings } from './surroundings.js';
 

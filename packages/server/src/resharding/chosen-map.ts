@@ -7,7 +7,7 @@ import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
-import type { GroupStore, SpaceEntries } from '../space/state-store.js';
+import type { GroupStore, SpaceEntries } from '../space/store/state-store.js';
 
 const RETRY_MS = 500;
 

@@ -11,7 +11,7 @@
  */
 import { COPY_SLOT } from '../cluster/placement/partition-map.js';
 import { timestampIn } from '../paxos/codec/base-text.js';
-import type { StorePlace } from '../space/state-store.js';
+import type { StorePlace } from '../space/store/state-store.js';
 import { timelineIn } from '../store/records/former-rows.js';
 import {
   formerKey, metaKey, momentOf, renumbered, rowOfFormer, type KeySpan,

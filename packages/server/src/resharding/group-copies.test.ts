@@ -6,7 +6,7 @@ import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { silentLogger } from '../drivers/process/log.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import type { SpaceEntries, StateStore } from '../space/state-store.js';
+import type { SpaceEntries, StateStore } from '../space/store/state-store.js';
 import { apply, close, entry, gone, load, mustLoad, opened, put, readPast, space } from '../space/testing/store-calls.js';
 import type { LmdbStore } from '../store/lmdb/lmdb-store.js';
 import { StateFile, type StateFileOptions } from '../store/lmdb/state-file.js';

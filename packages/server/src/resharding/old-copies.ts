@@ -1,14 +1,14 @@
 /**
  * A source that goes on after a regrouping still has old copies of the spaces that it has given
- * away. Its leader orders all members to delete them (space/moved-spaces.ts). The others only watch
- * for the end, because an erasure is not complete while a node has such a copy.
+ * away. Its leader orders all members to delete them (space/store/moved-spaces.ts). The others only
+ * watch for the end, because an erasure is not complete while a node has such a copy.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import {
   COPY_SLOT, slotsOf, type PartitionMap, type PartitionMapRows,
 } from '../cluster/placement/partition-map.js';
 import type { Logger } from '../drivers/process/log.js';
-import { encodeMoved } from '../space/moved-spaces.js';
+import { encodeMoved } from '../space/store/moved-spaces.js';
 import type { GroupStates } from './group-states.js';
 import { findOldCopies } from './space-copies.js';
 

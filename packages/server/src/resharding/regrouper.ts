@@ -35,7 +35,7 @@ import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { MapChange } from '../group/spaces/map-writer.js';
 import type { MemberId } from '../paxos/data/ballot.js';
-import type { GroupStore, SpaceEntries } from '../space/state-store.js';
+import type { GroupStore, SpaceEntries } from '../space/store/state-store.js';
 import { ChosenMap } from './chosen-map.js';
 import { NewGroups, type NewGroupsParts } from './new-groups.js';
 import { OldCopies, type OldCopiesParts } from './old-copies.js';

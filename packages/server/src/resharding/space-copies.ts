@@ -15,8 +15,8 @@ import {
 } from '@oxbow/sdk/protocol';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import type { MovedSpaces } from '../space/moved-spaces.js';
-import type { StorePlace } from '../space/state-store.js';
+import type { MovedSpaces } from '../space/store/moved-spaces.js';
+import type { StorePlace } from '../space/store/state-store.js';
 import {
   entryKey, formerKey, isSpaceKey, metaKey, OF_SPACE, renumbered, rowKey, spaceKey, spaceOf, SPACES,
   spanOf,

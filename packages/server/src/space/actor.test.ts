@@ -5,10 +5,10 @@ import { limits } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../test/chance.js';
 import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';
-import { AppCode } from './app-code.js';
+import { AppCode } from './running/app-code.js';
 import type { Intake } from './actor.js';
-import type { Author } from './author.js';
-import type { StoredSpace } from './state-store.js';
+import type { Author } from './ledger/author.js';
+import type { StoredSpace } from './store/state-store.js';
 
 // reason: any text can be an id in a test.
 const replicaOf = (name: string): ReplicaId => name as ReplicaId;

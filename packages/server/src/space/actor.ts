@@ -18,8 +18,8 @@ import type { Made, Rejection, Visit } from '../transactions/message.js';
 import {
   Admission, refused, REPLICA_CLONED, type AdmissionBounds, type Objection,
 } from './admission.js';
-import type { Author } from './author.js';
-import { keyRowIn, withKeyTime } from './call-keys.js';
+import type { Author } from './ledger/author.js';
+import { keyRowIn, withKeyTime } from './ledger/call-keys.js';
 import { ClientSnapshots } from './client-snapshots.js';
 import {
   charsWrittenIn, fitting, stamped, toldOf, withoutArgs, type Draft,
@@ -28,18 +28,18 @@ import {
   Decider, NO_EFFECTS, withoutEffects, writtenIn, type DeciderConfig, type Decision, type Elsewhere,
   type PartElsewhere, type PartsElsewhere,
 } from './decision.js';
-import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './erasure.js';
+import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
-import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';
-import { RecentLog, type RecentLogBounds } from './recent-log.js';
-import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger.js';
-import { birthEffects, hasManyMigrated, isAhead, isBehind, LIFT, LIFTER, migrate } from './lift.js';
-import { Outcomes, OUTCOMES } from './outcomes.js';
-import { PART } from './part-entry.js';
-import { Reissued } from './reissued.js';
+import { IndexedRows, tablesWithoutIndexes } from './running/indexed-rows.js';
+import { RecentLog, type RecentLogBounds } from './store/recent-log.js';
+import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger/ledger.js';
+import { birthEffects, hasManyMigrated, isAhead, isBehind, LIFT, LIFTER, migrate } from './running/lift.js';
+import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
+import { PART } from './store/part-entry.js';
+import { Reissued } from './ledger/reissued.js';
 import { FILES, SpaceFiles } from './space-files.js';
-import { LEDGER_LINE_BYTES, SpaceSize, type SizeBounds } from './space-size.js';
-import type { SpaceHead, StoredSpace } from './state-store.js';
+import { LEDGER_LINE_BYTES, SpaceSize, type SizeBounds } from './store/space-size.js';
+import type { SpaceHead, StoredSpace } from './store/state-store.js';
 
 export type Intake =
   | ({ readonly kind: 'executed' } & Executed)

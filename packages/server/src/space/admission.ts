@@ -5,12 +5,12 @@
 import { isNewer, type AppDefinition } from '@oxbow/sdk/model';
 import { limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
-import type { Author } from './author.js';
-import type { CallKey } from './call-keys.js';
-import { isMadeBefore, SPACE_DELETED, type Deletion } from './erasure.js';
-import type { Ledger } from './ledger.js';
-import { LIFTER } from './lift.js';
-import { LEDGER_LINE_BYTES, type SizeBounds } from './space-size.js';
+import type { Author } from './ledger/author.js';
+import type { CallKey } from './ledger/call-keys.js';
+import { isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
+import type { Ledger } from './ledger/ledger.js';
+import { LIFTER } from './running/lift.js';
+import { LEDGER_LINE_BYTES, type SizeBounds } from './store/space-size.js';
 
 /** Why an update gets no commit now. */
 export type Objection =

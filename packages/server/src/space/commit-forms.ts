@@ -6,9 +6,9 @@ import {
 import type { CommitEntry, Parts, Update } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
-import { withKeyTime } from './call-keys.js';
+import { withKeyTime } from './ledger/call-keys.js';
 import { NO_EFFECTS, type Decision, type PartsElsewhere } from './decision.js';
-import { birthEffects } from './lift.js';
+import { birthEffects } from './running/lift.js';
 
 /** A commit that is prepared and has not changed any table yet. */
 export interface Draft {

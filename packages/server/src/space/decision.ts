@@ -8,17 +8,17 @@ import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from 
 import type { CommitEntry, Effect, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { ALREADY_RUN, OtherSpaces, remembering, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
 import type { Rejection, Visit } from '../transactions/message.js';
-import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './access-rule.js';
-import { wasStopped, type AppCode, type Stopped } from './app-code.js';
-import type { Author } from './author.js';
-import { keyEffects } from './call-keys.js';
-import { SPACE_DELETED } from './erasure.js';
-import type { Ledger } from './ledger.js';
-import type { Outcomes } from './outcomes.js';
-import type { Reissued } from './reissued.js';
-import { includesWrite, type Ask } from './right.js';
-import { serverContext, type Uptime } from './server-context.js';
-import type { SpaceSize } from './space-size.js';
+import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './running/access-rule.js';
+import { wasStopped, type AppCode, type Stopped } from './running/app-code.js';
+import type { Author } from './ledger/author.js';
+import { keyEffects } from './ledger/call-keys.js';
+import { SPACE_DELETED } from './store/erasure.js';
+import type { Ledger } from './ledger/ledger.js';
+import type { Outcomes } from './ledger/outcomes.js';
+import type { Reissued } from './ledger/reissued.js';
+import { includesWrite, type Ask } from './running/right.js';
+import { serverContext, type Uptime } from './running/server-context.js';
+import type { SpaceSize } from './store/space-size.js';
 
 /** Another space of this group. See `SpaceActor`. */
 interface Neighbour {

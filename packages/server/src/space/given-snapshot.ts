@@ -10,8 +10,8 @@
 import type { Tables } from '@oxbow/sdk/model';
 import { limits, profileOf, seatId } from '@oxbow/sdk/protocol';
 import type { ReplicaId } from '@oxbow/sdk/protocol';
-import type { LedgerCopy } from './ledger.js';
-import type { SpaceHead } from './state-store.js';
+import type { LedgerCopy } from './ledger/ledger.js';
+import type { SpaceHead } from './store/state-store.js';
 
 /** All data of a space after one of its commits. It does not change. */
 export interface StateSnapshot {

@@ -1,8 +1,8 @@
 /** The page of the demo: what Oxbow is, the story with its button, and the two devices. */
 import { useEffect, useRef } from 'react';
-import { Icon } from '../view/icons.js';
+import { Icon } from '../view/basics/icons.js';
 import { Mark } from '../view/pages.js';
-import { useStore } from '../view/useStore.js';
+import { useStore } from '../view/basics/useStore.js';
 import { ACTS, type Act } from './acts.js';
 import { Devices, type DevicesProps } from './Devices.js';
 import { AgendaSource, BookSource, NextSteps, SeenTable } from './Exhibits.js';

@@ -1,8 +1,8 @@
 /** The two devices side by side, with the server above them and their direct connection below. */
 import { useCallback, useEffect, useState } from 'react';
 import { PEOPLE } from '../sample/people.js';
-import { roomColour } from '../view/colour.js';
-import { useStore } from '../view/useStore.js';
+import { roomColour } from '../view/basics/colour.js';
+import { useStore } from '../view/basics/useStore.js';
 import { DEVICE_EVENT, type Device } from './device/device.js';
 import { SHOWN, type Shown, type Stage, type StageState } from './stage.js';
 

@@ -1,7 +1,7 @@
 /** What stands below the text: the rule that decides, what each device has, or how to go on. */
 import source from '../app.ts?raw';
 import { PEOPLE } from '../sample/people.js';
-import { useStore } from '../view/useStore.js';
+import { useStore } from '../view/basics/useStore.js';
 import type { Decision } from './acts.js';
 import { agendaRuleOf, partsOfBook, type Part } from './book-source.js';
 import type { Booked, Seen } from './device/device.js';

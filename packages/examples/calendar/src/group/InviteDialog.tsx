@@ -2,8 +2,8 @@
 import { useState } from 'react';
 import type { Exchange } from '../session/nearby.js';
 import { isSameName, nameOfInput } from '../starter.js';
-import { Dialog } from '../view/Dialog.js';
-import { NearbyDialog, type Wording } from '../view/NearbyDialog.js';
+import { Dialog } from '../view/basics/Dialog.js';
+import { NearbyDialog, type Wording } from '../view/nearby/NearbyDialog.js';
 import { NAME_RULE } from '../view/pages.js';
 import { inviting } from './exchanges.js';
 import { Foot } from './Foot.js';

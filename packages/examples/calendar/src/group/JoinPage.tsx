@@ -1,8 +1,8 @@
 /** The page of a device that is no member of the calendar, or none any more. */
 import type { Group } from '@oxbow/sdk/group';
 import { useEffect, useMemo, useState, type ReactNode } from 'react';
-import { takeScanned } from '../view/nearby-link.js';
-import { NearbyDialog, type Wording } from '../view/NearbyDialog.js';
+import { takeScanned } from '../view/nearby/nearby-link.js';
+import { NearbyDialog, type Wording } from '../view/nearby/NearbyDialog.js';
 import { Page } from '../view/pages.js';
 import { joining } from './exchanges.js';
 import { useGroup } from './useGroup.js';

@@ -1,6 +1,6 @@
 /** Lists the members with their roles, and leads to all that this device may do in the group. */
-import { Dialog } from '../view/Dialog.js';
-import { useNearby } from '../view/hooks.js';
+import { Dialog } from '../view/basics/Dialog.js';
+import { useNearby } from '../view/status/hooks.js';
 import { Foot } from './Foot.js';
 import type { PanelProps } from './panels.js';
 import { useAction } from './useAction.js';

@@ -3,7 +3,7 @@
  * each device is given the server's address.
  */
 import { useState } from 'react';
-import { Dialog } from '../view/Dialog.js';
+import { Dialog } from '../view/basics/Dialog.js';
 import { download } from '../view/download.js';
 import { Foot } from './Foot.js';
 import { remember } from './known.js';

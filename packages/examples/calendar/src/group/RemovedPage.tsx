@@ -3,7 +3,7 @@ import type { Group } from '@oxbow/sdk/group';
 import { useEffect, useState } from 'react';
 import type { Session } from '../session/session.js';
 import { plural } from '../time/clock.js';
-import { useSync } from '../view/hooks.js';
+import { useSync } from '../view/status/hooks.js';
 import { JoinPage } from './JoinPage.js';
 import { knownAt, remember } from './known.js';
 import { ClearDialog } from './questions.js';

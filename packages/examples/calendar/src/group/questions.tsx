@@ -1,10 +1,10 @@
 /** The steps in a group that cannot be undone. Each dialog says what may be lost, and then asks. */
 import { useState, type ReactNode } from 'react';
 import { codeOf } from '../session/nearby.js';
-import { Dialog } from '../view/Dialog.js';
-import { useNearby } from '../view/hooks.js';
-import { listed } from '../view/names.js';
-import { isNothingLost, OnlyHere, useCopies } from '../view/OnlyHere.js';
+import { Dialog } from '../view/basics/Dialog.js';
+import { useNearby } from '../view/status/hooks.js';
+import { listed } from '../view/basics/names.js';
+import { isNothingLost, OnlyHere, useCopies } from '../view/dialogs/OnlyHere.js';
 import { Foot } from './Foot.js';
 import { clear } from './open.js';
 import type { PanelProps } from './panels.js';

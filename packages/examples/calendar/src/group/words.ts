@@ -1,7 +1,7 @@
 /** Describes the state and the errors of a group in the words of people who book rooms. */
 import type { GroupState } from '@oxbow/sdk/group';
 import { codeOf, REASONS as OF_PEERS } from '../session/nearby.js';
-import { listed } from '../view/names.js';
+import { listed } from '../view/basics/names.js';
 
 const REASONS: Readonly<Record<string, string>> = {
   ...OF_PEERS,

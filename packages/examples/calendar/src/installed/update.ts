@@ -3,7 +3,7 @@
  * interrupt the user. If it never reloaded, an installed app would stay old for weeks. So we offer
  * the new version while somebody uses the page, and load it while the page is hidden
  * (UpdateBar.tsx). No data is lost either way: bookings are in the replica's store, and
- * view/unfinished.ts keeps the open form.
+ * view/booking/unfinished.ts keeps the open form.
  */
 import { Workbox } from 'workbox-window';
 import type { Store } from '../stores/store.js';

@@ -19,7 +19,7 @@ import { shownZone } from '../stores/shown-zone.js';
 import { Boundary } from '../view/Boundary.js';
 import { LoadingPage } from '../view/pages.js';
 import { Root } from '../view/Root.js';
-import { watchPresses } from '../view/second-click.js';
+import { watchPresses } from '../view/basics/second-click.js';
 
 const DEFAULT_SPACE = 'team-42';
 const DEFAULT_HEADING = 'Riverside Studio';

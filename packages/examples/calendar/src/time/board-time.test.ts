@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { dropped } from '../view/board-drag.js';
+import { dropped } from '../view/board/board-drag.js';
 import { boardTime, type BoardTime } from './board-time.js';
 import { Clock, HOUR_MS } from './clock.js';
 

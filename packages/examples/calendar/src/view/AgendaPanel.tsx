@@ -6,14 +6,14 @@ import { useEffect, useState, type ComponentType } from 'react';
 import type { AgendaEditorProps } from '../agenda/AgendaEditor.js';
 import type { Session } from '../session/session.js';
 import { takesPart } from '../shapes.js';
-import { rememberFocus } from './focus.js';
-import type { ListedNotice } from './gathered.js';
-import { useBooking, usePeople } from './hooks.js';
-import { Icon } from './icons.js';
-import { listed } from './names.js';
-import { NoticeItem, type NoticeActions } from './Notices.js';
-import { useClock } from './useClock.js';
-import { isTouched } from './useModal.js';
+import { rememberFocus } from './basics/focus.js';
+import type { ListedNotice } from './status/gathered.js';
+import { useBooking, usePeople } from './status/hooks.js';
+import { Icon } from './basics/icons.js';
+import { listed } from './basics/names.js';
+import { NoticeItem, type NoticeActions } from './notices/Notices.js';
+import { useClock } from './basics/useClock.js';
+import { isTouched } from './basics/useModal.js';
 
 export interface AgendaPanelProps {
   readonly session: Session;

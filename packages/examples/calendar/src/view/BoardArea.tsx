@@ -1,23 +1,23 @@
 /** The middle of the screen: the board, or a page that says why there is none. */
 import type { ReactNode } from 'react';
-import { useRooms, useSync } from './hooks.js';
+import { useRooms, useSync } from './status/hooks.js';
 import type { Session } from '../session/session.js';
 import type { Booking, Slot } from '../shapes.js';
 import { inTheWay } from '../slots.js';
 import { STARTER_ROOMS } from '../starter.js';
 import { HOUR_MS } from '../time/clock.js';
-import { CalendarBoard } from './CalendarBoard.js';
-import { goToBooking } from './focus.js';
-import { MonthBoard } from './MonthBoard.js';
+import { CalendarBoard } from './board/CalendarBoard.js';
+import { goToBooking } from './basics/focus.js';
+import { MonthBoard } from './board/MonthBoard.js';
 import { Fetching, NoneShown, NoRight, NoRooms } from './pages.js';
-import { ignoreSecond } from './second-click.js';
-import type { Board } from './useBoard.js';
-import { useBoardTime } from './useBoardTime.js';
-import { proposedStart, type BookingDialogState } from './useBookingDialog.js';
-import { useClock } from './useClock.js';
-import { isTouched } from './useModal.js';
-import type { BoardView } from './usePlace.js';
-import type { Act } from './useWord.js';
+import { ignoreSecond } from './basics/second-click.js';
+import type { Board } from './board/useBoard.js';
+import { useBoardTime } from './board/useBoardTime.js';
+import { proposedStart, type BookingDialogState } from './booking/useBookingDialog.js';
+import { useClock } from './basics/useClock.js';
+import { isTouched } from './basics/useModal.js';
+import type { BoardView } from './basics/usePlace.js';
+import type { Act } from './notices/useWord.js';
 import { quoted } from '../quote.js';
 
 export interface BoardAreaProps {

@@ -3,7 +3,7 @@
  * page. A plain reload would return to the same day and form, and fail again.
  */
 import { Component, type ReactNode } from 'react';
-import { forgetUnfinished } from './unfinished.js';
+import { forgetUnfinished } from './booking/unfinished.js';
 import { BrokenPage } from './pages.js';
 
 function openAnew(): void {

@@ -5,9 +5,9 @@
  * with the mouse counts at once.
  */
 import { useRef, useState, type KeyboardEvent } from 'react';
-import { focusBoard } from './focus.js';
-import { useClock } from './useClock.js';
-import { isTouched } from './useModal.js';
+import { focusBoard } from './basics/focus.js';
+import { useClock } from './basics/useClock.js';
+import { isTouched } from './basics/useModal.js';
 
 export interface GoToDayProps {
   readonly date: number;

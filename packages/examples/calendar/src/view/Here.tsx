@@ -4,12 +4,12 @@ import { useRef } from 'react';
 import type { Session } from '../session/session.js';
 import { personOf } from '../starter.js';
 import type { Clock } from '../time/clock.js';
-import { usePeople } from './hooks.js';
-import { listed } from './names.js';
+import { usePeople } from './status/hooks.js';
+import { listed } from './basics/names.js';
 import { Avatar } from './Sidebar.js';
-import { useClock } from './useClock.js';
-import { stretchOf, type Place } from './usePlace.js';
-import { useStore } from './useStore.js';
+import { useClock } from './basics/useClock.js';
+import { stretchOf, type Place } from './basics/usePlace.js';
+import { useStore } from './basics/useStore.js';
 
 export interface HereProps {
   readonly session: Session;

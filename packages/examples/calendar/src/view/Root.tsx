@@ -9,9 +9,9 @@ import type { Session } from '../session/session.js';
 import type { ShownZone } from '../stores/shown-zone.js';
 import { CalendarScreen, type CalendarScreenProps } from './CalendarScreen.js';
 import { FailedPage, LoadingPage, WelcomePage } from './pages.js';
-import { ClockContext } from './useClock.js';
-import { useOpening } from './useOpening.js';
-import { useStore } from './useStore.js';
+import { ClockContext } from './basics/useClock.js';
+import { useOpening } from './basics/useOpening.js';
+import { useStore } from './basics/useStore.js';
 
 export interface RootProps {
   /** The name of the calendar that users read. */

@@ -3,8 +3,8 @@
  */
 import type { ReactNode } from 'react';
 import type { Person, Room } from '../shapes.js';
-import { Icon } from './icons.js';
-import { roomColour } from './colour.js';
+import { Icon } from './basics/icons.js';
+import { roomColour } from './basics/colour.js';
 
 export interface SidebarProps {
   readonly rooms: readonly Room[];

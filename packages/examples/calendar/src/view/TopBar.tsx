@@ -1,9 +1,9 @@
 /** The bar at the top: the shown time, the views, and the connection to the server. */
 import type { ReactNode } from 'react';
 import { GoToDay } from './GoToDay.js';
-import { Icon } from './icons.js';
+import { Icon } from './basics/icons.js';
 import { Mark } from './pages.js';
-import type { BoardView } from './usePlace.js';
+import type { BoardView } from './basics/usePlace.js';
 
 export interface TopBarProps {
   readonly space: string;

@@ -5,7 +5,7 @@
  */
 import { useEffect } from 'react';
 import type { PageUpdate } from '../installed/update.js';
-import { useStore } from './useStore.js';
+import { useStore } from './basics/useStore.js';
 
 export interface UpdateBarProps {
   readonly update: PageUpdate;

@@ -4,7 +4,7 @@
  */
 import { useState, type FormEvent, type ReactNode } from 'react';
 import { nameOfInput, STARTER_ROOMS } from '../starter.js';
-import { useDecider } from './useDecider.js';
+import { useDecider } from './basics/useDecider.js';
 
 export const NAME_RULE = 'Use up to 40 letters, digits, spaces, dots, hyphens or apostrophes.';
 

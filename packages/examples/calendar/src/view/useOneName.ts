@@ -5,7 +5,7 @@
  * continues under the earlier name.
  */
 import { useEffect } from 'react';
-import { useKnownAs, useSync } from './hooks.js';
+import { useKnownAs, useSync } from './status/hooks.js';
 import type { Session } from '../session/session.js';
 
 /**

@@ -10,7 +10,7 @@ import { errorMessage, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/pro
 import { withStoppedStore } from '../../backup/backup-data.js';
 import { listSpaces, readSpace } from '../../backup/space-figures.js';
 import { mustBelongTo } from '../../drivers/disk/app-note.js';
-import type { StoredSpace } from '../../space/state-store.js';
+import type { StoredSpace } from '../../space/store/state-store.js';
 import { hasState } from '../../store/lmdb/lmdb-environment.js';
 
 /** Errors: `rows-outdated`, `app-older`, `bad-migration`, and those of opening the folder. */

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AppCall, AsApp } from '../../space/app-code.js';
+import type { AppCall, AsApp } from '../../space/running/app-code.js';
 import { asApp } from '../process/app-work.js';
 import { systemClock } from '../process/host-clock.js';
 import type { Logger } from '../process/log.js';

@@ -3,7 +3,7 @@
  * thread for each call, and does not watch memory.
  */
 import { createContext, Script, type Context } from 'node:vm';
-import type { Ran } from '../../space/app-code.js';
+import type { Ran } from '../../space/running/app-code.js';
 
 const CALL = new Script('run()');
 let context: Context | undefined;

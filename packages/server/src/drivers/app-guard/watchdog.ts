@@ -9,7 +9,7 @@
 import { clearInterval, setInterval } from 'node:timers';
 import { runInThisContext, Script } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
-import type { AppCall, Ran, Stopped } from '../../space/app-code.js';
+import type { AppCall, Ran, Stopped } from '../../space/running/app-code.js';
 import { processBytes } from '../process/process-memory.js';
 import { PULSE_CHANNEL } from '../process/pulse-channel.js';
 import { ThreadTime } from './thread-time.js';

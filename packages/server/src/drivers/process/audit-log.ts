@@ -10,7 +10,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { pino } from 'pino';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import type { Logger } from './log.js';
 import { printable } from './printable.js';
 

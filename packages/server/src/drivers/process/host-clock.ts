@@ -2,7 +2,7 @@
  * The clock and the timers of the server. In the simulation, another object with virtual time takes
  * their place.
  */
-import type { Uptime } from '../../space/server-context.js';
+import type { Uptime } from '../../space/running/server-context.js';
 import { afterTurnEnd, atTurnEnd } from './turn-end.js';
 
 export interface HostClock {

@@ -8,7 +8,7 @@ import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
 import type {
   PastAsk, PastFound, SpaceEntries, StoredSpace, StorePlace,
-} from '../../space/state-store.js';
+} from '../../space/store/state-store.js';
 import type { ImportHead, StateChunk } from '../../snapshots/state-transfer.js';
 import { FormerRows } from '../../store/records/former-rows.js';
 import { readPast } from '../../store/records/past-rows.js';

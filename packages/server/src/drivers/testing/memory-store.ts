@@ -9,7 +9,7 @@ import {
   type LoggedSlot,
   SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound, type TableAsk,
-} from '../../space/state-store.js';
+} from '../../space/store/state-store.js';
 import { readNames } from '../../store/records/space-names.js';
 import type {
   ImportHead, StateChunk, StateExport, StateHead, StateImport,

@@ -7,7 +7,7 @@ import type { Row, SpaceId } from '@oxbow/sdk/protocol';
 import { allDone } from '../../clients/all-done.js';
 import type { NodeLinks } from '../../cluster/node-links.js';
 import type { CopyingEngine, Holders } from '../../files/copies/surroundings.js';
-import type { StateStore, TableAsk } from '../../space/state-store.js';
+import type { StateStore, TableAsk } from '../../space/store/state-store.js';
 import { SYSTEM_GROUP, type ServingEngine } from '../engine.js';
 import type { Groups } from './groups/groups.js';
 

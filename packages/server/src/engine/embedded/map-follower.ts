@@ -23,7 +23,7 @@ import type { GroupStates } from '../../resharding/group-states.js';
 import { Regrouper } from '../../resharding/regrouper.js';
 import type { Share } from '../../cluster/placement/space-hash.js';
 import { hasSpaces } from '../../resharding/space-copies.js';
-import type { SpaceEntries, StoredSpace } from '../../space/state-store.js';
+import type { SpaceEntries, StoredSpace } from '../../space/store/state-store.js';
 import { SYSTEM_GROUP } from '../engine.js';
 import type { GroupPurging } from './groups/group-purging.js';
 import type { Groups } from './groups/groups.js';

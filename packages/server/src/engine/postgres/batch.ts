@@ -3,10 +3,10 @@ import {
   appliedEntry, invariant, storedEntry,
   type AppliedEntry, type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Erasure } from '../../space/erasure.js';
-import { LIFTER } from '../../space/lift.js';
-import type { SpaceEntries } from '../../space/state-store.js';
-import { ifReadable } from '../../space/stored-commits.js';
+import { ANY_USER, erasureEntry, type Erasure } from '../../space/store/erasure.js';
+import { LIFTER } from '../../space/running/lift.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
+import { ifReadable } from '../../space/store/stored-commits.js';
 import type { Batch, CommitRecord, FormerRecord, RowRecord } from './database.js';
 
 export const EMPTY_BATCH: Batch = { commits: [], rows: [], former: [] };

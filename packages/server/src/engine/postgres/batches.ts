@@ -12,7 +12,7 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { makeMemberId } from '../../cluster/node-name.js';
 import type { AppliedState, CommitLogEvents } from '../../log/commit-log.js';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import type { GroupLog } from '../engine.js';
 import { batchOf, EMPTY_BATCH, erasureBatch, type SpaceLog } from './batch.js';
 import { pauseMs, type Calls } from './calls.js';

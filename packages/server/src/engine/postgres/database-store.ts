@@ -10,8 +10,8 @@ import { decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound,
-} from '../../space/state-store.js';
-import { StoredCommits } from '../../space/stored-commits.js';
+} from '../../space/store/state-store.js';
+import { StoredCommits } from '../../space/store/stored-commits.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { spaceLogOf, type SpaceLog } from './batch.js';

@@ -10,8 +10,8 @@
  * Any statement may still take effect long after it was reported as failed.
  */
 import type { KeyText, OxbowError, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
-import type { Deletion, Erased } from '../../space/erasure.js';
-import type { NamesAsk, NamesFound } from '../../space/state-store.js';
+import type { Deletion, Erased } from '../../space/store/erasure.js';
+import type { NamesAsk, NamesFound } from '../../space/store/state-store.js';
 
 export type Answer<T> = { readonly kind: 'done'; readonly value: T } | Failure;
 

@@ -13,7 +13,7 @@ import { FILE_TABLE, fileKey, fileOfRow } from '@oxbow/sdk/model';
 import type { OxbowError, Piece, SpaceId } from '@oxbow/sdk/protocol';
 import { allDone } from '../../clients/all-done.js';
 import type { OrderResult } from '../../cluster/order.js';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import { folderKey, type Done, type Found } from '../chunk-store.js';
 import type { FileCopies, PlacedFile } from '../file-copies.js';
 import { Handover } from './handover.js';

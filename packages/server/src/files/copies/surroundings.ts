@@ -1,7 +1,7 @@
 /** What the copies of files need of their node and its engine, and what the engine tells them. */
 import type { Row, SpaceId } from '@oxbow/sdk/protocol';
 import type { OrderResult } from '../../cluster/order.js';
-import type { TableAsk } from '../../space/state-store.js';
+import type { TableAsk } from '../../space/store/state-store.js';
 import type { FileParts } from '../file-parts.js';
 
 /** The nodes that should have the files of a space. */

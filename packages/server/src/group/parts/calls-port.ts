@@ -2,7 +2,7 @@
 import type { CallFrame } from '@oxbow/sdk/internal';
 import type { Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../../space/actor.js';
-import type { Author } from '../../space/author.js';
+import type { Author } from '../../space/ledger/author.js';
 
 /** The connection over which the calls arrive. */
 export interface CallsLink {

@@ -1,9 +1,9 @@
 /** The settings of a server's state machine, and the objects that its parts share. */
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { SpaceId, Ticket } from '@oxbow/sdk/protocol';
-import type { AsApp } from '../../space/app-code.js';
+import type { AsApp } from '../../space/running/app-code.js';
 import type { Grant } from '../../space/file-orders.js';
-import type { Uptime } from '../../space/server-context.js';
+import type { Uptime } from '../../space/running/server-context.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { Share } from '../../cluster/placement/space-hash.js';

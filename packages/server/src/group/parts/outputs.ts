@@ -1,11 +1,11 @@
 /**
  * What a group's state machine asks its host to do. The state machine does no I/O itself:
- * host/group-host.ts carries out each request, and passes the result back as a later input. So a
- * test can simulate a server with its disk and its clients, and repeat a run exactly.
+ * host/loop/group-host.ts carries out each request, and passes the result back as a later input. So
+ * a test can simulate a server with its disk and its clients, and repeat a run exactly.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { ConnectionOutputs, Counter } from '../../clients/outputs.js';
-import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../../space/state-store.js';
+import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../../space/store/state-store.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 
 /** Metrics of which all values are counted, not only the last one. */

@@ -19,8 +19,8 @@ import type {
   Update, Updates,
 } from '@oxbow/sdk/protocol';
 import type { Introductions, Present } from './introductions.js';
-import type { Author } from '../../space/author.js';
-import { publicEntry } from '../../space/private-details.js';
+import type { Author } from '../../space/ledger/author.js';
+import { publicEntry } from '../../space/ledger/private-details.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { RevocationList } from './revocation-list.js';
 import type { Turn } from '../../clients/turn.js';
@@ -29,7 +29,7 @@ import { isTooDeep } from '../../clients/nesting.js';
 import {
   asks, hasAll, isMap, packRights, rightTo, unpackRights, withAnswer,
 } from '../../clients/rights.js';
-import type { Ask, Right } from '../../space/right.js';
+import type { Ask, Right } from '../../space/running/right.js';
 import type { Claims } from '../../clients/outputs.js';
 import { readSealed, withPayload } from './sealed-claims.js';
 

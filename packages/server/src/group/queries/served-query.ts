@@ -23,8 +23,8 @@ import { answerQuery, queryForbidden, queryNames, queryOf } from '@oxbow/sdk/sev
 import type { Claims } from '../../clients/outputs.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
 import type { SpaceActor } from '../../space/actor.js';
-import { includesRead } from '../../space/right.js';
-import { claimsIn } from '../../space/server-context.js';
+import { includesRead } from '../../space/running/right.js';
+import { claimsIn } from '../../space/running/server-context.js';
 import { uptimeMs } from '../parts/config.js';
 import type { BarrierReader } from '../reads/barriers.js';
 import type { Guest } from '../spaces/space-directory.js';

@@ -1,7 +1,7 @@
 /**
- * A leader's part in watching heads (host/head-watch.ts). The leader keeps nothing for a watch. It
- * has one journal of its recent commits, and each question brings a cursor into that journal. A
- * cursor that does not fit begins again, with the list of all heads from the store:
+ * A leader's part in watching heads (host/questions/head-watch.ts). The leader keeps nothing for a
+ * watch. It has one journal of its recent commits, and each question brings a cursor into that
+ * journal. A cursor that does not fit begins again, with the list of all heads from the store:
  *
  * 1. The cursor is placed before the list is read, so no commit falls between the two.
  * 2. A journal belongs to one leadership and one share of the partitions. Whenever other nodes may
@@ -13,7 +13,7 @@ import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
 import { isMap } from '../../clients/rights.js';
 import { onlyName } from '../../clients/listing.js';
 import { WHOLE_RING, type Share } from '../../cluster/placement/space-hash.js';
-import type { NameRange, NamesFound } from '../../space/state-store.js';
+import type { NameRange, NamesFound } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';
 import type { GroupContext } from '../parts/config.js';
 import type { PastReadsParts } from './past-reads.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { PastAsk } from '../../space/state-store.js';
+import type { PastAsk } from '../../space/store/state-store.js';
 import type { BarrierAsk } from './barriers.js';
 import { PastReads, type ClientPastAsk, type PastReader } from './past-reads.js';
 

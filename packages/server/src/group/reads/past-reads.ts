@@ -14,8 +14,8 @@
  * rows, go to the database at once.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { effectFor } from '../../space/private-details.js';
-import type { PastAsk, PastFound } from '../../space/state-store.js';
+import { effectFor } from '../../space/ledger/private-details.js';
+import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';
 import type { Barriers } from './barriers.js';
 import type { GroupOutputs } from '../parts/outputs.js';

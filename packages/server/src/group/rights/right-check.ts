@@ -4,8 +4,8 @@
  * the spaces that could be opened.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { ACCESS_FAILED } from '../../space/access-rule.js';
-import { includesRead } from '../../space/right.js';
+import { ACCESS_FAILED } from '../../space/running/access-rule.js';
+import { includesRead } from '../../space/running/right.js';
 import { RightWatch, type RightWatches } from './right-watches.js';
 
 /** Undefined: the group cannot tell now. */

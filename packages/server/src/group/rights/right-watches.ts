@@ -16,10 +16,10 @@
  */
 import type { ReadSet } from '@oxbow/sdk/model';
 import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
-import { ACCESS_FAILED } from '../../space/access-rule.js';
-import type { AccessRule, RuleFailure } from '../../space/access-rule.js';
+import { ACCESS_FAILED } from '../../space/running/access-rule.js';
+import type { AccessRule, RuleFailure } from '../../space/running/access-rule.js';
 import type { SpaceActor } from '../../space/actor.js';
-import { either, includesRead, type Right } from '../../space/right.js';
+import { either, includesRead, type Right } from '../../space/running/right.js';
 import type { Barriers } from '../reads/barriers.js';
 import type { Guest, SpaceDirectory } from '../spaces/space-directory.js';
 

@@ -5,7 +5,7 @@
  */
 import type { ReplicaId, Update } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../../space/actor.js';
-import type { Author } from '../../space/author.js';
+import type { Author } from '../../space/ledger/author.js';
 import type { Guest } from './space-directory.js';
 
 export interface MapChange {

@@ -1,7 +1,8 @@
 /**
- * Decides when the open spaces of a group are migrated to a new version of the app (space/lift.ts).
- * A small space is done in the turn that opens it. Migrating a large one in a single turn would
- * stall all other customers, so it goes on in slices, and its clients wait until the last one.
+ * Decides when the open spaces of a group are migrated to a new version of the app
+ * (space/running/lift.ts). A small space is done in the turn that opens it. Migrating a large one
+ * in a single turn would stall all other customers, so it goes on in slices, and its clients wait
+ * until the last one.
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { Executed, SpaceActor } from '../../space/actor.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeBatch, encodeEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { hasParts } from '../../log/log-format.js';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { GroupOutputs } from '../parts/outputs.js';

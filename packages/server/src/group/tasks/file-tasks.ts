@@ -7,13 +7,13 @@
 import type { FileRow } from '@oxbow/sdk/model';
 import { sizeOfFile, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
 import { FILES_FORMAT } from '../../log/log-format.js';
-import type { AppCode } from '../../space/app-code.js';
+import type { AppCode } from '../../space/running/app-code.js';
 import type { Executed, SpaceActor } from '../../space/actor.js';
 import {
   csnOfPlace, type FileAnswer, type FileOrder, type FileRefusal,
 } from '../../space/file-orders.js';
 import { fileDeletion, fileEffect, withoutMark } from '../../space/space-files.js';
-import type { PastAsk, PastFound } from '../../space/state-store.js';
+import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import type { Barriers } from '../reads/barriers.js';
 import type { GroupConfig, GroupContext } from '../parts/config.js';
 import type { PastReads } from '../reads/past-reads.js';

@@ -8,15 +8,15 @@ import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
 import { PARTNER_TABLE, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import { isMap } from '../../clients/rights.js';
 import { IMPORT_FORMAT } from '../../log/log-format.js';
-import { wasStopped } from '../../space/app-code.js';
+import { wasStopped } from '../../space/running/app-code.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { importEffect, importMarkOf } from '../../space/import-mark.js';
 import {
   badLine, isCount, isFields, mustBeStorable, readExportLine,
 } from '../../space/import/export-lines.js';
 import { effectOfPlain, type PlainRules } from '../../space/import/plain-rows.js';
-import { LIFTER } from '../../space/lift.js';
-import { coverageEffect } from '../../space/outcomes.js';
+import { LIFTER } from '../../space/running/lift.js';
+import { coverageEffect } from '../../space/ledger/outcomes.js';
 import type { GroupConfig } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 

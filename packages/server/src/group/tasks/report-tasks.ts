@@ -19,12 +19,12 @@ import {
 import { inPresentForm } from '@oxbow/sdk/several-spaces';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { Claims } from '../../clients/outputs.js';
-import { ACCESS_FAILED } from '../../space/access-rule.js';
+import { ACCESS_FAILED } from '../../space/running/access-rule.js';
 import type { SpaceActor } from '../../space/actor.js';
-import type { AppCode, Stopped } from '../../space/app-code.js';
-import { IndexedRows, tablesWithoutIndexes } from '../../space/indexed-rows.js';
-import { includesRead } from '../../space/right.js';
-import type { PastFound } from '../../space/state-store.js';
+import type { AppCode, Stopped } from '../../space/running/app-code.js';
+import { IndexedRows, tablesWithoutIndexes } from '../../space/running/indexed-rows.js';
+import { includesRead } from '../../space/running/right.js';
+import type { PastFound } from '../../space/store/state-store.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import type { GroupContext } from '../parts/config.js';
 import type { PastReader, PastReads } from '../reads/past-reads.js';

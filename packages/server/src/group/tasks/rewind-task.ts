@@ -10,8 +10,8 @@ import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
 import { withoutDroppedSteps } from '@oxbow/sdk/several-spaces';
 import { isMap } from '../../clients/rights.js';
 import type { SpaceActor } from '../../space/actor.js';
-import { tablesWithoutIndexes } from '../../space/indexed-rows.js';
-import { isBehind, migrate } from '../../space/lift.js';
+import { tablesWithoutIndexes } from '../../space/running/indexed-rows.js';
+import { isBehind, migrate } from '../../space/running/lift.js';
 import { uptimeMs } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 

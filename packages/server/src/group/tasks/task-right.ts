@@ -5,7 +5,7 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { Claims } from '../../clients/outputs.js';
 import { asks, isMap, rightTo } from '../../clients/rights.js';
-import { includesRead, type Right } from '../../space/right.js';
+import { includesRead, type Right } from '../../space/running/right.js';
 import type { GroupContext } from '../parts/config.js';
 import { RightWatch, type RightWatches, type Watcher } from '../rights/right-watches.js';
 

@@ -5,9 +5,9 @@
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { decodeEntry, encodeEntry, ledgerLineOf } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Deletion, type Erasure } from '../../space/erasure.js';
-import { LIFTER } from '../../space/lift.js';
-import type { SpaceEntries, SpaceHead, StoredSpace } from '../../space/state-store.js';
+import { ANY_USER, erasureEntry, type Deletion, type Erasure } from '../../space/store/erasure.js';
+import { LIFTER } from '../../space/running/lift.js';
+import type { SpaceEntries, SpaceHead, StoredSpace } from '../../space/store/state-store.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { Unsettled } from '../../transactions/unsettled.js';
 

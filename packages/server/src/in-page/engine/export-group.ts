@@ -10,9 +10,9 @@ import { PARTNER_TABLE } from '@oxbow/sdk/several-spaces';
 import { nodeLimits } from '../../clients/limits.js';
 import { canonical, EXPORT_FORMAT, GROUP_EXPORT } from '../../space/import/export-lines.js';
 import { rowLine } from '../../space/import/row-line.js';
-import { Ledger } from '../../space/ledger.js';
-import { COVERAGE_KEY, Outcomes } from '../../space/outcomes.js';
-import type { StoredSpace } from '../../space/state-store.js';
+import { Ledger } from '../../space/ledger/ledger.js';
+import { COVERAGE_KEY, Outcomes } from '../../space/ledger/outcomes.js';
+import type { StoredSpace } from '../../space/store/state-store.js';
 import type { Done, PageStore } from './page-store.js';
 import { utf8 } from './utf8.js';
 

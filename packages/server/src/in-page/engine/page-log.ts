@@ -9,7 +9,7 @@ import type { GroupLog } from '../../engine/engine.js';
 import type { AppliedState, CommitLogEvents } from '../../log/commit-log.js';
 import { logLimits } from '../../log/limits.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';
 import type { PageStore } from './page-store.js';
 

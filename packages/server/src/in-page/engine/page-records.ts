@@ -17,7 +17,7 @@ import {
   decodeEntry, decodeRows, encodeEntry, encodeRow, errorMessage, limits, OxbowError,
 } from '@oxbow/sdk/protocol';
 import type { CommitEntry, KeyText, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
-import type { SpaceHead, StoredSpace } from '../../space/state-store.js';
+import type { SpaceHead, StoredSpace } from '../../space/store/state-store.js';
 import type { SpaceChanges } from '../../store/records/state-changes.js';
 import type { RecentBounds } from '../../store/records/store-writes.js';
 import { utf8 } from './utf8.js';

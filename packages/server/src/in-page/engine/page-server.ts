@@ -12,12 +12,12 @@ import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/se
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { Verifier } from '../../drivers/tokens/auth.js';
-import { GroupHost } from '../../host/group-host.js';
-import { HeadWatches } from '../../host/head-watches.js';
-import { NodeQuestions } from '../../host/node-questions.js';
-import { searchHandlers } from '../../host/question-handlers.js';
-import { SpaceSearch } from '../../host/space-search.js';
-import type { GroupStore, SpaceEntries } from '../../space/state-store.js';
+import { GroupHost } from '../../host/loop/group-host.js';
+import { HeadWatches } from '../../host/questions/head-watches.js';
+import { NodeQuestions } from '../../host/questions/node-questions.js';
+import { searchHandlers } from '../../host/questions/question-handlers.js';
+import { SpaceSearch } from '../../host/questions/space-search.js';
+import type { GroupStore, SpaceEntries } from '../../space/store/state-store.js';
 import { pageClock } from './page-clock.js';
 import { PageLog } from './page-log.js';
 import type { PageStore } from './page-store.js';

@@ -3,7 +3,7 @@ import { indexedDb, memory, type Storage } from '@oxbow/sdk';
 import { describe, expect, it } from 'vitest';
 import { fillable } from '../../../../sdk/src/drivers/testing/fillable.js';
 import { commitLogLaws, type LogBench } from '../../log/testing/commit-log-laws.js';
-import type { GroupStore } from '../../space/state-store.js';
+import type { GroupStore } from '../../space/store/state-store.js';
 import { groupStoreLaws } from '../../space/testing/state-store-laws.js';
 import { apply, close, entry, load, mustLoad, put, space } from '../../space/testing/store-calls.js';
 import type { RecentBounds } from '../../store/records/store-writes.js';

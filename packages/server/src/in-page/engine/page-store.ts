@@ -14,7 +14,7 @@ import {
   headsFound, namesFound, SpaceTooLarge, type GroupStore, type LoggedSlot, type NamesAsk,
   type NamesFound, type PastAsk, type PastFound, type SpaceEntries, type SpaceHead,
   type StoredSpace, type StorePlace,
-} from '../../space/state-store.js';
+} from '../../space/store/state-store.js';
 import { gatherChanges, type SpaceChanges } from '../../store/records/state-changes.js';
 import type { RecentBounds } from '../../store/records/store-writes.js';
 import { rowBytes } from '../../transactions/row-bytes.js';

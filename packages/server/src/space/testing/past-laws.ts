@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
-import type { SpaceEntries, StateStore } from '../state-store.js';
+import type { SpaceEntries, StateStore } from '../store/state-store.js';
 import type { StateChunk, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import {
   apply, close, committing, entry, gone, holding, part, put, readPast, space, taking,

@@ -6,10 +6,10 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
-import type { Erased } from '../erasure.js';
+import type { Erased } from '../store/erasure.js';
 import {
   SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore, type StoredSpace,
-} from '../state-store.js';
+} from '../store/state-store.js';
 import {
   apply, close, committing, delivering, dropping, entry, gone, holding, load, mustLoad, opened, part, purge,
   put, sortedLedger, space, unsettled,

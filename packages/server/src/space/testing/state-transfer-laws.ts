@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { decodeLogEntry, encodeLogEntry } from '../../transactions/log-words.js';
-import type { StateStore } from '../state-store.js';
+import type { StateStore } from '../store/state-store.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import type { LawOptions, StoreUnderTest } from './state-store-laws.js';
 import {

@@ -8,7 +8,7 @@ import type {
 } from '../../transactions/log-words.js';
 import type {
   GroupStore, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace,
-} from '../state-store.js';
+} from '../store/state-store.js';
 
 export interface EntryParts {
   readonly effects?: readonly Effect[];

@@ -5,7 +5,7 @@
  */
 import { MemoryDisk, MemoryStore } from '../../drivers/testing/memory-store.js';
 import { SnapshotTransfer } from '../../engine/embedded/member/snapshot-transfer.js';
-import type { StateStore } from '../state-store.js';
+import type { StateStore } from '../store/state-store.js';
 import { transferLimits } from '../../snapshots/limits.js';
 import { decodeStateMessage, type StateMessage } from '../../snapshots/state-message.js';
 import { entry, put, space } from './store-calls.js';

@@ -6,8 +6,8 @@
  * any thread (state-thread.ts).
  */
 import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
-import { readPayload } from '../../space/slot-payload.js';
-import type { SpaceEntries, StorePlace } from '../../space/state-store.js';
+import { readPayload } from '../../space/store/slot-payload.js';
+import type { SpaceEntries, StorePlace } from '../../space/store/state-store.js';
 import { FormerRows, type PastProgress, type TimedSlot } from '../records/former-rows.js';
 import { inSlices } from '../records/pace.js';
 import type { PutRecord } from '../records/store-records.js';

@@ -8,7 +8,7 @@
  * store number the group uses.
  */
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { StorePlace } from '../../space/state-store.js';
+import type { StorePlace } from '../../space/store/state-store.js';
 import { Pace } from '../records/pace.js';
 import type { RecordSource } from '../records/state-chunks.js';
 import { spaceKey, spaceOf, SPACES, type KeySpan } from '../records/store-keys.js';

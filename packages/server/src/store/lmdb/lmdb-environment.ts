@@ -17,7 +17,7 @@ import {
   ensureSubfolder, fileModeIn, isDiskFull, renameOver, syncFile, syncFolder, syncLargeFile,
 } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { StorePlace } from '../../space/state-store.js';
+import type { StorePlace } from '../../space/store/state-store.js';
 import type { ImportHead } from '../../snapshots/state-transfer.js';
 import { dataError } from '../../drivers/disk/data-error.js';
 import { ByteReader } from './lmdb-bytes.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { StateStore } from '../../space/state-store.js';
+import type { StateStore } from '../../space/store/state-store.js';
 import { apply, close, entry, load, put, space } from '../../space/testing/store-calls.js';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import { KINDS, openStore } from './testing/file-kinds.js';

@@ -8,12 +8,12 @@
 import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
-import { payloadOf } from '../../space/slot-payload.js';
+import { payloadOf } from '../../space/store/slot-payload.js';
 import {
   isWrittenAlone, SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore,
   type StoredSpace, type StorePlace, type NamesAsk, type NamesFound, type LoggedSlot,
   type TableAsk,
-} from '../../space/state-store.js';
+} from '../../space/store/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { dropDamagedCommits } from '../records/damaged-commits.js';

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { StateStore } from '../../space/state-store.js';
+import type { StateStore } from '../../space/store/state-store.js';
 import { apply, close, entry, load, mustLoad, opened, purge, put, space } from '../../space/testing/store-calls.js';
 import type { StateImport } from '../../snapshots/state-transfer.js';
 import { StateFile } from './state-file.js';

@@ -13,7 +13,7 @@ import { join, resolve as absolute } from 'node:path';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
 import type { ImportHead, StateExport } from '../../snapshots/state-transfer.js';
-import type { StorePlace } from '../../space/state-store.js';
+import type { StorePlace } from '../../space/store/state-store.js';
 import { Pace } from '../records/pace.js';
 import { digestOf } from '../records/state-chunks.js';
 import { isEntryKey, isOfSpace } from '../records/store-keys.js';

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { StoredSpace } from '../../space/state-store.js';
+import type { StoredSpace } from '../../space/store/state-store.js';
 import { apply, close, entry, holding, load, opened, put, space } from '../../space/testing/store-calls.js';
 import { backupData, restoreData } from '../../backup/backup-data.js';
 import { openLmdbStore, partitionsIn, StateFile } from './state-file.js';

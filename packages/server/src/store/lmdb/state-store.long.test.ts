@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { limits, type OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { StateStore } from '../../space/state-store.js';
+import type { StateStore } from '../../space/store/state-store.js';
 import {
   stateStoreLaws, type LawOptions, type StoreUnderTest,
 } from '../../space/testing/state-store-laws.js';

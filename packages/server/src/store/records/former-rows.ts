@@ -20,7 +20,7 @@
 import { appliedEntry, invariant, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { timestampIn } from '../../paxos/codec/base-text.js';
-import type { SpaceEntries, StorePlace } from '../../space/state-store.js';
+import type { SpaceEntries, StorePlace } from '../../space/store/state-store.js';
 import { timeLimits } from '../../time/limits.js';
 import { PastTimeline, type SavedTimeline } from './past-timeline.js';
 import {

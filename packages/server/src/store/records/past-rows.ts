@@ -7,7 +7,7 @@
  */
 import { decodeStoredRows } from '@oxbow/sdk/internal';
 import type { Effect } from '@oxbow/sdk/protocol';
-import type { PastAsk, PastFound } from '../../space/state-store.js';
+import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import { NO_ROW } from './former-rows.js';
 import type { PastTimeline } from './past-timeline.js';
 import {

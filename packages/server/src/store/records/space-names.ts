@@ -2,7 +2,7 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import {
   headsFound, namesFound, type NamesAsk, type NamesFound,
-} from '../../space/state-store.js';
+} from '../../space/store/state-store.js';
 import { spaceKey, spaceOf, spanOf } from './store-keys.js';
 import { readSpaceRecord, type RecordView } from './store-records.js';
 

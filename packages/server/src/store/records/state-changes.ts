@@ -8,7 +8,7 @@ import { appliedEntry, invariant } from '@oxbow/sdk/protocol';
 import type {
   AppliedEntry, AppliedRow, KeyText, LedgerLine, SpaceId,
 } from '@oxbow/sdk/protocol';
-import type { SpaceEntries, SpaceHead } from '../../space/state-store.js';
+import type { SpaceEntries, SpaceHead } from '../../space/store/state-store.js';
 
 export interface SpaceChanges {
   readonly space: SpaceId;

@@ -9,8 +9,8 @@
 import { decodeStoredRows } from '@oxbow/sdk/internal';
 import type { LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { rowBytes } from '../../transactions/row-bytes.js';
-import { SpaceTooLarge, type StoredSpace } from '../../space/state-store.js';
-import { StoredCommits } from '../../space/stored-commits.js';
+import { SpaceTooLarge, type StoredSpace } from '../../space/store/state-store.js';
+import { StoredCommits } from '../../space/store/stored-commits.js';
 import { RowList } from './row-list.js';
 import { csnOf, spaceKey, spanOf } from './store-keys.js';
 import {

@@ -11,8 +11,8 @@
  */
 import { crc32 } from 'node:zlib';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Deletion } from '../../space/erasure.js';
-import type { SpaceHead } from '../../space/state-store.js';
+import type { Deletion } from '../../space/store/erasure.js';
+import type { SpaceHead } from '../../space/store/state-store.js';
 
 export const SEAL_CHARS = 8;
 const HEX = '0123456789abcdef';

@@ -8,9 +8,9 @@
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Erasure } from '../../space/erasure.js';
-import { LIFTER } from '../../space/lift.js';
-import type { SpaceEntries } from '../../space/state-store.js';
+import { ANY_USER, erasureEntry, type Erasure } from '../../space/store/erasure.js';
+import { LIFTER } from '../../space/running/lift.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import { gatherChanges, type SpaceChanges } from './state-changes.js';
 import {
   entryKey, ledgerKey, metaKey, OF_SPACE, rowKey, spaceKey, spanOf, tableOf, type KeySpan,

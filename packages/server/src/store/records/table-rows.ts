@@ -3,7 +3,7 @@
  * needs only the table of its files.
  */
 import { decodeRows, type Row, type SpaceId } from '@oxbow/sdk/protocol';
-import type { TableAsk } from '../../space/state-store.js';
+import type { TableAsk } from '../../space/store/state-store.js';
 import { rowKey, spaceKey, spaceOf, SPACES, spanOf, type KeySpan } from './store-keys.js';
 import { openRecord, readSpaceRecord, type RecordView } from './store-records.js';
 

@@ -8,7 +8,7 @@
  * be committed. So another record has the number of these records and the sum of their checksums.
  */
 import { invariant } from '@oxbow/sdk/protocol';
-import type { SpaceEntries } from '../../space/state-store.js';
+import type { SpaceEntries } from '../../space/store/state-store.js';
 import {
   decodeLogEntry, encodeLogEntry, type TransactionWord,
 } from '../../transactions/log-words.js';

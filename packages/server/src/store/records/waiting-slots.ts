@@ -1,6 +1,6 @@
 /** Which log entries a state store writes next. Each entry has a number, its slot. */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { StorePlace } from '../../space/state-store.js';
+import type { StorePlace } from '../../space/store/state-store.js';
 import { metaKey } from './store-keys.js';
 import { sealBytes } from './store-records.js';
 

@@ -11,10 +11,10 @@ import { withAnyRoom } from '../../slots.js';
 import type { ShownZone } from '../../stores/shown-zone.js';
 import type { Clock } from '../../time/clock.js';
 import { CalendarScreen } from '../../view/CalendarScreen.js';
-import { useAgenda, useNearby, useSync } from '../../view/hooks.js';
-import { ClockContext } from '../../view/useClock.js';
-import type { Place } from '../../view/usePlace.js';
-import { useStore } from '../../view/useStore.js';
+import { useAgenda, useNearby, useSync } from '../../view/status/hooks.js';
+import { ClockContext } from '../../view/basics/useClock.js';
+import type { Place } from '../../view/basics/usePlace.js';
+import { useStore } from '../../view/basics/useStore.js';
 import type { Cable } from './cable.js';
 import {
   ACT_PREFIX, DEVICE_EVENT, userOf, type Booked, type Device, type Seen, type Wanted,

@@ -6,7 +6,7 @@
 import type { FinalOutcome } from '@oxbow/sdk';
 import type { Who } from '../../sample/people.js';
 import type { Slot } from '../../shapes.js';
-import type { Place } from '../../view/usePlace.js';
+import type { Place } from '../../view/basics/usePlace.js';
 import type { Typist } from './typist.js';
 
 /**

@@ -11,7 +11,7 @@ import { shownZone } from '../../stores/shown-zone.js';
 import '../../styles.css';
 import { Boundary } from '../../view/Boundary.js';
 import { FailedPage } from '../../view/pages.js';
-import { watchPresses } from '../../view/second-click.js';
+import { watchPresses } from '../../view/basics/second-click.js';
 import { Cable } from './cable.js';
 import './device.css';
 import { spaceOf, storeOf, userOf } from './device.js';

@@ -31,7 +31,7 @@ import { quorumSize } from '../../../paxos/data/configuration.js';
 import type { PaxosLimits } from '../../../paxos/data/limits.js';
 import type { Regrouper } from '../../../resharding/regrouper.js';
 import { COMMAND_TAG } from '../../../snapshots/state-command.js';
-import type { StateStore } from '../../../space/state-store.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 import type { TransactionMessage } from '../../../transactions/message.js';
 import { SYSTEM_GROUP, type GroupServer } from '../../engine.js';
 import { Governor, isTaken } from './governor.js';

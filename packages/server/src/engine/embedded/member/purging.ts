@@ -10,7 +10,7 @@
 import type { PurgeNote } from '../../../drivers/disk/purge-note.js';
 import type { HostClock } from '../../../drivers/process/host-clock.js';
 import type { Logger } from '../../../drivers/process/log.js';
-import type { StateStore } from '../../../space/state-store.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 
 export interface PurgingParts {
   readonly note: PurgeNote;

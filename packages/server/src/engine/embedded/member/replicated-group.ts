@@ -21,9 +21,9 @@ import type { Configuration, Member } from '../../../paxos/data/configuration.js
 import type { PaxosLimits } from '../../../paxos/data/limits.js';
 import { checkLimits, type CheckLimits, type TransferLimits } from '../../../snapshots/limits.js';
 import { isCheckFrame } from '../../../snapshots/state-check-message.js';
-import { isErasure } from '../../../space/erasure.js';
-import { decodeMoved } from '../../../space/moved-spaces.js';
-import type { StateStore } from '../../../space/state-store.js';
+import { isErasure } from '../../../space/store/erasure.js';
+import { decodeMoved } from '../../../space/store/moved-spaces.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 import { TimedLog, type NodeTime } from '../../../time/timed-log.js';
 import type { EngineHost, GroupServer, OpenGroup } from '../../engine.js';
 import { StateChecks } from './state-checks.js';

@@ -5,7 +5,7 @@
  */
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { Logger } from '../../../drivers/process/log.js';
-import type { StateStore } from '../../../space/state-store.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 import { transferLimits, type TransferLimits } from '../../../snapshots/limits.js';
 import { StateFetch, type FetchEnd } from '../../../snapshots/state-fetch.js';
 import {

@@ -8,7 +8,7 @@ import type { Logger } from '../../../drivers/process/log.js';
 import type { CommitLog } from '../../../log/commit-log.js';
 import type { MemberId } from '../../../paxos/data/ballot.js';
 import type { Configuration } from '../../../paxos/data/configuration.js';
-import type { StateStore } from '../../../space/state-store.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 import { checkLimits, type CheckLimits } from '../../../snapshots/limits.js';
 import { decodeCheckMessage, encodeCheckMessage } from '../../../snapshots/state-check-message.js';
 import { StateCheck } from '../../../snapshots/state-check.js';

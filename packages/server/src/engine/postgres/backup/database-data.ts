@@ -8,7 +8,7 @@ import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
   rowLinesIn, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../../../backup/space-figures.js';
-import { LIFTER } from '../../../space/lift.js';
+import { LIFTER } from '../../../space/running/lift.js';
 import { headOf } from '../batch.js';
 import type { DatabaseUrl } from '../sql/url.js';
 import { DatabaseRecords } from './database-records.js';

@@ -6,7 +6,7 @@
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { RecordPages, StateRecords } from '../../../backup/state-records.js';
-import type { Deletion } from '../../../space/erasure.js';
+import type { Deletion } from '../../../space/store/erasure.js';
 import { NO_ROW } from '../../../store/records/former-rows.js';
 import { PastTimeline } from '../../../store/records/past-timeline.js';
 import type { TravellingRecord } from '../../../store/records/state-chunks.js';

@@ -15,7 +15,7 @@ import { silentLogger } from '../../../drivers/process/log.js';
 import { app, FIRST_MONEY } from '../../../drivers/testing/test-app.js';
 import { createServer } from '../../../host/create-server.js';
 import type { OxbowServer } from '../../../host/server-options.js';
-import type { StoredSpace } from '../../../space/state-store.js';
+import type { StoredSpace } from '../../../space/store/state-store.js';
 import { apply, close, entry, gone, put, space } from '../../../space/testing/store-calls.js';
 import { openLmdbStore } from '../../../store/lmdb/state-file.js';
 import { SqlDatabase } from '../sql/sql-database.js';

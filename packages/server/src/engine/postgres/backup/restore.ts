@@ -9,7 +9,7 @@ import { ledgerLineOf, OxbowError, storedEntry } from '@oxbow/sdk/protocol';
 import {
   BackupReader, type BackupInput, type BackupReport, type Progress,
 } from '../../../backup/backup-file.js';
-import { ifReadable } from '../../../space/stored-commits.js';
+import { ifReadable } from '../../../space/store/stored-commits.js';
 import type { TravellingRecord } from '../../../store/records/state-chunks.js';
 import {
   csnOf, isEntryKey, isLedgerKey, isRowKey, isSpaceKey, replicaOf, rowBytesOf, spaceNumberOf,

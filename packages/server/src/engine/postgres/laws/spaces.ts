@@ -3,9 +3,9 @@ import { ok } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { ANY_USER, type Deletion } from '../../../space/erasure.js';
-import { LIFTER } from '../../../space/lift.js';
-import type { NamesFound } from '../../../space/state-store.js';
+import { ANY_USER, type Deletion } from '../../../space/store/erasure.js';
+import { LIFTER } from '../../../space/running/lift.js';
+import type { NamesFound } from '../../../space/store/state-store.js';
 import type { ErasureRecord, Kept, RowPage, TermId } from '../database.js';
 import { ask, commitOf, rowOf, same, type Law, type Trial } from './trial.js';
 

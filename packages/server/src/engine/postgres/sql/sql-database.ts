@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
-import type { Deletion } from '../../../space/erasure.js';
+import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
   Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Guard, Kept, Lineage, Look, Member,
@@ -25,7 +25,7 @@ import type { DatabaseUrl } from './url.js';
 import { bigintArray, boolArray, byteaArray, keyBytes, textArray } from './values.js';
 import {
   headsFound, namesFound, type NamesAsk, type NamesFound,
-} from '../../../space/state-store.js';
+} from '../../../space/store/state-store.js';
 
 const DIVISION_BY_ZERO = '22012';
 /**

@@ -7,7 +7,7 @@ import { testApp } from '../../../group/testing/test-app.js';
 import { spaceOf } from '../../../group/testing/test-server.js';
 import { Node } from '../../../host/node.js';
 import { VirtualCluster } from '../../../host/partitions/testing/virtual-cluster.js';
-import type { SpaceEntries } from '../../../space/state-store.js';
+import type { SpaceEntries } from '../../../space/store/state-store.js';
 import { decodeTransactionMessage, type TransactionMessage } from '../../../transactions/message.js';
 import { PostgresEngine, type PostgresParts } from '../engine.js';
 import { KIND } from '../peers.js';

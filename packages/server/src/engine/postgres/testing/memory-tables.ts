@@ -5,7 +5,7 @@
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { OxbowError, type KeyText, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
-import type { Deletion } from '../../../space/erasure.js';
+import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
   Batch, CommitRecord, ErasureRecord, FormerRecord, Guard, Kept, Look, Member, Meta, RowPage,
@@ -13,7 +13,7 @@ import type {
 } from '../database.js';
 import {
   headsFound, namesFound, type NamesAsk, type NamesFound,
-} from '../../../space/state-store.js';
+} from '../../../space/store/state-store.js';
 
 export type Undo = () => void;
 

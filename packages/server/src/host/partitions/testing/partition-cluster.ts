@@ -22,7 +22,7 @@ import {
   COPY_SLOT, PartitionMap, firstRows, foundPartitions, slotsOf, withWish, type PartitionRow,
 } from '../../../cluster/placement/partition-map.js';
 import { planTable } from '../../../cluster/placement/plan.js';
-import type { SpaceEntries } from '../../../space/state-store.js';
+import type { SpaceEntries } from '../../../space/store/state-store.js';
 import { GroupPurging } from '../../../engine/embedded/groups/group-purging.js';
 import { Groups } from '../../../engine/embedded/groups/groups.js';
 import type { EngineHost, ServingEngine } from '../../../engine/engine.js';

@@ -4,7 +4,7 @@
  */
 import { writeSync } from 'node:fs';
 import { apply, close, entry, load, opened, put, space } from '../../../space/testing/store-calls.js';
-import type { StateStore } from '../../../space/state-store.js';
+import type { StateStore } from '../../../space/store/state-store.js';
 import { openStore, type FileKind } from './file-kinds.js';
 
 /** Returns everything that a reader of the store sees, as JSON. */

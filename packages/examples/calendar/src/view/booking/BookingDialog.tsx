@@ -1,0 +1,212 @@
+/**
+ * The form for a new booking, for a change, and for another try after a refusal. The user can list
+ * alternatives in order. If the first choice turns out to be taken, perhaps days later, the
+ * calendar books the first alternative that is free.
+ */
+import { useState } from 'react';
+import type { Booking } from '../../shapes.js';
+import { CancelQuestion } from './CancelQuestion.js';
+import { ChangeQuestion } from './ChangeQuestion.js';
+import { Dialog } from '../basics/Dialog.js';
+import { Availability, Overnight, type Known } from './fields.js';
+import { slotOfText, zoneOf, type BookingForm, type Draft, type SlotText } from './form.js';
+import { Icon } from '../basics/icons.js';
+import { changedIn } from './open-form.js';
+import { PeopleField } from './PeopleField.js';
+import { following } from './proposals.js';
+import { RepeatFields } from './RepeatFields.js';
+import { SlotFields } from './SlotFields.js';
+import { useClock } from '../basics/useClock.js';
+import { useSubmit, type SubmitProps } from './useSubmit.js';
+import { Wishes } from './Wishes.js';
+
+export interface BookingDialogProps extends SubmitProps {
+  /** For an existing booking: who made it, and whether it is confirmed. */
+  readonly provenance?: string | undefined;
+  /** The name of the person who made the booking. Undefined if it is the user's own. */
+  readonly owner: string | undefined;
+  /** The plain text of the booking's agenda. */
+  readonly agenda: string;
+  onAgenda(bookingId: string): void;
+  onCancelBooking(): void;
+  onCancelSeries(dates: readonly Booking[]): void;
+  onClose(): void;
+}
+
+interface FieldsProps {
+  /** True if saving gives the booking another room or time, which may be taken. */
+  readonly isPlacing: boolean;
+  /** True for a new booking, but not for another try after a refusal. */
+  readonly isNew: boolean;
+  readonly form: BookingForm;
+  /**
+   * The time zone in which the booking was made. For a new one, the zone that the calendar shows.
+   */
+  readonly zone: string;
+  readonly self: string | undefined;
+  readonly known: Known;
+  onChange(form: BookingForm): void;
+}
+
+function Fields({ isPlacing, isNew, form, zone, self, known, onChange }: FieldsProps) {
+  const clock = useClock();
+  const first = slotOfText(form.slot, clock);
+  const place = (slot: SlotText): void => {
+    const next = slotOfText(slot, clock);
+    const wishes = next && following(next, { wishes: form.wishes, self, known }, clock);
+    onChange({ ...form, slot, wishes: wishes ?? form.wishes });
+  };
+  return (
+    <>
+      <label className="field">
+        Title
+        <input
+          data-first
+          required
+          maxLength={200}
+          value={form.title}
+          data-testid="field-title"
+          placeholder="What is it for?"
+          onChange={(e) => onChange({ ...form, title: e.target.value })}
+        />
+      </label>
+      <SlotFields
+        value={form.slot}
+        zone={zone}
+        rooms={known.rooms}
+        onChange={place}
+      />
+      <Overnight slot={first} />
+      {isNew && (
+        <RepeatFields
+          value={form.repeat}
+          slot={first}
+          known={known}
+          onChange={(repeat) => onChange({ ...form, repeat })}
+        />
+      )}
+      <PeopleField
+        invited={form.invited ?? []}
+        slot={first}
+        self={self}
+        known={known}
+        onChange={(invited) => onChange({ ...form, invited })}
+      />
+      {isPlacing && form.repeat === undefined && (
+        <>
+          <Availability slot={first} self={self} known={known} />
+          <Wishes
+            wishes={form.wishes}
+            first={first}
+            self={self}
+            known={known}
+            onChange={(wishes) => onChange({ ...form, wishes })}
+            anyRoom={form.anyRoom ?? false}
+            onAnyRoom={(anyRoom) => onChange({ ...form, anyRoom })}
+          />
+        </>
+      )}
+      <label className="field">
+        Notes
+        <textarea
+          rows={2}
+          maxLength={4000}
+          value={form.notes}
+          data-testid="field-notes"
+          onChange={(e) => onChange({ ...form, notes: e.target.value })}
+        />
+      </label>
+    </>
+  );
+}
+
+function AgendaButton({ draft: { bookingId }, agenda, onAgenda }: BookingDialogProps) {
+  if (bookingId === undefined) return null;
+  const start = agenda.slice(0, 200).split('\n').filter((line) => line.trim() !== '').join(' · ');
+  return (
+    <button type="button" className="to-agenda" onClick={() => onAgenda(bookingId)} data-testid="open-agenda">
+      <Icon name="agenda" />
+      <strong>Agenda</strong>
+      <span className="hint one-line grow" dir="auto">{start || 'Nothing is written yet.'}</span>
+      <Icon name="right" />
+    </button>
+  );
+}
+
+function headingOf({ because, bookingId }: Draft): string {
+  if (because !== undefined) return 'Try again';
+  return bookingId === undefined ? 'New booking' : 'Change booking';
+}
+
+export function BookingDialog(props: BookingDialogProps) {
+  const { draft, form, known, provenance, owner, series } = props;
+  const { onClose, onCancelBooking } = props;
+  const clock = useClock();
+  const [isCancelling, setCancelling] = useState(false);
+  const isNew = draft.bookingId === undefined;
+  const following = series.filter(({ start }) => start >= draft.slot.start);
+  const isSimple = owner === undefined && following.length < 2;
+  const isRetry = draft.settles !== undefined;
+  // If the room and the time of a booking stay the same, nothing can be taken, so the form offers
+  // no alternatives.
+  const isPlacing = isNew || isRetry || changedIn({ draft, form }, clock).slot;
+  const { problem, submit, change, back, isAsking } = useSubmit(props, isPlacing);
+  return (
+    <Dialog title={headingOf(draft)} testId="booking-dialog" onClose={onClose} onSubmit={submit}>
+      {draft.because !== undefined && <p className="because">{draft.because}</p>}
+      {provenance !== undefined && <p className="hint">{provenance}</p>}
+      <AgendaButton {...props} />
+      <Fields
+        isPlacing={isPlacing}
+        isNew={isNew && !isRetry}
+        form={form}
+        zone={zoneOf(draft, clock)}
+        self={draft.bookingId}
+        known={known}
+        onChange={change}
+      />
+      {isAsking && (
+        <ChangeQuestion
+          following={following}
+          coming={series.filter(({ start }) => start >= known.now)}
+          onChoose={submit}
+          onBack={back}
+        />
+      )}
+      {!isAsking && isCancelling && (
+        <CancelQuestion
+          owner={owner}
+          following={following}
+          now={known.now}
+          onCancel={onCancelBooking}
+          onCancelFollowing={() => props.onCancelSeries(following)}
+          onKeep={() => setCancelling(false)}
+        />
+      )}
+      {!isAsking && !isCancelling && (
+        <footer className="dialog-foot">
+          <p role="alert" className="problem">
+            {problem}
+          </p>
+          {!isNew && (
+            <button
+              type="button"
+              className="danger"
+              onClick={isSimple ? onCancelBooking : () => setCancelling(true)}
+              data-testid="cancel-booking"
+            >
+              Cancel this booking
+            </button>
+          )}
+          <span className="grow" />
+          <button type="button" onClick={onClose}>
+            Close
+          </button>
+          <button type="submit" className="primary" data-testid="save-booking">
+            {isNew ? 'Book' : 'Save'}
+          </button>
+        </footer>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,191 @@
+/**
+ * Saves the booking form: as a new booking, as a change of an existing one, or as another try after
+ * a notice.
+ */
+import { shifted } from '../../repeat.js';
+import { outlookOfAll, type Outlook, type Session } from '../../session/session.js';
+import type { Booking, BookInput, BookSeriesInput, Slot } from '../../shapes.js';
+import { Clock } from '../../time/clock.js';
+import { spanAt } from '../../zone.js';
+import {
+  blockerOf, formOf, participants, zoneOf, type Asked, type Submission,
+} from './form.js';
+import {
+  changedGuests, changedIn, isSameTimes, type Changed, type ChangedGuests, type OpenForm,
+} from './open-form.js';
+
+const DAY_MS = 86_400_000;
+
+type Calendar = Pick<
+  Session,
+  | 'me' | 'book' | 'bookSeries' | 'beginMove' | 'move' | 'edit' | 'invite' | 'uninvite' | 'retry'
+  | 'accept'
+>;
+
+export interface Saving {
+  readonly open: OpenForm;
+  readonly submission: Submission;
+  /** The id for a new booking. */
+  readonly newId: string;
+  /**
+   * The dates of the series that the user wants to change, including this one. Empty if only this
+   * one changes.
+   */
+  readonly together: readonly Booking[];
+  readonly clock: Clock;
+}
+
+/** Returns the expected result, or undefined if the user has changed nothing. */
+export function saveForm(calendar: Calendar, saving: Saving): Outlook | undefined {
+  const { open, submission, clock } = saving;
+  const { settles, again, bookingId } = open.draft;
+  // A refused booking is booked again. If the booking exists by now, it has a `bookingId` and is
+  // changed below.
+  if (settles !== undefined && again === 'book' && bookingId === undefined) {
+    const booking = newBooking(calendar, saving);
+    // The notice may have disappeared while the form was open. Or it is about one date of a series,
+    // and stays for the other dates. In both cases, make an ordinary booking.
+    return calendar.retry(settles, booking) ?? calendar.book(booking);
+  }
+  const made = { submission, changed: changedIn(open, clock), guests: changedGuests(open) };
+  const { changed } = made;
+  if (settles !== undefined && again === 'move' && bookingId !== undefined)
+    return change(calendar, bookingId, { ...made, settles });
+  if (settles !== undefined) calendar.accept(settles);
+  if (submission.dates.length > 0) return bookDates(calendar, saving);
+  if (bookingId === undefined) return calendar.book(newBooking(calendar, saving));
+  if (saving.together.length === 0) return change(calendar, bookingId, made);
+  const { start, end } = open.draft.slot;
+  const isTimeNew =
+    changed.slot && (submission.slot.start !== start || submission.slot.end !== end);
+  const ids = saving.together.map(({ id }) => id);
+  const moveId = isTimeNew ? calendar.beginMove(ids) : undefined;
+  const outlooks = alike(saving).flatMap(({ id, ...place }) =>
+    change(calendar, id, { ...made, submission: { ...submission, ...place }, moveId }) ?? []);
+  return outlookOfAll(outlooks);
+}
+
+interface Place extends Pick<Submission, 'slot' | 'orElse'> {
+  readonly id: string;
+}
+
+/**
+ * Applies the change of one date to all dates that change together, and returns their new places.
+ * The new day of one date may be the old day of the next one. So the dates are sorted in such a way
+ * that each moves before another date needs its old place.
+ */
+function alike(saving: Omit<Saving, 'newId'>): readonly Place[] {
+  const { open: { draft }, submission: { orElse }, clock, together } = saving;
+  const [was, zone] = [draft.slot, zoneOf(draft, clock)];
+  const slot = meantSlot(saving);
+  const places = together.map((date) => {
+    const like = (to: Slot): Slot =>
+      date.id === draft.bookingId ? to : shifted(date, { was, to, zone });
+    return { id: date.id, slot: like(slot), orElse: orElse.map(like) };
+  });
+  return slot.start > was.start ? places.toReversed() : places;
+}
+
+/**
+ * If the user has changed only the day, the booking keeps its hour in the time zone in which it was
+ * made. The calendar may show another zone, whose clocks change between the old and the new day.
+ * With that zone, all dates would move by an hour.
+ */
+function meantSlot({ open: { draft, form }, submission, clock }: Omit<Saving, 'newId'>): Slot {
+  const [was, zone] = [formOf(draft, clock).slot, zoneOf(draft, clock)];
+  if (!isSameTimes(form.slot, was)) return submission.slot;
+  const days = (Date.parse(form.slot.date) - Date.parse(was.date)) / DAY_MS;
+  const start = new Clock(zone).addDays(draft.slot.start, days);
+  return { room: submission.slot.room, ...spanAt(start, draft.slot, zone) };
+}
+
+/**
+ * The booking that stands in the way. Undefined if at least a part of the change is possible. Dates
+ * that move together do not block each other.
+ */
+export function blockerIn(
+  saving: Omit<Saving, 'newId'> & Pick<Asked, 'people'>,
+  bookingsBetween: Session['bookingsBetween'],
+): Booking | undefined {
+  const { open: { draft }, submission, together, people } = saving;
+  const asked = { ...submission, people };
+  if (together.length === 0) return blockerOf(asked, draft.bookingId, bookingsBetween);
+  const moving = new Set(together.map(({ id }) => id));
+  const othersBetween: typeof bookingsBetween = (from, to) =>
+    bookingsBetween(from, to).filter(({ id }) => !moving.has(id));
+  const blockers = alike(saving).map(({ id, ...place }) =>
+    blockerOf({ ...asked, ...place }, id, othersBetween));
+  return blockers.includes(undefined) ? undefined : blockers[0];
+}
+
+interface Change {
+  readonly submission: Submission;
+  readonly changed: Changed;
+  readonly guests: ChangedGuests;
+  readonly moveId?: string | undefined;
+  /** Set if a refused move is tried again: the id of the notice about it. */
+  readonly settles?: string;
+}
+
+/**
+ * Saving one form can take several mutations. People who leave the meeting may be busy at the new
+ * time, so they are removed before the booking moves. People who join must be free only at the new
+ * time, so they are added last.
+ */
+function change(calendar: Calendar, id: string, made: Change): Outlook | undefined {
+  const { submission, changed, moveId, settles, guests: { joining, leaving } } = made;
+  const place = { id, ...placeOf(submission), moveId };
+  const left = leaving.length === 0 ? undefined : calendar.uninvite(id, leaving);
+  const again = settles === undefined ? undefined : calendar.retry(settles, place);
+  const moved = changed.slot && settles === undefined ? calendar.move(place) : again;
+  const words = changeWords(calendar, id, made);
+  const joined = joining.length === 0 ? undefined : calendar.invite(id, joining);
+  return [moved, words, joined].reduce(worse, left);
+}
+
+function changeWords(
+  calendar: Calendar, id: string, { submission, changed }: Pick<Change, 'submission' | 'changed'>,
+): Outlook | undefined {
+  if (!changed.title && !changed.notes) return undefined;
+  const title = changed.title ? { title: submission.title } : {};
+  const notes = changed.notes ? { notes: submission.notes } : {};
+  return calendar.edit({ id, ...title, ...notes });
+}
+
+/** Returns the refusal if one of the two changes was refused. */
+function worse(a: Outlook | undefined, b: Outlook | undefined): Outlook | undefined {
+  if (b === undefined) return a;
+  return a === undefined || (a.kind === 'applied' && b.kind === 'rejected') ? b : a;
+}
+
+function placeOf({ slot: { room, start, end }, orElse }: Submission) {
+  return { room, start, end, orElse: [...orElse] };
+}
+
+function newBooking({ me }: Calendar, { submission, newId, clock }: Saving): BookInput {
+  const { title, notes, invited } = submission;
+  const people = participants(me, invited);
+  const common = { id: newId, by: me, zone: clock.zone, title, notes, ...(people && { people }) };
+  return { ...common, ...placeOf(submission) };
+}
+
+/**
+ * A series without guests is booked by one mutation. A meeting needs one for each date, because
+ * somebody may be busy on one of the dates.
+ */
+function bookDates(calendar: Calendar, saving: Saving): Outlook {
+  const series = newSeries(calendar, saving);
+  const people = participants(calendar.me, saving.submission.invited);
+  if (people === undefined) return calendar.bookSeries(series);
+  const { notes, bookings } = series;
+  return outlookOfAll(bookings.map((date) => calendar.book({ ...date, notes, people })));
+}
+
+/** The first date gets the id `newId`. After saving, the page shows the booking with this id. */
+function newSeries({ me }: Calendar, { submission, newId, clock }: Saving): BookSeriesInput {
+  const { title, notes, dates } = submission;
+  const common = { by: me, zone: clock.zone, title, seriesId: newId };
+  const bookings = dates.map((slot, index) =>
+    ({ ...common, ...slot, id: index === 0 ? newId : `${newId}-${index + 1}` }));
+  return { notes, bookings };
+}

@@ -1,0 +1,448 @@
+/**
+ * Imports a calendar file in three steps: the user chooses a file, sees what will be booked and
+ * what could not be read, and starts. Each event is booked by a mutation of its own, so a taken
+ * room does not stop the others.
+ */
+import { useEffect, useMemo, useRef, useState } from 'react';
+import type { There, Todo } from '../../ics/again.js';
+import { importingOf, type Importing } from '../../ics/importing.js';
+import { isLeftOut } from '../../ics/plan.js';
+import type { Problem } from '../../ics/lines.js';
+import type { ReadResult } from '../../ics/read.js';
+import type { Booking, BookInput, EditInput, Relocation, Room } from '../../shapes.js';
+import { plural } from '../../time/clock.js';
+import { Dialog } from '../basics/Dialog.js';
+import { openImportFile, type ImportFile } from './import-file.js';
+import { useClock } from '../basics/useClock.js';
+import { useDecider } from '../basics/useDecider.js';
+import { ZoneQuestions } from './ZoneQuestions.js';
+
+export interface ImportDialogProps {
+  readonly rooms: readonly Room[];
+  readonly me: string;
+  readonly now: number;
+  readonly there: There;
+  /**
+   * Called when the import starts. The returned function ends it. The user can undo all changes in
+   * between as one step.
+   */
+  onStart(fileName: string): () => void;
+  /** Why new bookings may be lost or are not sent, if there is such a problem. */
+  readonly warning: string | undefined;
+  /**
+   * This function and the next three change one booking each. They return false if the change will
+   * probably be refused.
+   */
+  onBook(booking: BookInput): boolean;
+  onMove(move: Relocation): boolean;
+  onEdit(change: EditInput): boolean;
+  onCancel(id: string): boolean;
+  /** Undoes the whole import. */
+  onUndo(): void;
+  onClose(): void;
+}
+
+interface Done {
+  readonly booked: number;
+  readonly moved: number;
+  readonly edited: number;
+  readonly cancelled: number;
+  readonly refused: number;
+  readonly known: number;
+}
+
+const CHUNK = 40;
+const SHOWN_MAX = 200;
+
+interface Progress {
+  onProgress(done: number): void;
+  isStopped(): boolean;
+}
+
+const stepsIn = ({ fresh, moves, edits, gone }: Todo): number =>
+  fresh.length + moves.length + edits.length + gone.length;
+
+/**
+ * Makes all changes of the import. It pauses after every few of them, so that the page keeps
+ * responding while it imports thousands of events.
+ */
+async function carryOut(
+  { fresh, moves, edits, gone, known }: Todo,
+  props: ImportDialogProps,
+  { onProgress, isStopped }: Progress,
+): Promise<Done> {
+  const done = { booked: 0, moved: 0, edited: 0, cancelled: 0, refused: 0, known };
+  // Edit before moving: a move also stores which title and notes the file has. If the import were
+  // stopped between the two, the next import would take the new text for an old one. Cancelling and
+  // moving come before booking, because they free rooms.
+  const steps = [
+    ...edits.map((edit) => () => (props.onEdit(edit) ? done.edited++ : done.refused++)),
+    ...gone.map((id) => () => (props.onCancel(id) ? done.cancelled++ : done.refused++)),
+    ...moves.map((move) => () => (props.onMove(move) ? done.moved++ : done.refused++)),
+    ...fresh.map((booking) => () => (props.onBook(booking) ? done.booked++ : done.refused++)),
+  ];
+  for (let at = 0; at < steps.length && !isStopped(); at += CHUNK) {
+    for (const step of steps.slice(at, at + CHUNK)) step();
+    onProgress(Math.min(at + CHUNK, steps.length));
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+  return done;
+}
+
+interface ProblemListProps {
+  readonly heading: string;
+  readonly problems: readonly Problem[];
+  readonly testId: string;
+}
+
+function ProblemList({ heading, problems, testId }: ProblemListProps) {
+  if (problems.length === 0) return null;
+  return (
+    <details className="problems" open>
+      <summary data-testid={`${testId}-count`}>{heading}</summary>
+      <ol>
+        {problems.slice(0, SHOWN_MAX).map(({ line, reason }, index) => (
+          <li key={index} data-testid={testId}>
+            <span className="line-no">line {line}</span> {reason}
+          </li>
+        ))}
+      </ol>
+      {problems.length > SHOWN_MAX && (
+        <p className="hint">and {problems.length - SHOWN_MAX} more</p>
+      )}
+    </details>
+  );
+}
+
+function Problems({ result }: { readonly result: ReadResult }) {
+  const unread = result.problems.filter(({ isChoice }) => isChoice !== true);
+  const choices = result.problems.filter(({ isChoice }) => isChoice);
+  if (result.problems.length === 0) return <p className="hint is-free">The whole file could be read.</p>;
+  return (
+    <>
+      <ProblemList
+        heading={`${plural(unread.length, 'problem')} in this file`}
+        problems={unread}
+        testId="import-problem"
+      />
+      <ProblemList
+        heading={`${plural(choices.length, 'thing')} to check`}
+        problems={choices}
+        testId="import-choice"
+      />
+    </>
+  );
+}
+
+interface PreviewProps {
+  readonly result: ReadResult;
+  readonly rooms: readonly Room[];
+  /** How many bookings are left out until the user chooses a room. */
+  readonly roomless: number;
+  readonly now: number;
+}
+
+function foundText({ events, calledOff, problems, unknownZones }: ReadResult): string {
+  const isEmpty = events.length + calledOff.length === 0;
+  // Say "other events" if the questions about time zones, above this text, have already named some.
+  const event = unknownZones.length > 0 ? 'other event' : 'event';
+  const found = [
+    ...(events.length > 0 || isEmpty ? [plural(events.length, event)] : []),
+    ...(calledOff.length > 0 ? [plural(calledOff.length, 'cancelled event')] : []),
+  ].join(' and ');
+  // The series of other calendars are read only for a limited time. If all dates are outside of it,
+  // the file seems to be empty. So tell the user about the limit.
+  const hasOthersSeries = events.some(
+    ({ series, writtenAt }) => series !== undefined && writtenAt === undefined);
+  const isCut = hasOthersSeries || (isEmpty && problems.length === 0);
+  const window = ' Repeating events are read from a month ago to a year from now.';
+  return `${found} found.${isCut ? window : ''}`;
+}
+
+function Preview({ result, rooms, roomless, now }: PreviewProps) {
+  const { events } = result;
+  const leftOut = events.filter((event) => isLeftOut(event, rooms)).length;
+  return (
+    <>
+      <p data-testid="import-count">{foundText(result)}</p>
+      {leftOut > 0 && (
+        <p className="hint" data-testid="import-left-out">
+          {plural(leftOut, 'event')} left out. Whole days and free times, such as holidays, are imported
+          only if they name one of your rooms.
+        </p>
+      )}
+      {roomless > 0 && (
+        <p className="hint" data-testid="import-roomless">
+          {plural(roomless, 'booking')} {roomless === 1 ? 'has' : 'have'} no room yet. Choose a room above
+          to import {roomless === 1 ? 'it' : 'them'}, too.
+        </p>
+      )}
+      {events.length > 0 && <EventList events={events} now={now} />}
+    </>
+  );
+}
+
+function EventList({ events, now }: Pick<ReadResult, 'events'> & { readonly now: number }) {
+  const clock = useClock();
+  return (
+    <ul className="preview">
+      {events.slice(0, 5).map((event) => (
+        <li key={`${event.uid} ${event.start}`}>
+          <strong className="one-line">{event.title || 'Untitled'}</strong>
+          <span>{clock.slotText(event, now)}</span>
+        </li>
+      ))}
+      {events.length > 5 && <li className="hint">and {events.length - 5} more</li>}
+    </ul>
+  );
+}
+
+interface GonePreviewProps {
+  readonly bookings: readonly Booking[];
+  readonly now: number;
+}
+
+/**
+ * Lists the bookings that the import will cancel, because the file has cancelled them or no longer
+ * contains them.
+ */
+function GonePreview({ bookings, now }: GonePreviewProps) {
+  const clock = useClock();
+  if (bookings.length === 0) return null;
+  const why = bookings.length === 1 ? 'It was cancelled or is' : 'They were cancelled or are';
+  return (
+    <div data-testid="import-gone">
+      <p>
+        {plural(bookings.length, 'booking')} will be removed. {why} no longer in the file.
+      </p>
+      <ul className="preview">
+        {bookings.slice(0, 5).map((booking) => (
+          <li key={booking.id}>
+            <strong className="one-line">{booking.title}</strong>
+            <span>{clock.slotText(booking, now)}</span>
+          </li>
+        ))}
+        {bookings.length > 5 && <li className="hint">and {bookings.length - 5} more</li>}
+      </ul>
+    </div>
+  );
+}
+
+const hasDone = ({ booked, moved, edited, cancelled }: Done): boolean =>
+  booked + moved + edited + cancelled > 0;
+
+interface DoneReportProps {
+  readonly done: Done;
+  readonly warning: string | undefined;
+}
+
+function DoneReport({ done, warning }: DoneReportProps) {
+  const decider = useDecider();
+  return (
+    <div className="done" data-testid="import-done">
+      {done.booked === 0 ? (
+        <strong>Nothing was added.</strong>
+      ) : (
+        <p>
+          <strong>{plural(done.booked, 'booking')} added.</strong>{' '}
+          {done.booked === 1 ? `It is final once the ${decider} has it.` : `They are final once the ${decider} has them.`}
+        </p>
+      )}
+      {done.known > 0 && <p>{plural(done.known, 'event')} {done.known === 1 ? 'was' : 'were'} imported before.</p>}
+      {done.moved > 0 && (
+        <p>{plural(done.moved, 'booking')} moved to the time and room in the file.</p>
+      )}
+      {done.edited > 0 && (
+        <p>{plural(done.edited, 'booking')} changed to the title and notes in the file.</p>
+      )}
+      {done.cancelled > 0 && (
+        <p data-testid="import-cancelled">
+          {plural(done.cancelled, 'booking')} removed: cancelled or no longer in the file.
+        </p>
+      )}
+      {done.refused > 0 && (
+        <p>
+          The room looks taken for {plural(done.refused, 'event')}. The {decider} decides, and the bell shows
+          what it refuses.
+        </p>
+      )}
+      {warning !== undefined && (
+        <p role="alert" className="problem" data-testid="import-warning">
+          {warning}
+        </p>
+      )}
+    </div>
+  );
+}
+
+function Choices({ rooms, room, onRoom, onFile }: ChoicesProps) {
+  return (
+    <>
+      <label className="field">
+        Calendar file (.ics) from Google, Outlook, Apple or others
+        <input
+          type="file"
+          accept=".ics,.ical,.vcs,.zip,text/calendar"
+          data-testid="import-file"
+          data-first
+          onChange={(e) => onFile(e.target.files?.[0])}
+        />
+      </label>
+      <label className="field">
+        Room for events that name none of your rooms
+        <select
+          value={room}
+          onChange={(e) => onRoom(e.target.value)}
+          data-testid="import-room"
+        >
+          <option value="">No room: leave these events out</option>
+          {rooms.map((r) => (
+            <option key={r.id} value={r.id}>
+              {r.name}
+            </option>
+          ))}
+        </select>
+      </label>
+    </>
+  );
+}
+
+interface ChoicesProps {
+  readonly rooms: readonly Room[];
+  readonly room: string;
+  onRoom(id: string): void;
+  onFile(file: File | undefined): void;
+}
+
+function startText(count: number, gone: number): string {
+  if (count > 0) return `Import ${plural(count, 'booking')}`;
+  return gone > 0 ? `Remove ${plural(gone, 'booking')}` : 'Import';
+}
+
+function ImportProgress({ done, all }: { readonly done: number; readonly all: number }) {
+  return (
+    <div className="import-progress" data-testid="import-progress">
+      <progress max={all} value={done} aria-label="Imported bookings" />
+      <span className="hint">
+        {done.toLocaleString()} of {plural(all, 'booking')}
+      </span>
+    </div>
+  );
+}
+
+function useImportFile(now: number) {
+  const clock = useClock();
+  const [file, setFile] = useState<ImportFile>();
+  const [failure, setFailure] = useState('');
+  return {
+    file,
+    failure,
+    choose: (chosen: File | undefined): void => {
+      if (chosen === undefined) return;
+      setFailure('');
+      openImportFile(chosen, now, clock).then(setFile, () => {
+        setFile(undefined);
+        setFailure('This file could not be opened. Choose it again. If that does not help, reload the page.');
+      });
+    },
+    answer: (name: string, zone: string): void => setFile(file?.answer(name, zone)),
+  };
+}
+
+interface FootProps {
+  readonly done: Done | undefined;
+  readonly isStarted: boolean;
+  readonly isReady: boolean;
+  /** The text of the button that starts the import. */
+  readonly label: string;
+  onUndo(): void;
+  onClose(): void;
+}
+
+function Foot({ done, isStarted, isReady, label, onUndo, onClose }: FootProps) {
+  return (
+    <footer className="dialog-foot">
+      {done !== undefined && hasDone(done) && (
+        <button type="button" data-testid="import-undo" onClick={onUndo}>
+          Undo
+        </button>
+      )}
+      <span className="grow" />
+      <button type="button" onClick={onClose}>
+        {done !== undefined ? 'Close' : isStarted ? 'Stop' : 'Cancel'}
+      </button>
+      {done === undefined && (
+        <button type="submit" className="primary" data-testid="import-start" disabled={!isReady}>
+          {label}
+        </button>
+      )}
+    </footer>
+  );
+}
+
+export function ImportDialog(props: ImportDialogProps) {
+  const { rooms, me, now, warning, there, onClose } = props;
+  const clock = useClock();
+  // At first no room is chosen for events without a place. Such an event may be private, and in a
+  // room everybody would see it.
+  const [room, setRoom] = useState('');
+  const { file, failure, choose, answer } = useImportFile(now);
+  const [progress, setProgress] = useState<number>();
+  const [steps, setSteps] = useState(0);
+  const [done, setDone] = useState<Done>();
+  const stopped = useRef(false);
+  useEffect(() => {
+    stopped.current = false;
+    return () => void (stopped.current = true);
+  }, []);
+  const planned = (): Importing | undefined =>
+    file && importingOf(file.result, {
+      rooms, there, whole: file.whole, fallbackRoom: room || undefined,
+      by: me, localZone: clock.zone,
+    });
+  const { count = 0, roomless = 0, todo } = useMemo(planned, [file, room, rooms, me, clock]) ?? {};
+  const gone = todo?.gone ?? [];
+  const isReady = count + gone.length > 0 && progress === undefined;
+  const start = (): void => {
+    // Calculate the changes again, because others may have booked since the preview.
+    const { todo } = planned() ?? {};
+    if (!isReady || file === undefined || todo === undefined) return;
+    setProgress(0);
+    setSteps(stepsIn(todo));
+    const isStopped = (): boolean => stopped.current;
+    const end = props.onStart(file.name);
+    void carryOut(todo, props, { onProgress: setProgress, isStopped }).finally(end).then(setDone);
+  };
+  return (
+    <Dialog
+      title="Import a calendar file"
+      testId="import-dialog"
+      onClose={onClose}
+      onSubmit={start}
+    >
+      {done === undefined && <Choices rooms={rooms} room={room} onRoom={setRoom} onFile={choose} />}
+      <p role="alert" className="problem">{failure}</p>
+      {file !== undefined && done === undefined && (
+        <>
+          <ZoneQuestions file={file} now={now} onAnswer={answer} />
+          <Preview result={file.result} {...{ rooms, roomless, now }} />
+          <GonePreview bookings={gone.flatMap((id) => there.find(id) ?? [])} now={now} />
+          {file.result.calledOff.length > 0 && count + roomless + gone.length === 0 && (
+            <p className="hint">You have no booking for this, so there is nothing to remove.</p>
+          )}
+        </>
+      )}
+      {done !== undefined && <DoneReport done={done} warning={warning} />}
+      {file !== undefined && <Problems result={file.result} />}
+      {progress !== undefined && done === undefined && (
+        <ImportProgress done={progress} all={steps} />
+      )}
+      <Foot
+        isStarted={progress !== undefined}
+        {...{ done, isReady, onClose }}
+        label={startText(count, gone.length)}
+        onUndo={props.onUndo}
+      />
+    </Dialog>
+  );
+}

@@ -1,0 +1,51 @@
+/**
+ * Warns a user who wants to switch to another name while changes are waiting for the server. Each
+ * name has its own store in the browser. The waiting changes would stay in the old store and not be
+ * sent, and nobody would notice before the meeting. So would changes of others that only this
+ * device carries.
+ */
+import type { Session } from '../../session/session.js';
+import { plural } from '../../time/clock.js';
+import { Dialog } from '../basics/Dialog.js';
+import { useSync } from '../status/hooks.js';
+import { isNothingLost, OnlyHere, useCopies } from './OnlyHere.js';
+
+export interface LeaveDialogProps {
+  readonly session: Session;
+  onLeave(): void;
+  onClose(): void;
+}
+
+export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
+  const { me, decider } = session;
+  const waiting = useSync(session).waiting.length;
+  const copies = useCopies(session);
+  const isSafe = isNothingLost(copies);
+  const [changes, them] = [plural(waiting, 'change'), waiting === 1 ? 'it' : 'them'];
+  return (
+    <Dialog
+      title="Some changes are not sent yet"
+      small
+      testId="leave-dialog"
+      onClose={onClose}
+      onSubmit={onLeave}
+    >
+      <p>
+        {waiting === 0
+          ? `The ${decider} has all changes by ${me}.`
+          : `The ${decider} does not have ${changes} by ${me} yet. If you leave now, this device ` +
+            `sends ${them} only when ${me} opens the calendar here again.`}
+      </p>
+      <OnlyHere answer={copies} />
+      <footer className="dialog-foot">
+        <span className="grow" />
+        <button type="submit" className={isSafe ? '' : 'danger'} data-testid="leave">
+          {isSafe ? 'Leave' : 'Leave anyway'}
+        </button>
+        <button type="button" className="primary" data-first onClick={onClose}>
+          Stay
+        </button>
+      </footer>
+    </Dialog>
+  );
+}

@@ -1,0 +1,235 @@
+/** The dialogs over the calendar. At most one of them is open at a time. */
+import { useState } from 'react';
+import { useAgenda, useAgendas, useAllBookings, usePeople, useRooms, useSync } from '../status/hooks.js';
+import type { Outlook, Session } from '../../session/session.js';
+import type { Person, Room } from '../../shapes.js';
+import { plural } from '../../time/clock.js';
+import { BookingDialog } from '../booking/BookingDialog.js';
+import { goToBooking } from '../basics/focus.js';
+import { participants, type Draft } from '../booking/form.js';
+import { ImportDialog } from './ImportDialog.js';
+import { KeysDialog } from './KeysDialog.js';
+import { LeaveDialog } from './LeaveDialog.js';
+import { NearbyDialog } from '../nearby/NearbyDialog.js';
+import { stillBookedText } from '../../session/notices.js';
+import { provenanceOf } from '../booking/provenance.js';
+import { RoomDialog } from './RoomDialog.js';
+import { SearchDialog } from './SearchDialog.js';
+import type { Board } from '../board/useBoard.js';
+import type { BookingDialogState } from '../booking/useBookingDialog.js';
+import { useClock } from '../basics/useClock.js';
+import type { Act } from '../notices/useWord.js';
+import { newId } from '../../new-id.js';
+import { quoted } from '../../quote.js';
+
+/**
+ * The open dialog. With `roomId` it is the dialog that changes this room. With `scanned` it is
+ * `nearby`, and another device has opened this page.
+ */
+export type Panel =
+  | 'import' | 'room' | 'search' | 'keys' | 'leave' | 'nearby'
+  | { readonly roomId: string } | { readonly scanned: string } | undefined;
+
+export interface ScreenDialogsProps {
+  readonly session: Session;
+  readonly board: Board;
+  readonly dialog: BookingDialogState;
+  readonly now: number;
+  readonly panel: Panel;
+  readonly act: Act;
+  /** Shows a message with a button that opens the closed form again. */
+  offer(back: () => void): void;
+  undo(): void;
+  open(panel: Panel): void;
+  openAgenda(bookingId: string): void;
+  onLeave(): void;
+}
+
+function Booking({ session, dialog, board, now, act, offer, openAgenda }: ScreenDialogsProps) {
+  const rooms = useRooms(session);
+  const people = usePeople(session);
+  const clock = useClock();
+  const agenda = useAgenda(session, dialog.open?.draft.bookingId);
+  if (dialog.open === undefined) return null;
+  const { draft, form } = dialog.open;
+  const close = (): void => {
+    const back = dialog.close();
+    if (back !== undefined) offer(back);
+  };
+  const owner = otherOwner(session, draft, people);
+  const author = session.booking(draft.bookingId ?? '')?.booking.by ?? session.me;
+  // The user can cancel the booking of somebody else, but not undo that, because nobody can book in
+  // the name of somebody else.
+  const stuck = owner === undefined ? undefined : `Only ${owner} can book it again.`;
+  return (
+    <BookingDialog
+      draft={draft}
+      form={form}
+      onChange={dialog.type}
+      owner={owner}
+      provenance={provenanceOf(session, draft.bookingId, clock)}
+      series={session.series(draft.bookingId ?? '', now)}
+      known={{
+        rooms,
+        now,
+        me: session.me,
+        bookingsBetween: session.obstaclesBetween,
+        others: people.filter(({ id }) => id !== author),
+        people: participants(author, form.invited),
+        personName: (id) => people.find((p) => p.id === id)?.name ?? id,
+      }}
+      onSubmit={(submission, together) => {
+        const did = draft.bookingId === undefined ? 'booked' : 'changed';
+        const dates = [...submission.dates, ...together];
+        const words = onDates(`${quoted(submission.title)} ${did}`, dates);
+        const id = draft.bookingId ?? formerId(session, draft) ?? newId();
+        act(words, () => dialog.submit({ submission, newId: id, together }));
+        // Show the booking where it is now, which may be an alternative.
+        const standing = session.booking(id)?.booking;
+        board.reveal(standing ?? submission.slot);
+        if (standing !== undefined) goToBooking(id);
+      }}
+      onCancelBooking={() => act(`${quoted(draft.title)} cancelled`, dialog.cancelBooking, stuck)}
+      onCancelSeries={(dates) => {
+        const words = onDates(`${quoted(draft.title)} cancelled`, dates);
+        act(words, () => dialog.cancelSeries(dates.map(({ id }) => id)), stuck);
+      }}
+      agenda={agenda}
+      onAgenda={(id) => {
+        close();
+        openAgenda(id);
+      }}
+      onClose={close}
+    />
+  );
+}
+
+const onDates = (words: string, dates: readonly unknown[]): string =>
+  dates.length === 0 ? words : `${words} on ${plural(dates.length, 'date')}`;
+
+/**
+ * When the user books a refused or cancelled booking again, it keeps its id. But if the booking
+ * belongs to somebody else who has not read yet that it was cancelled, the note about that is
+ * stored under the id. Then the new booking needs another id.
+ */
+function formerId({ team, me }: Session, { refusedId = '' }: Draft): string | undefined {
+  const by = team.query((tx) => tx.cancelled.get(refusedId)?.by) ?? me;
+  return by === me && refusedId !== '' ? refusedId : undefined;
+}
+
+/** The name of the person who made the booking, if it was somebody else. */
+function otherOwner(
+  session: Session, { bookingId = '' }: Draft, people: readonly Person[],
+): string | undefined {
+  const by = session.booking(bookingId)?.booking.by;
+  if (by === undefined || by === session.me) return undefined;
+  return people.find(({ id }) => id === by)?.name ?? by;
+}
+
+function Search({ session, board, now, open }: ScreenDialogsProps) {
+  const [rooms, people] = [useRooms(session), usePeople(session)];
+  return (
+    <SearchDialog
+      bookings={useAllBookings(session)}
+      agendas={useAgendas(session)}
+      rooms={rooms}
+      people={people}
+      now={now}
+      onClose={() => open(undefined)}
+      onGo={(booking) => {
+        open(undefined);
+        board.goTo(booking);
+        goToBooking(booking.id);
+      }}
+    />
+  );
+}
+
+function Import({ session, now, open, undo }: ScreenDialogsProps) {
+  return (
+    <ImportDialog
+      rooms={useRooms(session)}
+      me={session.me}
+      now={now}
+      warning={useSync(session).warning}
+      onClose={() => open(undefined)}
+      onStart={(fileName) => session.steps.begin({ words: `${quoted(fileName)} imported` })}
+      there={{ find: (id) => session.booking(id)?.booking, between: session.bookingsBetween }}
+      onBook={(booking) => session.book(booking).kind !== 'rejected'}
+      onMove={(move) => session.move(move).kind !== 'rejected'}
+      onEdit={(change) => session.edit(change).kind !== 'rejected'}
+      onCancel={(id) => session.cancel(id).kind !== 'rejected'}
+      onUndo={() => {
+        open(undefined);
+        undo();
+      }}
+    />
+  );
+}
+
+function NewRoom({ session, act, open }: ScreenDialogsProps) {
+  return (
+    <RoomDialog
+      rooms={useRooms(session)}
+      onClose={() => open(undefined)}
+      onSave={(room) => {
+        const add = (): Outlook => session.addRoom({ id: `room-${newId()}`, ...room });
+        act(`${quoted(room.name)} added`, add);
+        open(undefined);
+      }}
+    />
+  );
+}
+
+/**
+ * Saves only what the user has changed, because somebody else may have changed the rest meanwhile.
+ */
+function ChangeRoom({ session, act, open, now, roomId }: ChangeRoomProps) {
+  const rooms = useRooms(session);
+  const [room] = useState(() => rooms.find(({ id }) => id === roomId));
+  const save = ({ name, colour, capacity }: Omit<Room, 'id'>): void => {
+    open(undefined);
+    const change = {
+      ...(name === room?.name ? {} : { name }),
+      ...(colour === room?.colour ? {} : { colour }),
+      ...(capacity === room?.capacity ? {} : { capacity }),
+    };
+    if (Object.keys(change).length === 0) return;
+    act(`${quoted(name)} changed`, () => session.editRoom({ id: roomId, ...change }));
+  };
+  const remove = (): string | undefined => {
+    const coming = session.bookingsBetween(now, Number.MAX_SAFE_INTEGER)
+      .filter((booking) => booking.room === roomId);
+    if (coming.length > 0) return stillBookedText({ count: coming.length });
+    open(undefined);
+    act(`${quoted(room?.name ?? '')} removed`, () => session.removeRoom(roomId));
+    return undefined;
+  };
+  const close = (): void => open(undefined);
+  return <RoomDialog {...{ rooms, room }} onClose={close} onSave={save} onRemove={remove} />;
+}
+
+type ChangeRoomProps = ScreenDialogsProps & { readonly roomId: string };
+
+export function ScreenDialogs(props: ScreenDialogsProps) {
+  const { panel, open, session, onLeave } = props;
+  const { nearby, space } = session;
+  const roomId = typeof panel === 'object' && 'roomId' in panel ? panel.roomId : undefined;
+  const scanned = typeof panel === 'object' && 'scanned' in panel ? panel.scanned : undefined;
+  return (
+    <>
+      <Booking {...props} />
+      {panel === 'search' && <Search {...props} />}
+      {panel === 'import' && <Import {...props} />}
+      {panel === 'room' && <NewRoom {...props} />}
+      {roomId !== undefined && <ChangeRoom {...props} roomId={roomId} />}
+      {panel === 'leave' && (
+        <LeaveDialog {...{ session, onLeave }} onClose={() => open(undefined)} />
+      )}
+      {(panel === 'nearby' || scanned !== undefined) && nearby && (
+        <NearbyDialog {...{ nearby, space, scanned }} onClose={() => open(undefined)} />
+      )}
+      {panel === 'keys' && <KeysDialog onClose={() => open(undefined)} />}
+    </>
+  );
+}

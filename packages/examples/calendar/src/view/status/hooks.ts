@@ -1,0 +1,188 @@
+/**
+ * React hooks through which the screens read the calendar and follow its changes. They use the
+ * hooks of the SDK and return the calendar's own types.
+ */
+import type { PendingUpdate } from '@oxbow/sdk';
+import { useConflicts, useHealth, useLive, usePending } from '@oxbow/sdk/react';
+import { useMemo, useState } from 'react';
+import { rowOfAgenda } from '../../agenda-id.js';
+import type { Booking, Engagement, Person, Room } from '../../shapes.js';
+import { gathered, type ListedNotice } from './gathered.js';
+import {
+  cancelledNotice, invitedNotice, missedNotice, movedNotice, noticeOf, type MissedDate, type Names,
+} from '../../session/notices.js';
+import { mishapNotice, mishapsOf } from '../../session/passages.js';
+import type { ListedMeeting } from './MyMeetings.js';
+import type { SyncState, WaitingItem } from './SyncStatus.js';
+import { useClock } from '../basics/useClock.js';
+import { useStore } from '../basics/useStore.js';
+import {
+  agendaOf, allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, invitationsIn, invitedId,
+  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, type Team,
+} from '../../session/reading.js';
+import type { Session, View } from '../../session/session.js';
+import type { Store } from '../../stores/store.js';
+import { daysOf, linkAfter, linkOf, refusalOf, waitingText, warningOf } from './sync-words.js';
+
+export const useRooms = ({ team }: Session): readonly Room[] => useLive(team, allRooms, []);
+
+export const usePeople = ({ team }: Session): readonly Person[] => useLive(team, allPeople, []);
+
+const NOBODY: readonly string[] = [];
+const NOWHERE: Store<readonly string[]> = { get: () => NOBODY, subscribe: () => () => undefined };
+
+/** The names of the people whose devices are connected with this one directly. */
+export function useNearby({ team, nearby }: Session): readonly string[] {
+  const users = useStore(nearby?.people ?? NOWHERE);
+  return useLive(team, (tx) => users.map((user) => tx.person.get(user)?.name ?? user), [users]);
+}
+
+export const useKnownAs = ({ team, me }: Session): string | undefined =>
+  useLive(team, (tx) => knownAs(tx, me), [me]);
+
+/** Every booking that this device knows, for the search. */
+export const useAllBookings = ({ team }: Session): readonly Booking[] =>
+  useLive(team, (tx) => tx.booking.all(), []);
+
+/** The text of each agenda that has one, by the id of its booking. For the search. */
+export function useAgendas({ team }: Session): ReadonlyMap<string, string> {
+  const agendas = useLive(team, (tx) => tx.booking.all()
+    .map(({ id }) => [id, agendaOf(tx, id)] as const).filter(([, text]) => text !== ''), []);
+  return useMemo(() => new Map(agendas), [agendas]);
+}
+
+export const useAgenda = ({ team }: Session, id: string | undefined): string =>
+  useLive(team, (tx) => (id === undefined ? '' : agendaOf(tx, id)), [id]);
+
+/** Undefined if there is no such booking, or if it was cancelled. */
+export const useBooking = ({ team }: Session, id: string | undefined): Booking | undefined =>
+  useLive(team, (tx) => (id === undefined ? undefined : tx.booking.get(id)), [id]);
+
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+  readonly view: View;
+}
+
+/** Bookings that overlap the time from `from` up to `to`. */
+export const useBookings = ({ team }: Session, { from, to, view }: Span): readonly Booking[] =>
+  useLive(team, (tx) => bookingsWithin(tx, from, to), [from, to], { view });
+
+/** The user's meetings in all teams that overlap the time from `from` up to `to`. */
+export function useMeetings(
+  { team, own, me }: Session, { from, to }: Pick<Span, 'from' | 'to'>,
+): readonly ListedMeeting[] {
+  const read = (tx: Parameters<typeof meetingsWithin>[0]) => meetingsWithin(tx, from, to);
+  const meetings = useLive(own, read, [from, to]);
+  const confirmed = useLive(own, read, [from, to], { view: 'committed' });
+  const others = useLive(team, (tx) => meetings.map(({ id, by }) =>
+    (tx.booking.get(id)?.people ?? [by]).filter((one) => one !== me)
+      .map((one) => tx.person.get(one)?.name ?? one)), [meetings, me]);
+  return useMemo(() => meetings.map((meeting, index) => {
+    const { id, start, end } = meeting;
+    const isSame = (one: Engagement): boolean =>
+      one.id === id && one.start === start && one.end === end;
+    return { ...meeting, isWaiting: !confirmed.some(isSame), others: others[index] ?? [] };
+  }), [meetings, confirmed, others]);
+}
+
+/**
+ * What the user should know about their bookings, newest first. Notices about the same event are
+ * combined into one (gathered.ts).
+ */
+export function useNotices({ team, own, me, decider }: Session): readonly ListedNotice[] {
+  const conflicts = useConflicts(team);
+  const missed = useLive(team, (tx) => conflicts.map((each) => missedOf(tx, each)), [conflicts]);
+  const cancelled = useLive(team, (tx) => cancelledOf(tx, me), [me]);
+  const moved = useLive(team, (tx) => movedOf(tx, me), [me]);
+  const invited = useLive(own, invitationsIn, []);
+  // An invitation may arrive before its booking, from which the notice takes the other guests.
+  const meetings = useLive(team, (tx) => invited.map(({ id }) => tx.booking.get(id)), [invited]);
+  const mishaps = useMemo(() => mishapsOf(conflicts), [conflicts]);
+  // Refused words can be written again as soon as their booking is back.
+  const written = useLive(team, (tx) =>
+    mishaps.map(({ agendaId }) => rowOfAgenda(tx.booking, agendaId)), [mishaps]);
+  const clock = useClock();
+  return useMemo(() => {
+    const names = namesOf({ team, me, decider }, clock);
+    const all = [
+      ...invited.map((each) => ({ id: invitedId(each), notice: invitedNotice(each, names) })),
+      ...cancelled.map((was) => ({ id: cancelledId(was), notice: cancelledNotice(was, names) })),
+      ...moved.map((each) => ({ id: movedId(each.was), notice: movedNotice(each, names) })),
+      ...mishaps.map((one) => ({ id: one.id, notice: mishapNotice(team, one, names) })).reverse(),
+      ...conflicts.flatMap((each, index) => noticesOf(each, missed[index], names)).reverse(),
+    ];
+    return gathered(all, names);
+  }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, written, clock]);
+}
+
+/**
+ * For each booking id: the number of the alternative that the booking gets, as far as this device
+ * knows. Only for changes that still wait for the server.
+ */
+export function useWishes({ team }: Session): ReadonlyMap<string, number> {
+  const pending = usePending(team);
+  return useMemo(() => wishesOf(pending), [pending]);
+}
+
+type Link = Pick<SyncState, 'link' | 'byChoice'>;
+
+function useSteadyLink({ link, byChoice }: Link): SyncState['link'] {
+  const [before, keep] = useState(link);
+  const steady = linkAfter(before, link);
+  // If the user has chosen to work offline, show "connecting" and not "offline" when they go online
+  // again.
+  const next = byChoice ? 'connecting' : steady;
+  if (next !== before) keep(next);
+  return steady;
+}
+
+export function useSync({ team, replica }: Session): SyncState {
+  const pending = usePending(team);
+  const health = useHealth(team, (now) => ({
+    link: linkOf(now.links),
+    warning: warningOf(now.storage, now.links, now.stalled),
+    arriving: now.arriving,
+    refused: refusalOf(now.stalled, now.links),
+    waitingDays: daysOf(now.oldestPendingMs),
+    upToDate: now.loaded && now.behind === 0,
+    isKept: now.storage.status === 'ok',
+    byChoice: replica.offline,
+  }));
+  const link = useSteadyLink(health);
+  return useMemo(
+    () => ({ ...health, link, waiting: waitingOf(team, pending) }),
+    [team, health, link, pending],
+  );
+}
+
+function noticesOf(
+  conflict: Team['conflicts'][number], missed: readonly MissedDate[] | undefined, names: Names,
+): readonly ListedNotice[] {
+  if (conflict.name === 'writeAgenda') return [];
+  const id = noticeId(conflict);
+  return missed?.map((date) =>
+    ({ id: `${id} ${date.booking.id}`, ids: [id], notice: missedNotice(date, names) }))
+    ?? [{ id, notice: noticeOf(conflict, names) }];
+}
+
+function wishesOf(pending: readonly PendingUpdate[]): ReadonlyMap<string, number> {
+  const wishes = new Map<string, number>();
+  for (const { args, outcome } of pending) {
+    const isNamed = typeof args === 'object' && args !== null && 'id' in args;
+    if (outcome.kind === 'alternative' && isNamed) wishes.set(String(args.id), outcome.index + 1);
+  }
+  return wishes;
+}
+
+/** All edits of one agenda count as one change. */
+function waitingOf(team: Team, pending: readonly PendingUpdate[]): WaitingItem[] {
+  const titleOf = (id: string) => team.query((tx) => rowOfAgenda(tx.booking, id)?.title);
+  const changes = new Map(pending.filter(({ own }) => own).map((update) => {
+    const { id, name, args } = update;
+    const key = name === 'writeAgenda' ? `agenda ${Object(args).text}` : `${id.replica}/${id.seq}`;
+    return [key, update];
+  }));
+  return [...changes].map(([id, { name, args, outcome }]) =>
+    ({ id, text: waitingText(name, args, titleOf), outlook: outcome.kind }));
+}

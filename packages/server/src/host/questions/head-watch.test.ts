@@ -1,0 +1,214 @@
+/** The node's watch together with the leaders' journals. Stores, logs and time are made by hand. */
+import {
+  HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, isSpaceId, type HeadsAnswer, type HeadsQuestion,
+  type SpaceId,
+} from '@oxbow/sdk/protocol';
+import { expect, test } from 'vitest';
+import { partitionOf, shareWhere } from '../../cluster/placement/space-hash.js';
+import type { GroupContext } from '../../group/parts/config.js';
+import { HeadChanges } from '../../group/reads/head-changes.js';
+import type { GroupOutputs } from '../../group/parts/outputs.js';
+import { headsFound } from '../../space/store/state-store.js';
+import { HeadWatches } from './head-watches.js';
+import type { NodeQuestions } from './node-questions.js';
+import type { Answered, Question } from './question-kinds.js';
+
+const PARTITIONS = 4;
+const namesOf = (count: number): SpaceId[] =>
+  Array.from({ length: count }, (_, n) => `team/${n}`).filter(isSpaceId).sort();
+
+/** Three groups share one store, as on a database. The node knows only the first two at first. */
+function scene(names: readonly SpaceId[]) {
+  const store = new Map(names.map((space) => [space, 1]));
+  const [owners, servingGroups, held] = [[0, 0, 1, 1], [0, 1], new Set<SpaceId>()];
+  const ownerOf = (space: SpaceId): number => owners[partitionOf(space, PARTITIONS)] ?? 0;
+  const turn = { elapsedMs: 0 };
+  const tasks = new Set<{ readonly atMs: number; readonly task: () => void }>();
+  const after = (delayMs: number, task: () => void): (() => void) => {
+    const timer = { atMs: turn.elapsedMs + delayMs, task };
+    tasks.add(timer);
+    return () => void tasks.delete(timer);
+  };
+  const readHeads: GroupOutputs['readHeads'] = ({ ranges, max }, done) => {
+    const found = headsFound([...store]
+      .filter(([space]) => ranges.some(({ from, to }) => from <= space && space < to))
+      .map(([space, csn]) => ({ space, csn })), max);
+    after(1, () => done(found));
+  };
+  const leaders = [0, 1, 2].map((group) => new HeadChanges({
+    // reason: the journal uses nothing else of a node.
+    node: {
+      turn, outputs: { readHeads },
+      config: {
+        history: 'h', hasSpace: (space: SpaceId) => ownerOf(space) === group,
+        share: () => shareWhere(PARTITIONS, (partition) => owners[partition] === group),
+      },
+    } as unknown as GroupContext,
+    term: () => `term ${group}`,
+    heldSpaces: () => [...held].filter((space) => ownerOf(space) === group),
+    barriers: { ask: (ask) => void ('then' in ask && after(1, ask.then)) },
+    pipeline: { added: 0, hasChosen: () => true },
+    hasPassed: (atUs) => atUs < turn.elapsedMs * 1_000,
+    presentUs: () => turn.elapsedMs * 1_000 + 1, isDateAhead: () => false,
+  }));
+  const watches = new HeadWatches({
+    name: 'a', hasRule: false, clock: { after, soon: (task) => void after(0, task) },
+    engine: { servingGroups, leaderOf: () => 'a' },
+    spaces: { keepReadable: (_claims, all, done) => done(new Set(all)) },
+    questions: {
+      ask: ((_node: string, { group, ask }: Question<'heads'>, done: Answered<'heads'>) =>
+        leaders[group]?.ask(ask, (found) => void after(0, () => done(found)))) as NodeQuestions['ask'],
+    },
+  });
+  const pass = (steps: number, stepMs = 1): void => {
+    for (let i = 0; i < steps; i++) {
+      turn.elapsedMs += stepMs;
+      for (const timer of [...tasks]) {
+        if (timer.atMs <= turn.elapsedMs && tasks.delete(timer)) timer.task();
+      }
+      for (const leader of leaders) leader.told();
+    }
+  };
+  const commit = (space: SpaceId): void => {
+    const csn = (store.get(space) ?? 0) + 1;
+    store.set(space, csn);
+    leaders[ownerOf(space)]?.chosen(space, csn);
+  };
+  const connect = (user = 'ann') => {
+    const answers: HeadsAnswer[] = [];
+    const heads = new Map<SpaceId, number>();
+    const state: { isReading: boolean; turn: number; mark?: HeadsQuestion['mark'] } =
+      { isReading: true, turn: 0 };
+    const ask = (id = 1): void => own.ask(id, { pattern: '*', ...state });
+    const own = watches.of({ user, spaces: { '*': 'r' } }, (_id, answer) => {
+      answers.push(answer);
+      if ('code' in answer) return;
+      for (const [space, csn] of answer.heads) heads.set(space, Math.max(csn, heads.get(space) ?? 0));
+      state.turn += 1;
+      if (state.isReading) after(0, ask);
+    });
+    const news = () => answers.flatMap((answer) => ('code' in answer ? [] : [answer]));
+    return { own, answers, news, heads, state, ask, marks: () => news().flatMap(({ mark }) => mark ?? []) };
+  };
+  return { store, owners, servingGroups, held, watches, pass, commit, connect };
+}
+
+test('a long list comes in bounded answers, and lacks no commit that is made meanwhile', () => {
+  const names = namesOf(10_000);
+  const { store, pass, commit, connect } = scene(names);
+  const client = connect();
+  client.ask();
+  for (const space of names.slice(0, 60)) {
+    commit(space);
+    pass(1);
+  }
+  pass(10);
+  expect(client.heads).toEqual(store);
+  const news = client.news();
+  expect(Math.max(...news.map(({ heads }) => heads.length))).toBeLessThanOrEqual(HEADS_PER_ANSWER_MAX);
+  const untilListed = news.slice(0, news.findIndex(({ isListed }) => isListed) + 1);
+  expect(new Set(untilListed.flatMap(({ heads }) => heads.map(([space]) => space))).size).toBe(names.length);
+});
+
+test('a client that falls out of the journals gets the list again', () => {
+  const names = namesOf(9_000);
+  const { store, pass, commit, connect } = scene(names);
+  const client = connect();
+  client.ask();
+  pass(40);
+  client.state.isReading = false;
+  for (let round = 0; round < 3; round++) {
+    for (const space of names) commit(space);
+    pass(5);
+  }
+  for (const space of names) commit(space);
+  for (let i = 0; i < 70_000; i++) for (const space of names.slice(0, 4)) commit(space);
+  client.state.isReading = true;
+  client.ask();
+  pass(300);
+  expect(client.heads).toEqual(store);
+});
+
+test('a mark waits for partitions that have moved to a group which the node does not know yet', () => {
+  const names = namesOf(20);
+  const { store, owners, servingGroups, held, watches, pass, commit, connect } = scene(names);
+  const client = connect();
+  client.ask();
+  pass(10);
+  owners[3] = 2;
+  for (const space of names) commit(space);
+  for (const space of names.slice(0, 1)) held.add(space);
+  client.state.mark = { serial: 1 };
+  client.ask();
+  pass(3_000);
+  expect(client.marks()).toEqual([]);
+  servingGroups.push(2);
+  watches.followSoon();
+  pass(20);
+  expect(client.marks()).toMatchObject([{ serial: 1, held: [...held] }]);
+  expect(client.heads).toEqual(store);
+});
+
+test('a user has a bounded number of watches, and those of a silent client end', () => {
+  const { pass, connect } = scene([]);
+  const [eve, ann] = [connect('eve'), connect()];
+  eve.state.isReading = false;
+  for (let id = 1; id <= 65; id++) eve.ask(id);
+  ann.ask();
+  expect([eve.answers, ann.answers]).toEqual([[{ code: 'server-busy' }], []]);
+  pass(HEADS_SILENT_MS + 10);
+  expect(eve.answers.slice(-64)).toEqual(Array.from({ length: 64 }, () => ({ code: 'link-stalled' })));
+  eve.ask(1);
+  expect(eve.answers.at(-1)).toEqual({ code: 'watch-ended' });
+  expect(ann.news()).toHaveLength(ann.answers.length);
+});
+
+test('when the node has no room for watches, the users with the most give one up', () => {
+  const { pass, connect } = scene(namesOf(10));
+  const greedy = Array.from({ length: 8 }, (_, n) => connect(`eve-${n}`));
+  for (const eve of greedy) {
+    eve.state.isReading = false;
+    for (let id = 1; id <= 64; id++) eve.ask(id);
+  }
+  const ann = connect();
+  ann.ask();
+  pass(10);
+  expect(ann.heads.size).toBe(10);
+  expect(greedy.flatMap(({ answers }) => answers.filter((answer) => 'code' in answer))).toEqual([{ code: 'server-busy' }]);
+});
+
+test('the watches of devices take turns on a full node, and leave room for a backend', () => {
+  const { pass, connect } = scene(namesOf(10));
+  const devices = Array.from({ length: 514 }, (_, n) => connect(`device-${n}`));
+  const watch = (n: number, id: number): void => devices[n]?.own.ask(id, { pattern: '*', turn: 0, yields: true });
+  const busy = (): number[] => devices.flatMap(({ answers }, n) => (answers.some((answer) => 'code' in answer) ? n : []));
+  for (const [n, device] of devices.entries()) {
+    device.state.isReading = false;
+    if (n <= 512) watch(n, 1);
+  }
+  const backend = connect('backend');
+  backend.ask();
+  pass(10);
+  expect([busy(), backend.heads.size]).toEqual([[512], 10]);
+
+  pass(10, 1_000);
+  watch(513, 1);
+  pass(10);
+  expect([busy(), devices[513]?.news().length]).toEqual([[0, 512], 1]);
+});
+
+test('a user who ends each watch at once cannot pile up questions at the leaders', () => {
+  const { pass, connect } = scene(namesOf(10));
+  const [eve, ann] = [connect('eve'), connect()];
+  for (let id = 1; id <= 5_000; id++) {
+    eve.ask(id);
+    eve.own.ask(id, { pattern: '*', turn: 0, ends: true });
+  }
+  ann.ask();
+  pass(10);
+  expect(ann.heads.size).toBe(10);
+  expect(eve.answers.at(-1)).toEqual({ code: 'server-busy' });
+  eve.ask(5_001);
+  pass(10);
+  expect(eve.news()).not.toEqual([]);
+});

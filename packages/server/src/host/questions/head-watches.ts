@@ -1,0 +1,148 @@
+/** The watches of heads that the clients of this node have begun, and the limits for them. */
+import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
+import { watchedRanges } from '../../clients/listing.js';
+import type { Claims, ClientWatches } from '../../clients/outputs.js';
+import { Shares } from '../../clients/shares.js';
+import type { HostClock } from '../../drivers/process/host-clock.js';
+import { HeadWatch, type HeadWatchParts } from './head-watch.js';
+
+export interface HeadWatchesParts extends HeadWatchParts {
+  readonly clock: Pick<HostClock, 'after' | 'soon'>;
+  /** This node's name. */
+  readonly name: string;
+  /** True if the app has `access`. */
+  readonly hasRule: boolean;
+  /** See `HeadsNews.lacksPast`. */
+  readonly lacksPast?: boolean;
+}
+
+/** Each watch costs every leader some work for each commit. */
+const PER_USER_MAX = 64;
+const ALL_MAX = 512;
+/**
+ * The watches of devices (`HeadsQuestion.yields`) have as many places again. If there are more,
+ * they take turns, and each keeps its place for at least this long.
+ */
+const TURN_MS = 10_000;
+/**
+ * A question outlives its watch: the store still reads the list, and the leader waits up to two
+ * seconds for news. A user with so many open questions for each group begins no further watch.
+ */
+const QUESTIONS_PER_USER_MAX = 512;
+
+export class HeadWatches {
+  readonly #parts: HeadWatchesParts;
+  /** With their users. */
+  readonly #all = new Map<HeadWatch, Claims['user']>();
+  readonly #shares = new Shares<HeadWatch>(1);
+  /** The watches that yield, the oldest first, each with whether its turn is over. */
+  readonly #yielding = new Map<HeadWatch, { isServed: boolean }>();
+  readonly #yieldingShares = new Shares<HeadWatch>();
+  /** How many questions to leaders are open for each user. */
+  readonly #open = new Map<Claims['user'], number>();
+  #begun = 0;
+
+  constructor(parts: HeadWatchesParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the watches of one connection. */
+  of(claims: Claims, send: (id: number, answer: HeadsAnswer) => void): ClientWatches {
+    const own = new Map<number, HeadWatch>();
+    const parts = { ...this.#parts, questions: this.#countedFor(claims.user) };
+    let highestId = -1;
+    const begin = (id: number, question: HeadsQuestion): HeadWatch | undefined => {
+      const { turn, pattern, yields = false } = question;
+      const isNew = turn === 0 && id > highestId;
+      highestId = Math.max(highestId, id);
+      if (!isNew) return void send(id, { code: 'watch-ended' });
+      if (!this.#makeRoomFor(claims.user, yields)) return void send(id, { code: 'server-busy' });
+      const { ranges, asks } = watchedRanges(claims, pattern);
+      const watch: HeadWatch = new HeadWatch(parts, {
+        claims, ranges, asks: asks && this.#parts.hasRule,
+        name: `${this.#parts.name} ${++this.#begun}`,
+        send: (answer) => send(id, this.#parts.lacksPast ? { ...answer, lacksPast: true } : answer),
+        ended: () => {
+          own.delete(id);
+          this.#all.delete(watch);
+          this.#shares.delete(claims.user, watch);
+          this.#yielding.delete(watch);
+          this.#yieldingShares.delete(claims.user, watch);
+          cancelTurn?.();
+        },
+      });
+      own.set(id, watch);
+      this.#all.set(watch, claims.user);
+      (yields ? this.#yieldingShares : this.#shares).add(claims.user, watch);
+      const cancelTurn = yields ? this.#beginTurn(watch) : undefined;
+      return watch;
+    };
+    return {
+      ask: (id, question) => {
+        if (question.ends === true) own.get(id)?.end();
+        else (own.get(id) ?? begin(id, question))?.ask(question);
+      },
+      end: (code) => {
+        for (const watch of [...own.values()]) watch.end(code);
+      },
+    };
+  }
+
+  #countedFor(user: Claims['user']): HeadWatchParts['questions'] {
+    const count = (change: number): void => {
+      const open = (this.#open.get(user) ?? 0) + change;
+      if (open === 0) this.#open.delete(user);
+      else this.#open.set(user, open);
+    };
+    return {
+      ask: (node, question, done) => {
+        count(1);
+        this.#parts.questions.ask(node, question, (found) => {
+          count(-1);
+          done(found);
+        });
+      },
+    };
+  }
+
+  /** Returns a function that cancels the timer. */
+  #beginTurn(watch: HeadWatch): () => void {
+    const turn = { isServed: false };
+    this.#yielding.set(watch, turn);
+    return this.#parts.clock.after(TURN_MS, () => { turn.isServed = true; });
+  }
+
+  /** The oldest watch that yields makes room, if it has had its turn. */
+  #makeTurnFor(user: Claims['user']): boolean {
+    if (this.#yieldingShares.countOf(user) >= PER_USER_MAX) return false;
+    if (this.#yielding.size < ALL_MAX) return true;
+    const [[oldest, turn] = []] = this.#yielding;
+    if (turn?.isServed === true) oldest?.end('server-busy');
+    return this.#yielding.size < ALL_MAX;
+  }
+
+  /** If the node has no room, the user with the most watches loses the newest one. */
+  #makeRoomFor(user: Claims['user'], yields: boolean): boolean {
+    const groups = Math.max(1, this.#parts.engine.servingGroups.length);
+    if ((this.#open.get(user) ?? 0) >= QUESTIONS_PER_USER_MAX * groups) return false;
+    if (yields) return this.#makeTurnFor(user);
+    if (this.#shares.countOf(user) >= PER_USER_MAX) return false;
+    if (this.#all.size - this.#yielding.size < ALL_MAX) return true;
+    const newest = [...this.#shares.ofMost].at(-1);
+    if (newest === undefined || !this.#shares.canSpare(this.#all.get(newest), user)) return false;
+    newest.end('server-busy');
+    return true;
+  }
+
+  /** Call this when a group has a new leader, or partitions have moved. */
+  followSoon(): void {
+    if (this.#all.size === 0) return;
+    this.#parts.clock.soon(() => {
+      for (const watch of [...this.#all.keys()]) watch.follow();
+    });
+  }
+
+  stop(): void {
+    for (const watch of [...this.#all.keys()]) watch.end();
+  }
+}

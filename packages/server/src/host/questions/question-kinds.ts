@@ -1,0 +1,70 @@
+/**
+ * Everything that one node asks another one: the fields of each question, its answer, and how long
+ * the asker waits for that. Each kind has a handler in question-handlers.ts or in node.ts.
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { RENEWAL_MS } from '../../clients/renewal.js';
+import { IMPORT_MS, patienceFor } from '../../group/tasks/file-tasks.js';
+import type { HeadsAsk, HeadsFound } from '../../group/reads/head-changes.js';
+import type { ImportAnswer, ImportOrder } from '../../group/tasks/import-task.js';
+import { BRING_MS } from '../../group/kept-updates.js';
+import type { Damage } from '../../group/parts/damage-list.js';
+import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../../group/tasks/rewind-task.js';
+import type { KeepAnswer, KeepOrder } from '../../keep/surroundings.js';
+import type { FileAnswer, FileOrder } from '../../space/file-orders.js';
+import type { NamesAsk, NamesFound } from '../../space/store/state-store.js';
+
+export interface QuestionKind<Fields, Answer> {
+  readonly patienceMs: (question: Fields) => number;
+  /** Released nodes send some answers as the only field of an object. This is its name. */
+  readonly sentAs?: string | undefined;
+  /** Only for the compiler. */
+  readonly answer?: Answer;
+}
+
+const kind = <Fields, Answer>(
+  ms: number | ((question: Fields) => number), sentAs?: string,
+): QuestionKind<Fields, Answer> => ({ patienceMs: typeof ms === 'number' ? () => ms : ms, sentAs });
+
+interface ToLeader<Order> {
+  readonly group: number;
+  readonly space: SpaceId;
+  readonly order: Order;
+}
+type SpacesOfGroups = readonly (readonly [group: number, spaces: readonly SpaceId[]])[];
+/** One item for each group of the question. */
+export type NamesOfGroups = readonly NamesFound[];
+
+export const SEARCH_MS = 4_000;
+/** `doctor` must answer while other nodes do not. */
+const DAMAGE_MS = 1_000;
+const SWEEP_MS = 300_000;
+const KEEP_MS = { put: SEARCH_MS, find: SEARCH_MS, bring: BRING_MS + 2_000, sweep: 6 * BRING_MS };
+/** A connection may have to end one renewal before it begins the next. */
+const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
+
+export const QUESTION_KINDS = {
+  'names': kind<{ groups: readonly number[]; ask: NamesAsk }, NamesOfGroups>(SEARCH_MS),
+  /** Which of the spaces of these groups does the app's `access` let the user read? */
+  'readable': kind<{ user: string; groups: SpacesOfGroups }, NamesOfGroups>(SEARCH_MS),
+  'heads': kind<{ group: number; ask: HeadsAsk }, HeadsFound>(SEARCH_MS),
+  'files': kind<ToLeader<FileOrder>, FileAnswer>(({ order }) => patienceFor(order)),
+  /** Delete your folders of this space that no row has, and answer when they are gone. */
+  'sweep': kind<{ space: SpaceId }, FileAnswer>(SWEEP_MS),
+  'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
+  'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
+  'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
+  'damage': kind<object, readonly Damage[]>(DAMAGE_MS),
+  'reauthorize': kind<{ user: string }, readonly []>(REAUTHORIZE_MS),
+  'reauthorize-all': kind<object, readonly []>(REAUTHORIZE_MS),
+};
+
+type Kinds = typeof QUESTION_KINDS;
+export type What = keyof Kinds;
+export type FieldsOf<W extends What> = Readonly<Parameters<Kinds[W]['patienceMs']>[0]>;
+export type AnswerTo<W extends What> = NonNullable<Kinds[W]['answer']>;
+export type Question<W extends What> = { readonly what: W } & FieldsOf<W>;
+/** Undefined: there is no answer. */
+export type Answered<W extends What> = (answer?: AnswerTo<W>) => void;
+
+export type Handlers = { readonly [W in What]: (question: FieldsOf<W>, done: Answered<W>) => void };

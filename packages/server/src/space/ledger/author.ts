@@ -1,0 +1,35 @@
+/** Whom an update comes from, as a space sees it. */
+import type { Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { CallKey } from './call-keys.js';
+import type { Ask, Right } from '../running/right.js';
+
+/** The client that sends an update, with its present rights. */
+export interface Author {
+  readonly replica: ReplicaId;
+  readonly user: string | null;
+  /** `Claims.payload` of the author, never of a replica that only brings the update. */
+  readonly payload?: string | undefined;
+  readonly mayWrite: boolean;
+  /**
+   * Another replica brings the update, and the author is known by a certificate. Others may have
+   * built on the update, so it gets its place in the order even if it is rejected. Default: false.
+   */
+  readonly isCertified?: boolean;
+  /** For such an update: the time of the author's update before it, as the author has signed it. */
+  readonly afterAt?: number | undefined;
+  /** For such an update: its signature, by which the replica that brings it knows it. */
+  readonly signature?: string;
+  /** Set if updates of other spaces have decided the outcome of this one (predecessors.ts). */
+  readonly refusal?: Outcome;
+  /** Set if the update is a call over HTTP, which no device keeps or waits for. */
+  readonly call?: { readonly key: CallKey | undefined } | undefined;
+  /** Returns true if the user has written as much as is allowed at present. Default: false. */
+  readonly hasUsedQuota?: () => boolean;
+  /**
+   * Returns the right to a space that the update uses. Without `ask`, the app's `access` adds
+   * nothing. Default: none.
+   */
+  readonly rightTo?: (space: SpaceId, ask?: Ask) => Right;
+  /** True if the author may write to the space without the app's mutations. Default: false. */
+  readonly hasAll?: (space: SpaceId) => boolean;
+}

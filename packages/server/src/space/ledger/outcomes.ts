@@ -1,0 +1,284 @@
+/**
+ * Stores the results of updates for authors that do not know them yet. The server keeps only the
+ * newest commits of a space, and each commit contains the result of its update: applied, changed or
+ * rejected. An author that is offline for long would find its commits deleted. So before a commit
+ * is deleted, its result is written into a table of the space, unless the update was simply applied
+ * (model/rows/outcome-row.ts). The server does this with commits of its own. The row is deleted
+ * when a later update of the same author shows that the author has seen the result.
+ *
+ * Peers may carry an update for months. Meanwhile its author may send it under a new id. So the
+ * result of such an update also gets a row under its first id, which nobody deletes while that id
+ * is not used. reissued.ts recognizes the update only as long as its commit is in memory.
+ *
+ * A bundle can show an update under its first id at any later time. So each replica whose updates
+ * were committed under new ids has one row for good, with the highest of their first numbers.
+ *
+ * Older versions of the server do not write such rows. So one more row in the table, the coverage,
+ * says for which commits the results are complete. If there is a gap after these commits when a
+ * space is opened, the coverage starts anew.
+ */
+import {
+  OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
+} from '@oxbow/sdk/model';
+import type { Standing, Tables } from '@oxbow/sdk/model';
+import { checksum, encodeEntry, encodeRow, isOfKey } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
+} from '@oxbow/sdk/protocol';
+import type { RecentLogBounds } from '../store/recent-log.js';
+import { LIFTER } from '../running/lift.js';
+
+/**
+ * The name of the commits that write these rows. Names of mutations contain no dot, so no mutation
+ * can have this name.
+ */
+export const OUTCOMES = '.outcomes';
+/** The keys of all other rows in the table contain a slash or a space, unlike this one. */
+export const COVERAGE_KEY: KeyText = 'coverage';
+/**
+ * If the row for a rejected update would be longer than this, only the error code is stored,
+ * without its details.
+ */
+const ROW_CHARS_MAX = 2 * 1024;
+/** How many rows one commit may write or delete. */
+const ROWS_MAX = 500;
+
+/**
+ * The table has all results that their authors may not know, of the commits after `since` up to
+ * `through`.
+ */
+interface Coverage {
+  readonly since: number;
+  readonly through: number;
+  /**
+   * Set if `since` counts the commits of the group from which the space was imported. This is the
+   * number of the commit that ended the import.
+   */
+  readonly importCsn?: number;
+}
+
+interface Unseen {
+  readonly csn: number;
+  readonly key: KeyText;
+  /** The row to write. Undefined if it is in the table already. */
+  effect: ReturnType<typeof outcomeEffect> | undefined;
+}
+
+export interface OutcomesBounds extends RecentLogBounds {
+  /** The approximate size of one commit that the server itself makes. */
+  readonly liftCharsMax: number;
+}
+
+export interface OutcomesConfig {
+  readonly tables: Tables;
+  readonly bounds: OutcomesBounds;
+  /** The newest commits of the space, as read from disk. The last one has the number `csn`. */
+  readonly entries: readonly CommitEntry[];
+  readonly csn: number;
+  /** True if the replica belongs to another user. */
+  readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
+}
+
+export class Outcomes {
+  readonly #tables: Tables;
+  readonly #bounds: OutcomesBounds;
+  readonly #isAnothers: OutcomesConfig['isAnothers'];
+  #coverage: Coverage;
+  /**
+   * The results that their authors may not have seen yet, for each author in the order of the
+   * commits.
+   */
+  readonly #unseen = new Map<ReplicaId, Unseen[]>();
+  /** Results that are not in the table yet, in the order of the commits. */
+  readonly #unwritten = new Set<Unseen>();
+  /** Those of them that say how far a replica's updates were reissued, by their keys. */
+  readonly #unwrittenReissues = new Map<KeyText, Unseen>();
+  /** The keys of rows that can be deleted, because the authors have seen these results. */
+  readonly #seen = new Set<KeyText>();
+  /** The number and size of the commits since the last one that wrote results. */
+  #entries = 0;
+  #chars = 0;
+
+  constructor({ tables, bounds, entries, csn, isAnothers }: OutcomesConfig) {
+    this.#isAnothers = isAnothers;
+    this.#tables = tables;
+    this.#bounds = bounds;
+    const before = csn - entries.length;
+    const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
+    this.#coverage = stored !== undefined && stored.through >= before
+      ? stored : { since: before, through: before };
+    const rows = [...tables.rows(OUTCOME_TABLE)].filter(([key]) => key !== COVERAGE_KEY)
+      // reason: all other rows of this table have these fields.
+      .map(([key, row]) => ({ key, ...row as { csn: number; replica: ReplicaId } }));
+    for (const { replica, csn: at, key } of rows.sort((a, b) => a.csn - b.csn)) {
+      this.#add(replica, { csn: at, key, effect: undefined });
+    }
+    for (const entry of entries) {
+      if (entry.csn > this.#coverage.through) this.note(entry, encodeEntry(entry).length);
+    }
+  }
+
+  /** The results of all updates that were committed after this commit are known. */
+  get since(): number {
+    return this.#coverage.since;
+  }
+
+  /**
+   * Tells whether the update `id` was applied, although its commit is deleted. The second argument
+   * is an update that depends on it. Its author did not know that commit yet, so if the update had
+   * been rejected, the table would still have the result.
+   */
+  standingOf(id: UpdateId, neededBy?: Update): Standing {
+    const settled = outcomeIn(this.#tables, id);
+    // A row with the result `applied` belongs to an update that was imported from a file. Another
+    // update may have the same id.
+    if (settled !== undefined && settled.outcome.kind !== 'applied') {
+      return settled.outcome.kind === 'rejected' ? 'refused' : 'stands';
+    }
+    const since = sinceOnThisServer(this.#tables, this.since);
+    const wouldBeHere = id.replica === neededBy?.id.replica && since <= neededBy.context.csn;
+    return wouldBeHere ? 'stands' : 'unknown';
+  }
+
+  /** The result of the same update, if it was committed under another id long ago. */
+  earlierOf({ id, formerly = id, at }: Update, user: string | null): Outcome | undefined {
+    if (!isOfKey(formerly.replica)) return undefined;
+    return outcomeIn(this.#tables, firstIdKey(formerly, at, user))?.outcome;
+  }
+
+  /** True if all results that authors may not know are in the table. */
+  get isWritten(): boolean {
+    return this.#unwritten.size === 0;
+  }
+
+  /**
+   * True if results must be written now, because their commits may soon be deleted. A single commit
+   * can take three quarters of `keptCharsMax`, so commits of at most a quarter may wait.
+   */
+  get isDue(): boolean {
+    const { keptEntriesMax, keptCharsMax } = this.#bounds;
+    return this.#entries * 2 >= keptEntriesMax || this.#chars * 4 >= keptCharsMax;
+  }
+
+  /** Call this for each executed update. `chars` is the length of its commit as text. */
+  note({ id, csn, user, outcome, body }: CommitEntry, chars: number): void {
+    // Do not count the commits that write results. Otherwise they would cause further ones for
+    // ever.
+    if (id.replica === LIFTER && body?.name === OUTCOMES) return;
+    this.#entries += 1;
+    this.#chars += chars;
+    if (body !== undefined) this.#see(id.replica, body.context.csn);
+    if (body?.formerly !== undefined && !this.#isAnothers(body.formerly.replica, user)) {
+      this.#noteReissued(body.formerly, csn);
+    }
+    if (body?.formerly !== undefined && isOfKey(body.formerly.replica)) {
+      const { formerly, at } = body;
+      this.#keep(formerly.replica, firstIdKey(formerly, at, user), { csn, outcome });
+    }
+    // This update may have been imported from a file, and its author may have lost it and used the
+    // same id for another update. The time in the row tells which of the two it is about.
+    const madeAt = body?.rescued === true ? body.at : undefined;
+    if (outcome.kind === 'applied' && madeAt === undefined) return;
+    this.#keep(id.replica, id, { csn, outcome, madeAt });
+  }
+
+  #noteReissued({ replica, seq }: UpdateId, csn: number): void {
+    const key = reissuedKey(replica);
+    const planned = this.#unwrittenReissues.get(key) ?? { csn, key, effect: undefined };
+    if (seq <= Number(planned.effect?.row['seq'] ?? reissuedSeqIn(this.#tables, replica))) return;
+    // A row is deleted when its `replica` has seen it. No replica has this key as its id.
+    planned.effect = { table: OUTCOME_TABLE, key, row: { csn, replica: key, seq } };
+    this.#unwrittenReissues.set(key, planned);
+    this.#unwritten.add(planned);
+  }
+
+  /** Plans a row under the key `id`. It stays until `replica` shows that it has seen the commit. */
+  #keep(
+    replica: ReplicaId, id: UpdateId, { csn, outcome, madeAt }: Parameters<typeof outcomeEffect>[1],
+  ): void {
+    let effect = outcomeEffect(id, { csn, outcome, madeAt });
+    if (outcome.kind === 'rejected' && encodeRow([effect.key, effect.row]).length > ROW_CHARS_MAX) {
+      const { kind, code } = outcome;
+      effect = outcomeEffect(id, { csn, outcome: { kind, code }, madeAt });
+    }
+    const unseen: Unseen = {
+      csn, key: effect.key, effect: { ...effect, row: { ...effect.row, replica } },
+    };
+    this.#unwritten.add(unseen);
+    this.#add(replica, unseen);
+  }
+
+  /**
+   * Returns the rows to write with the next commit, which gets the number `csn`. If `isWritten` is
+   * still false afterwards, another commit is needed.
+   */
+  take(csn: number): readonly Effect[] {
+    const effects: Effect[] = [];
+    let room = this.#bounds.liftCharsMax;
+    for (const unseen of this.#unwritten) {
+      if (effects.length === ROWS_MAX || room <= 0) break;
+      if (unseen.effect !== undefined) {
+        effects.push(unseen.effect);
+        room -= encodeRow([unseen.key, unseen.effect.row]).length;
+      }
+      unseen.effect = undefined;
+      this.#unwritten.delete(unseen);
+      this.#unwrittenReissues.delete(unseen.key);
+    }
+    for (const key of this.#seen) {
+      if (effects.length === ROWS_MAX || room <= 0) break;
+      effects.push({ table: OUTCOME_TABLE, key, row: null });
+      room -= key.length;
+      this.#seen.delete(key);
+    }
+    // One commit can have two rows, of which only the first was taken.
+    const [next] = this.#unwritten;
+    this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
+    this.#entries = 0;
+    this.#chars = 0;
+    return [...effects, coverageEffect(this.#coverage)];
+  }
+
+  #add(replica: ReplicaId, unseen: Unseen): void {
+    const others = this.#unseen.get(replica);
+    if (others === undefined) this.#unseen.set(replica, [unseen]);
+    else others.push(unseen);
+  }
+
+  /**
+   * Call this when an update shows that its author has all commits up to `csn`, and so knows their
+   * results.
+   */
+  #see(replica: ReplicaId, csn: number): void {
+    const unseen = this.#unseen.get(replica);
+    if (unseen?.[0] === undefined || unseen[0].csn > csn) return;
+    const later = unseen.filter((one) => one.csn > csn);
+    for (const one of unseen.slice(0, unseen.length - later.length)) {
+      if (!this.#unwritten.delete(one)) this.#seen.add(one.key);
+    }
+    if (later.length > 0) this.#unseen.set(replica, later);
+    else this.#unseen.delete(replica);
+  }
+}
+
+/**
+ * Names the row of an update under its first id. Copies of a replica give the same id to different
+ * updates, so the name also depends on the update's time and user. No replica has such an id.
+ */
+const firstIdKey = ({ replica, seq }: UpdateId, at: number, user: string | null): UpdateId =>
+  // reason: the id is only used to make a key.
+  ({ replica: `${replica} ${checksum(JSON.stringify([at, user]))}` as ReplicaId, seq });
+
+export const coverageEffect = (coverage: Coverage): Effect =>
+  ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
+
+function coverageIn(row: Row | undefined): Coverage | undefined {
+  const { since, through, importCsn } = row ?? {};
+  if (typeof since !== 'number' || typeof through !== 'number') return undefined;
+  return { since, through, ...(typeof importCsn === 'number' && { importCsn }) };
+}
+
+/** What `since` is for a client that counts this server's commits, and not a former group's. */
+export function sinceOnThisServer(tables: Tables, since: number): number {
+  return Math.min(since, coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY))?.importCsn ?? since);
+}
