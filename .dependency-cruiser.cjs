@@ -52,12 +52,12 @@ module.exports = {
     {
       name: 'protocol-stands-alone', severity: 'error',
       from: { path: '^packages/sdk/src/protocol/', pathNot: test },
-      to: { pathNot: '^(packages/sdk/src/protocol/|node_modules/superjson/)' },
+      to: { pathNot: '^(packages/sdk/src/protocol/|node_modules/(superjson|@noble/hashes)/)' },
     },
     {
       name: 'feature-machines-extend-the-replica', severity: 'error',
       from: { path: '^packages/sdk/src/features/([^/]+)/machine/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/((features/$1/machine|replica|model|protocol)/|features/peers/machine/space/sha256\\.ts)' },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/(features/$1/machine|replica|model|protocol)/' },
     },
     {
       name: 'drivers-decide-nothing', severity: 'error',

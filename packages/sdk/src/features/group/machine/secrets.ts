@@ -2,7 +2,7 @@
  * Devices and invitations prove themselves by secrets. All members can read the rows of the group,
  * so the rows have only the hashes of these secrets, as their ids.
  */
-import { sha256 } from '../../peers/machine/space/sha256.js';
+import { sha256 } from '../../../protocol/data/sha256.js';
 
 /** 128 bits. The first part says what the hash is for, so that none can stand in for another. */
 export const hashOf = (...parts: readonly string[]): string =>

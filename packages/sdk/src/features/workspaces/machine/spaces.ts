@@ -8,7 +8,7 @@
  * | `{<id>}/<part>` | the rows of the app | its members |
  */
 import { isSpaceId } from '../../../protocol/index.js';
-import { sha256 } from '../../peers/machine/space/sha256.js';
+import { sha256 } from '../../../protocol/data/sha256.js';
 
 /**
  * The space that only this user reads. If the id cannot be part of a space's name, because it is

@@ -17,7 +17,7 @@ import {
 import type { LogEntry } from '../../../../replica/log/log.js';
 import type { OpenSpace } from '../../../../replica/space/open-space.js';
 import { deleteRecord, putRecord, recordsOf, saveLater } from './records.js';
-import { sha256 } from './sha256.js';
+import { sha256 } from '../../../../protocol/data/sha256.js';
 
 /** So many settled updates may stay in memory before they are dropped together. */
 export const SETTLED_KEPT = 1_024;
