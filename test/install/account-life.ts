@@ -88,18 +88,18 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   const first = await visit(app.browser, await invite(ann));
   await shoot(first, 'sign-up');
   await createAccount(first, ZOLTAN.name, ZOLTAN.email);
-  await mustHaveHeading(first, 'Check your mail');
+  await mustHaveHeading(first, 'Check your email');
   await shoot(first, 'check-mail');
   await mailbox.next(ZOLTAN.email);
   await press(first, 'Back to sign-in');
   await submit(first, ZOLTAN.email, 'Sign in');
-  await mustHaveHeading(first, 'Check your mail');
+  await mustHaveHeading(first, 'Check your email');
   expect(await tokenStatus(first)).toBe(401);
   const laptop = await newTab(first, await mailbox.nextLink(ZOLTAN.email));
   await first.close();
   await shoot(laptop, 'verify');
   await press(laptop, 'Confirm');
-  await laptop.getByText('Your address is confirmed.').waitFor();
+  await laptop.getByText('Your email address is confirmed.').waitFor();
   await submit(laptop, ZOLTAN.email, 'Sign in');
   await press(laptop, 'Join');
   await add(laptop, 'Copy the scores');
@@ -129,10 +129,10 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   expect(await callWith(oldToken)).toBe(403);
   const resetLink = await mailbox.nextLink(ZOLTAN.email);
   const isUsed = 'This link was used already';
-  for (const [link, answer] of [[resetLink, 'Your password is changed.'], [resetLink, isUsed], [olderLink, isUsed]] as const) {
+  for (const [link, answer] of [[resetLink, 'Your password has been changed.'], [resetLink, isUsed], [olderLink, isUsed]] as const) {
     await phone.goto(link);
     await phone.getByLabel('Password').fill(NEW_PASSWORD);
-    await press(phone, 'Change it');
+    await press(phone, 'Change password');
     await phone.getByText(answer).waitFor();
   }
   await shoot(phone, 'reset');
@@ -186,7 +186,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await laptop.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
   await laptop.getByText('There is a new version of this app.').waitFor();
   await shoot(laptop, 'new-version');
-  await Promise.all([laptop.waitForEvent('load'), press(laptop, 'Load it')]);
+  await Promise.all([laptop.waitForEvent('load'), press(laptop, 'Reload')]);
 
   // He is removed while he works offline, and gives that work up.
   await choose(laptop, 'Choir');

@@ -7,8 +7,8 @@ import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
 import {
-  accept, add, click, createAccount, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
-  pressAndAnswer, production, setOffline, shoot, signUp, stored, submit, titles, visit, type MadeApp,
+  accept, add, click, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
+  pressAndAnswer, production, setOffline, shoot, signUp, signUpByPrintedLink, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
 const chromium = chromiumFor('the app that create-oxbow makes');
@@ -51,16 +51,7 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   const dev = bench.start(folder, [manager, 'run', 'dev', ...(manager === 'npm' ? ['--'] : []), '--port', String(port)]);
   onTestFinished(dev.stop);
   const [origin] = await printed(dev.child, /http:\/\/localhost:\d+/);
-  async function signUpByPrintedLink(name: string, email: string): Promise<Page> {
-    const page = await visit(browser, origin);
-    const mailed = printed(dev.child, /http:\S+#verify=\S+(?=\s)/);
-    await createAccount(page, name, email);
-    await page.goto((await mailed)[0]);
-    await press(page, 'Confirm');
-    await submit(page, email, 'Sign in');
-    return page;
-  }
-  const ann = await signUpByPrintedLink('Ann', 'ann@example.com');
+  const ann = await signUpByPrintedLink(await visit(browser, origin), dev.child, 'Ann');
   await found(ann, 'Summer party');
   await add(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
@@ -84,7 +75,7 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   expect(await titles(ann)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ann.context().close();
 
-  const cid = await signUpByPrintedLink('Cid', 'cid@example.com');
+  const cid = await signUpByPrintedLink(await visit(browser, origin), dev.child, 'Cid');
   await found(cid, 'Choir');
   await mustShow(cid, 'Cid · Online');
   await mustAddOverHttp(cid);
@@ -116,16 +107,16 @@ async function produce(app: MadeApp): Promise<void> {
   await add(ben, 'Hang the lights');
   await (await opened(ben, 'Hang the lights')).getByLabel('Attachment').setInputFiles(PLAN);
   // Three updates and the file.
-  await mustShow(ben, 'Ben · Offline · 4 waiting');
+  await mustShow(ben, 'Ben · Offline · 4 pending');
   await ben.reload();
-  await mustShow(ben, 'Ben · Offline · 4 waiting');
+  await mustShow(ben, 'Ben · Offline · 4 pending');
   await expect.poll(() => pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 4 unsent changes.');
   await setOffline(ben, true);
   await ben.getByRole('button', { name: 'Move Hang the lights up' }).click();
   await (await opened(ben, 'Book the hall')).getByLabel('Description').fill('For 40 people. ');
   await click(ann, 'Book the hall', 'Take');
   await (await opened(ann, 'Book the hall')).getByLabel('Description').fill('From six on. ');
-  await mustShow(ann, 'Ann · Offline · 2 waiting');
+  await mustShow(ann, 'Ann · Offline · 2 pending');
 
   const second = await start();
   await ann.reload();
@@ -213,7 +204,6 @@ export async function fuzzWithoutCheck({ bench, folder, manager }: MadeApp): Pro
 /** Follows "Make it a shopping list" of the quick start, on the data that `produce` has left. */
 export async function makeShoppingList(app: MadeApp): Promise<void> {
   const { bench, browser, folder } = app;
-  expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain('(docs/quick-start.md#make-it-a-shopping-list)');
   const [steps = ''] = /## Make it a shopping list\n.*?\n## /s.exec(readFileSync(join(root, 'docs/quick-start.md'), 'utf8')) ?? [];
   let output = '';
   for (const [, language, code = ''] of steps.matchAll(/```(\w+)\n(.*?)```/gs)) {
@@ -230,7 +220,7 @@ export async function makeShoppingList(app: MadeApp): Promise<void> {
     await ann.getByRole('button', { name: 'Add' }).click();
     await job(ann, 'milk').waitFor();
   }
-  await ann.getByText('The list has milk already.').waitFor();
+  await ann.getByText('The list already has milk.').waitFor();
   await shoot(ann, 'shopping');
 }
 

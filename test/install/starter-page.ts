@@ -1,4 +1,5 @@
 /** The screens of an app from create-oxbow. OXBOW_SHOTS names a folder for screenshots. */
+import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -72,8 +73,21 @@ export async function signUp(page: Page, name: string, email = `${name.toLowerCa
   return page;
 }
 
+/** For the dev server, which prints the link that confirms an address. */
+export async function signUpByPrintedLink(page: Page, server: ChildProcess, name: string): Promise<Page> {
+  const email = `${name.toLowerCase()}@example.com`;
+  const mailed = printed(server, /http:\S+#verify=\S+(?=\s)/);
+  await createAccount(page, name, email);
+  const [link] = await mailed;
+  await page.getByText('the link is in the terminal').waitFor();
+  await page.goto(link);
+  await press(page, 'Confirm');
+  await submit(page, email, 'Sign in');
+  return page;
+}
+
 export async function found(page: Page, name: string): Promise<void> {
-  await page.getByLabel('Its name').fill(name);
+  await page.getByLabel('Workspace name').fill(name);
   await press(page, 'Create');
 }
 

@@ -3,7 +3,7 @@ import { defineConfig, type PluginOption } from 'vite';
 import { compression } from 'vite-plugin-compression2';
 import { VitePWA } from 'vite-plugin-pwa';
 
-// The page waits for one script only. It has two parts that Oxbow would load a round trip later.
+// Bundle two parts that Oxbow normally loads on demand into the main script, to save a round trip.
 const chunks = [
   { name: 'page', test: /index\.html$|sdk.dist.parts.(files|several-spaces)\.js$/ },
   { name: 'offline', test: /sdk.dist.parts.offline\.js$/ },

@@ -1,4 +1,4 @@
-/** The HTTP routes below /api/auth/. All but the one for tokens are those of better-auth. */
+/** The HTTP routes under /api/auth/. better-auth handles all of them except the token route. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { fromNodeHeaders, toNodeHandler } from 'better-auth/node';
 import type { Auth } from './accounts.ts';
@@ -16,15 +16,15 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
       response.writeHead(413).end();
       return;
     }
-    // The rate limits count by this header, so it must not say whatever the client likes.
+    // The rate limits rely on this header, so the client must not be able to choose its value.
     headers['x-forwarded-for'] = addressOf(request);
     if (url.split('?')[0] === '/api/auth/token') await sendToken(request, response);
     else await handleByBetterAuth(request, response);
   }
 
   /**
-   * The route of better-auth answers 401 for any error, so a restart of the database would look
-   * like the end of all sessions. This one says 401 only if the session is really gone.
+   * better-auth's own route answers 401 for any error, so a database restart would look as if
+   * every session had ended. This route answers 401 only if the session is really gone.
    */
   async function sendToken(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { response: session, headers } = await auth.api.getSession({
@@ -38,7 +38,7 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
     response.end(JSON.stringify({ token: headers.get('set-auth-jwt') }));
   }
 
-  /** The page names its user, so that it learns whether signing in again can help. */
+  /** Tells an expired session (401) from a deleted account (410), where signing in can't help. */
   async function whyNoSession({ url = '' }: IncomingMessage): Promise<401 | 410> {
     const user = new URLSearchParams(url.split('?')[1]).get('user');
     const { internalAdapter } = await auth.$context;
@@ -49,7 +49,7 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
   return (request: IncomingMessage, response: ServerResponse, next: () => void): void => {
     if (!request.url?.startsWith('/api/auth/')) return next();
     handle(request, response).catch((error: unknown) => {
-      console.error('A request for an account has failed:', error);
+      console.error('An account request failed:', error);
       if (response.headersSent) response.destroy();
       else response.writeHead(503).end();
     });

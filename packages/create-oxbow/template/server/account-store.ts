@@ -1,4 +1,4 @@
-/** Where the accounts are kept. The secret signs the cookies and encrypts the key of the tokens. */
+/** Stores the accounts. The secret signs the cookies and encrypts the key that signs tokens. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

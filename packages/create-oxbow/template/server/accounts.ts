@@ -1,4 +1,4 @@
-/** Accounts by better-auth. Its JWT plugin turns a session into a token for the sync server. */
+/** User accounts, using better-auth. Its JWT plugin issues the tokens for the sync server. */
 import { OxbowError, type Authorize } from '@oxbow/server';
 import { APIError, betterAuth, type BetterAuthOptions } from 'better-auth';
 import { getMigrations } from 'better-auth/db/migration';
@@ -38,7 +38,7 @@ export async function openAccounts(options: AccountsOptions) {
     }
   }
 
-  /** Ends the user's open links for a new password. */
+  /** Invalidates the user's unused password reset links. */
   async function revokeResetLinks(user: string): Promise<void> {
     await adapter.deleteMany({ model: 'verification', where: [{ field: 'value', value: user }] });
   }
@@ -49,8 +49,8 @@ export async function openAccounts(options: AccountsOptions) {
     emailAndPassword: {
       enabled: true,
       requireEmailVerification: options.verifiesEmail,
-      // The form does not reveal that an address has an account. Its owner gets a way in by mail,
-      // which also helps if somebody else has signed up with that address first.
+      // The form doesn't reveal that an address already has an account. Instead, its owner gets a
+      // password reset email, which also helps if somebody else signed up with that address first.
       onExistingUserSignUp: async ({ user }, request): Promise<void> => {
         const body = { email: user.email };
         await auth.api.requestPasswordReset({ body, headers: request?.headers });
@@ -98,7 +98,7 @@ export async function openAccounts(options: AccountsOptions) {
   const auth = betterAuth(config);
   const { adapter, internalAdapter } = await auth.$context;
 
-  /** The sync server calls this for each connection. A token ends together with its session. */
+  /** The sync server calls this for each connection. A token is valid only while its session is. */
   const authorize: Authorize = async (token = '') => {
     const keys = createLocalJWKSet(await auth.api.getJwks());
     const { payload } = await jwtVerify<{ sid: string }>(token, keys, TOKENS);

@@ -1,13 +1,13 @@
-/** Work that needs more rights than a user has, or that follows a commit. */
+/** Background tasks that run after a commit, or that need more rights than a user has. */
 import { eraseUser, maintainWorkspaces, work, type ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import type { BackendContext } from '@oxbow/server';
 import app from '../src/app.ts';
 import { OUTBOX, ROLES } from '../src/base.ts';
 
-/** The handlers of the work in the outbox. One that throws is tried again. */
+/** The handlers for the tasks in the outbox. If a handler throws, its task is retried. */
 const handlers = {
-  // This is the place to send a mail, or to call another service.
+  // This is the place to send an email or to call another service.
   announce({ space, id }: { space: string; id: string }) {
     console.log(`Announcement: the job ${JSON.stringify(id)} in ${space} is taken.`);
   },
@@ -20,20 +20,20 @@ function connect({ url, token }: ServerAccess) {
     storage: memory(),
     sync: [server(url, { token })],
     onReport(problem) {
-      // The backend deletes spaces itself, so that is no news.
+      // The backend deletes spaces itself, so there is no need to warn about that.
       if (problem.code !== 'space-deleted') console.warn(`Backend: ${problem.message}`);
     },
   });
 }
 
-/** Runs beside the server until `context.signal` aborts. */
+/** Runs alongside the server until `context.signal` aborts. */
 export default async function backend(context: BackendContext): Promise<void> {
   const replica = await connect(context);
   try {
     const outbox = await replica.open(OUTBOX);
     await Promise.all([
       work(outbox, handlers, { signal: context.signal }),
-      // This erases deleted workspaces, and keeps each user's list of workspaces right.
+      // This erases deleted workspaces, and keeps each user's list of workspaces up to date.
       maintainWorkspaces(replica, context),
     ]);
   } finally {
@@ -41,7 +41,7 @@ export default async function backend(context: BackendContext): Promise<void> {
   }
 }
 
-/** Called when a user deletes their account. If your app keeps more about users, erase it here. */
+/** Called when a user deletes their account. If your app stores more user data, erase it here. */
 export async function eraseData(access: ServerAccess, user: string): Promise<void> {
   const replica = await connect(access);
   try {

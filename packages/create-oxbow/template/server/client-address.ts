@@ -1,4 +1,4 @@
-/** Finds the address of a client, so that each client has its own limit for signing in. */
+/** Finds a client's IP address, so that each client gets its own rate limit for signing in. */
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 
@@ -23,8 +23,9 @@ export function behindProxies(networks = PRIVATE_NETWORKS): AddressOf {
   const proxies = new BlockList();
   for (const network of networks) {
     const [address = '', bits] = network.trim().split('/');
-    if (!isIP(address))
+    if (!isIP(address)) {
       throw new Error(`PROXIES must list addresses or networks, not '${network}'.`);
+    }
     if (bits === undefined) proxies.addAddress(address, familyOf(address));
     else proxies.addSubnet(address, Number(bits), familyOf(address));
   }

@@ -1,4 +1,4 @@
-/** `npm run dev`: sync, accounts and the backend inside Vite. In production, main.ts runs them. */
+/** Runs sync, accounts and the backend inside Vite for `npm run dev`. Production uses main.ts. */
 import { randomUUID } from 'node:crypto';
 import { oxbow } from '@oxbow/server/vite';
 import type { Plugin, ViteDevServer } from 'vite';
@@ -45,7 +45,7 @@ export async function devServers(): Promise<Plugin[]> {
 
   const accounts: Plugin = {
     name: 'accounts',
-    // Vite serves every file that is not denied. This adds to the list that oxbow() has begun.
+    // Vite serves every file that is not denied. This adds to the files that oxbow() denies.
     config: () => ({ server: { fs: { deny: DATA_FILES }, watch: { ignored: DATA_FILES } } }),
     configureServer(server) {
       vite = server;

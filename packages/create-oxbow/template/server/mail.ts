@@ -1,4 +1,4 @@
-/** The mails about accounts, and the two ways to deliver them. */
+/** The account emails, which are either sent over SMTP or printed to the terminal. */
 import { createTransport } from 'nodemailer';
 
 interface Mail {
@@ -6,10 +6,10 @@ interface Mail {
   text: string;
 }
 
-/** It does not wait, because the time of an answer would reveal which addresses have accounts. */
+/** Doesn't wait for delivery, because response times would reveal which addresses have accounts. */
 export type SendMail = (to: string, mail: Mail) => void;
 
-const IF_NOT_YOU = 'If that was not you, you can ignore this mail.';
+const IF_NOT_YOU = 'If that was not you, you can ignore this email.';
 
 export const MAILS = {
   verifyEmail: (link: URL): Mail => ({
@@ -32,7 +32,7 @@ export function smtpSender(url: string, from: string | undefined): SendMail {
   const transport = createTransport(url);
   return (to, mail) => {
     transport.sendMail({ from, to, ...mail }).catch((error: Error) => {
-      console.error(`The mail “${mail.subject}” was not sent: ${error.message}`);
+      console.error(`The email “${mail.subject}” was not sent: ${error.message}`);
     });
   };
 }

@@ -17,11 +17,11 @@ const { ENGINE, SECRET, SMTP_URL, MAIL_FROM, PROXIES } = process.env;
 const ORIGIN = process.env.ORIGIN ?? `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}`;
 
 async function start(): Promise<void> {
-  // This server has no HTTPS of its own, so such an origin means that a proxy is in front.
+  // This server has no HTTPS of its own, so an https origin means that a proxy is in front.
   const hasProxy = ORIGIN.startsWith('https:') || PROXIES !== undefined;
   const addressOf = hasProxy ? behindProxies(PROXIES?.split(',')) : withoutProxy;
   if (!SMTP_URL) {
-    console.warn('SMTP_URL is not set, so addresses are not verified and mails are printed here.');
+    console.warn('SMTP_URL is not set, so addresses are not verified and emails are printed here.');
   }
 
   const token = randomUUID();

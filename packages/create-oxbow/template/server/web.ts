@@ -1,4 +1,4 @@
-/** The public port in production: sync, the accounts, a health check and the built page. */
+/** The public HTTP server in production. It serves sync, accounts, a health check and the page. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import type { OxbowServer } from '@oxbow/server';
@@ -8,7 +8,7 @@ type Middleware = (request: IncomingMessage, response: ServerResponse, next: () 
 
 /**
  * A proxy reuses idle connections for up to ten minutes. If we closed them sooner, a request would
- * now and then meet a closing connection and fail with 502.
+ * occasionally hit a closing connection and fail with 502.
  */
 const KEEP_ALIVE_MS = 620_000;
 
@@ -32,7 +32,7 @@ export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): S
       response.writeHead(await healthOf(sync)).end();
       return;
     }
-    // The page needs no ranges, and sirv would throw at one that runs backwards.
+    // The page doesn't need range requests, and sirv throws if a range ends before it starts.
     delete request.headers.range;
     accountRoutes(request, response, () => page(request, response));
   }

@@ -1,4 +1,4 @@
-/** A job's description, which several people can type at once, and its attachment. */
+/** A job's description, which several people can edit at the same time, and its attachment. */
 import type { RowOf } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { useFile } from '@oxbow/sdk/react';
@@ -17,8 +17,12 @@ export function Details({ team, job }: JobProps) {
   return (
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>{job.title}</summary>
-      {isOpen && <Description team={team} job={job} />}
-      {isOpen && <Attachment team={team} job={job} />}
+      {isOpen && (
+        <>
+          <Description team={team} job={job} />
+          <Attachment team={team} job={job} />
+        </>
+      )}
     </details>
   );
 }
@@ -43,7 +47,7 @@ function Attachment({ team, job }: JobProps) {
   async function attach(chosen: File | undefined) {
     if (chosen === undefined) return;
     setError(undefined);
-    // The row has only the file's id. The bytes follow when there is a connection.
+    // The row stores only the file's ID. The file is uploaded once there is a connection.
     const file = await files(team).add(chosen);
     team.mutate.attach({ id, attachment: { file, name: chosen.name } });
   }
@@ -55,7 +59,7 @@ function Attachment({ team, job }: JobProps) {
           <a href={url} download={attachment.name}>
             {attachment.name}
           </a>
-          {!url && ' (not here yet)'}
+          {!url && ' (not downloaded yet)'}
         </p>
       )}
       <input

@@ -1,10 +1,10 @@
-/** The screen of a workspace. To make the app your own, change this file and app.ts. */
+/** The main screen of a workspace. To make the app your own, change this file and app.ts. */
 import { useLive } from '@oxbow/sdk/react';
 import { Details } from './Details.tsx';
 import type { ScreenProps } from './screen.ts';
 
 export function List({ team, user, nameOf }: ScreenProps) {
-  // The hook renders again after each change, whether this user has made it or another.
+  // The component renders again whenever the result changes, no matter who changed it.
   const jobs = useLive(team, (tx) => tx.job.index('byRank').all());
 
   function add(form: FormData) {

@@ -1,4 +1,4 @@
-/** Chooses the screen by the address, and by whether somebody is signed in. */
+/** Chooses which screen to show, based on the URL and on whether a user is signed in. */
 import { Account } from './account/Account.tsx';
 import { MailLinkResult, ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
 import { SignIn } from './account/SignIn.tsx';
@@ -37,7 +37,8 @@ function SignedInScreen({ session }: { session: Session }) {
   const invitation = useHash('invitation');
   if (screen === 'account') return <Account session={session} />;
   if (screen === 'sign-in') return <SignIn email={session.user.email} />;
-  if (invitation !== null)
+  if (invitation !== null) {
     return <Invitation key={invitation} session={session} code={invitation} />;
+  }
   return <Workspaces session={session} />;
 }

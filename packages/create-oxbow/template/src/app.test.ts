@@ -32,7 +32,7 @@ test('a job has one owner', async () => {
     spaces: {
       [TEAM]: { add: job.map(({ id }) => ({ id, title: id })), take: job },
     },
-    // Everybody who was told that they got a job must still be its owner.
+    // Anyone who was told that they got a job must still be its owner.
     invariant: (tx, { committed }) =>
       committed.every(({ name, args, user, outcome }) => {
         if (name !== 'take' || outcome.kind === 'rejected') return true;

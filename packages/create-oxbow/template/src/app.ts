@@ -1,6 +1,7 @@
 /**
- * The tables, and the mutations that change them. The page runs a mutation at once, even offline.
- * The server runs it again, and its result is final. So a mutation uses tx.now, not Date.now().
+ * The app's tables, and the mutations that change them. The browser runs a mutation immediately,
+ * even offline. The server then runs it again, and the server's result is final. Because both runs
+ * must agree, use tx.now and tx.id() in a mutation instead of Date.now() and random IDs.
  */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
@@ -37,8 +38,8 @@ export default defineApp({
     ...base.mutations,
 
     add: mutation({
-      // A description also offers the mutation over HTTP, as README.md shows.
-      description: 'Adds a job to the end of the list. The caller chooses a new id for it.',
+      // A mutation with a description can also be called over HTTP, as README.md shows.
+      description: 'Adds a job to the end of the list. The caller chooses a new ID for it.',
       args: z.object({ id, title }),
       check: (tx, { id }) => !tx.job.has(id),
       apply: (tx, job) => {
@@ -57,8 +58,8 @@ export default defineApp({
         return true;
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: tx.user }),
-      // The rest gives work to server/backend.ts, in the same commit. It passes only keys, because
-      // the history of the outbox keeps them even after the workspace is deleted.
+      // These lines queue a task for server/backend.ts in the same commit. The task contains only
+      // IDs, because the outbox keeps its history even after the workspace is deleted.
       spaces: () => [OUTBOX],
       server: {
         after: (tx, { id }, { space }) => enqueue(tx.in(OUTBOX), 'announce', { space, id }),
@@ -82,14 +83,14 @@ export default defineApp({
       },
     }),
 
-    // It names a neighbour and no position, so it still fits after others have moved jobs.
+    // A move names a neighbour rather than a position, so it still works after others move jobs.
     move: mutation({
       args: z.object({ id, before: id }),
       check: (tx, { id }) => tx.job.has(id) || removed(),
       apply: (tx, move) => tx.job.update(move.id, { rank: place(tx.job, 'byRank', [], move) }),
     }),
 
-    // The last two are for Details.tsx.
+    // Details.tsx uses the last two mutations.
     describe: textMutation<typeof tables>()({
       table: 'description',
       allow: (tx, id) => tx.job.has(id) || removed(),

@@ -1,4 +1,4 @@
-/** What app.ts builds on: workspaces with roles, files, and work for the backend. */
+/** The parts that app.ts builds on: workspaces with roles, files, and tasks for the backend. */
 import { coordination } from '@oxbow/sdk/backend';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
 
@@ -15,15 +15,15 @@ export const base = {
   files: { bytesMax: 10_000_000 },
 };
 
-/** A space is data that is shared as a whole. This one has the app's rows of a workspace. */
+/** A space is a set of rows that is synced as a whole. This one holds a workspace's own data. */
 export function teamSpace(workspace: string): string {
   return workspaceSpace(workspace, 'team');
 }
 
-/** Mutations add the backend's work to this space. Users cannot read it. */
+/** Mutations queue tasks for the backend in this space, which users cannot read. */
 export const OUTBOX = 'outbox';
 
-/** The rights in a user's token. The rows of each workspace decide about its spaces. */
+/** The rights in a user's token. Access to a workspace depends on its list of members. */
 export function rightsOf(user: string) {
   return { ...workspaceRights(user), [OUTBOX]: 'w' as const };
 }

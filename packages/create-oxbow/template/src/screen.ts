@@ -1,10 +1,10 @@
 import type { Space, User } from './session.ts';
 
-/** What the screen in List.tsx gets from the app around it. */
+/** The props that the rest of the app passes to the screen in List.tsx. */
 export interface ScreenProps {
-  /** The space with the app's rows of the chosen workspace. */
+  /** The space that holds the data of the selected workspace. */
   team: Space;
   user: User;
-  /** Returns the name of the member with this id. */
+  /** Returns the name of the member with this ID. */
   nameOf: (id: string) => string;
 }

@@ -1,4 +1,7 @@
-/** The signed-in user and their replica. The page remembers the user, so that it starts offline. */
+/**
+ * The signed-in user and their replica, which is this device's copy of the data. The user is
+ * remembered in localStorage so that the app can start offline.
+ */
 import { destroyStorage, indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { callAuth, UnverifiedError } from './account/auth.ts';
@@ -7,9 +10,9 @@ import app from './app.ts';
 import { restart } from './frame/hash.ts';
 
 export interface User {
-  /** It never changes, and is `tx.user` in mutations. */
+  /** The ID never changes. Mutations see it as `tx.user`. */
   id: string;
-  /** Only for display, because two users can choose the same name. */
+  /** Use the name only for display, because two users can choose the same name. */
   name: string;
   email: string;
 }
@@ -17,7 +20,7 @@ export type Session = Awaited<ReturnType<typeof openSession>>;
 export type Space = Session['home'];
 
 const USER_KEY = 'oxbow-app-user';
-/** Has the id of a user whose sign-out is not finished yet. */
+/** Stores the ID of a user whose sign-out has not finished yet. */
 const SIGN_OUT_KEY = 'oxbow-app-signing-out';
 const SIGN_OUT_RETRY_MS = 10_000;
 
@@ -49,12 +52,13 @@ export async function openSession(user: User) {
   return { user, replica, home };
 }
 
-/** The replica calls this for each connection. While it fails, changes wait on the device. */
+/** The replica calls this for each connection. If it fails, changes stay pending. */
 async function fetchToken(user: User): Promise<string> {
   const response = await fetch(`/api/auth/token?user=${user.id}`);
   if (response.status === 401) setSessionEnd('expired');
   if (response.status === 410) setSessionEnd('account-deleted');
-  if (!response.ok) throw new Error(`The server gave no token (status ${response.status}).`);
+  if (!response.ok)
+    throw new Error(`The server did not return a token (status ${response.status}).`);
   setSessionEnd(null);
   const { token } = await response.json();
   return token;
@@ -76,7 +80,7 @@ export async function signIn(form: FormData): Promise<void> {
 
   const previous = rememberedUser();
   if (previous !== null && previous.id !== user.id) {
-    // The address has a new account, so the old one was deleted and its data must go first.
+    // This address belongs to a new account now, so first remove the deleted account's data.
     localStorage.setItem(SIGN_OUT_KEY, previous.id);
     remember(null);
     return;
@@ -86,7 +90,7 @@ export async function signIn(form: FormData): Promise<void> {
 
 /**
  * Deletes the user's data on this device, including unsent changes. It works offline, because
- * `finishSignOut` does later what cannot be done now.
+ * `finishSignOut` ends the session on the server later.
  */
 export async function signOut({ user, replica }: Session): Promise<void> {
   await replica.close();

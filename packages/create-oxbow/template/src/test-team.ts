@@ -1,4 +1,4 @@
-/** For tests: a workspace whose members are ann, bob and cid, with the app's real rights. */
+/** Test helpers: a workspace with the members ann, bob and cid, under the app's real rights. */
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
 import { testServer, type Devices } from '@oxbow/server/testing';
 import { onTestFinished } from 'vitest';
@@ -17,7 +17,7 @@ export async function addMembers(devices: Devices<typeof app>) {
   });
 }
 
-/** Starts a server. `settle()` waits until all devices that are online agree. */
+/** Starts a server and three devices. `settle()` waits until all online devices have synced. */
 export async function startTeam() {
   const server = await testServer({ app, rights: rightsOf });
   onTestFinished(server.close);

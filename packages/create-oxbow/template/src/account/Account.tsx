@@ -15,10 +15,10 @@ export function Account({ session }: { session: Session }) {
 
   return (
     <Card title="Your account" hint={`${name} · ${email}`}>
-      <h2>Delete it</h2>
+      <h2>Delete account</h2>
       <p className="hint">
         This also deletes the workspaces in which you are the only member, and it cannot be undone.
-        What you have added to shared workspaces stays there, without your name.
+        Anything you added to shared workspaces stays there, without your name.
       </p>
       <Form button="Delete my account" isDangerous onSubmit={deleteAccount}>
         <PasswordField />

@@ -1,4 +1,4 @@
-/** The screens behind the links in mails. They wait for a click, as mail scanners open links. */
+/** The screens that email links open. They wait for a click, because mail scanners open links. */
 import { Card, Form } from '../frame/Form.tsx';
 import { navigate, useHash } from '../frame/hash.ts';
 import { Notice } from '../frame/Notice.tsx';
@@ -7,7 +7,7 @@ import { PasswordField } from './fields.tsx';
 
 const INVITATION_KEY = 'oxbow-app-invitation';
 
-/** A link from a mail opens in a new tab, which should lead on to the user's invitation. */
+/** Saves the invitation, so that the new tab that an email link opens can continue with it. */
 export function keepInvitation(code: string | null): void {
   if (code !== null) localStorage.setItem(INVITATION_KEY, code);
 }
@@ -24,7 +24,7 @@ export function VerifyEmail({ token }: { token: string }) {
   }
 
   return (
-    <Card title="Confirm your address" hint="After that you can sign in.">
+    <Card title="Confirm your email address" hint="After that you can sign in.">
       <Form button="Confirm" onSubmit={verify} />
       <a className="link" href="#">
         Go to sign-in
@@ -43,7 +43,7 @@ export function ResetPassword({ token }: { token: string }) {
 
   return (
     <Card title="Choose a new password" hint="You will have to sign in again on all your devices.">
-      <Form button="Change it" onSubmit={reset}>
+      <Form button="Change password" onSubmit={reset}>
         <PasswordField isNew />
       </Form>
       <a className="link" href="#">
@@ -53,14 +53,14 @@ export function ResetPassword({ token }: { token: string }) {
   );
 }
 
-/** Says what a link has done. Somebody else may be signed in, so it appears above any screen. */
+/** Shows the result of an email link above any screen, since another user may be signed in. */
 export function MailLinkResult() {
   const done = useHash('done');
   const invitation = useHash('invitation');
   if (done === null) return null;
   return (
     <Notice onClick={() => navigate({ invitation })}>
-      {done === 'verified' ? 'Your address is confirmed.' : 'Your password is changed.'}
+      {done === 'verified' ? 'Your email address is confirmed.' : 'Your password has been changed.'}
     </Notice>
   );
 }

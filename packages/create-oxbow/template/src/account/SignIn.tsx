@@ -1,4 +1,4 @@
-/** Signing in, creating an account, and asking for a new password. */
+/** The screens for signing in, creating an account and resetting a password. */
 import { useState } from 'react';
 import { Card, Form, NameField } from '../frame/Form.tsx';
 import { useHash } from '../frame/hash.ts';
@@ -9,11 +9,12 @@ import { keepInvitation } from './MailLinks.tsx';
 
 type Step = 'sign-in' | 'sign-up' | 'forgot' | 'check-mail';
 
-/** With `email`, this user signs in again after their session has expired. */
+/** Pass `email` to let a known user sign in again after their session has expired. */
 export function SignIn({ email }: { email?: string }) {
   const invitation = useHash('invitation');
   const comesFromMail = useHash('done') !== null;
-  const [step, setStep] = useState<Step>(invitation && !comesFromMail ? 'sign-up' : 'sign-in');
+  const firstStep = invitation && !comesFromMail ? 'sign-up' : 'sign-in';
+  const [step, setStep] = useState<Step>(firstStep);
 
   async function submit(form: FormData) {
     try {
@@ -58,7 +59,7 @@ export function SignIn({ email }: { email?: string }) {
             <EmailField />
             <PasswordField isNew />
           </Form>
-          {linkTo('sign-in', 'I have an account')}
+          {linkTo('sign-in', 'I already have an account')}
         </Card>
       );
     case 'forgot':
@@ -66,7 +67,7 @@ export function SignIn({ email }: { email?: string }) {
         <Card
           key={step}
           title="Forgot your password?"
-          hint="If this address has an account, we will mail you a link."
+          hint="If this address has an account, we will email you a link."
         >
           <Form button="Send the link" onSubmit={requestReset}>
             <EmailField fixed={email} />
@@ -76,7 +77,10 @@ export function SignIn({ email }: { email?: string }) {
       );
     case 'check-mail':
       return (
-        <Card title="Check your mail" hint="Open the link that we sent you. It works for one hour.">
+        <Card
+          title="Check your email"
+          hint="Open the link that we sent you. It is valid for one hour."
+        >
           {import.meta.env.DEV && (
             <p className="hint">In development, the link is in the terminal.</p>
           )}

@@ -7,7 +7,7 @@ async function loadClient() {
 }
 type Client = Awaited<ReturnType<typeof loadClient>>;
 
-/** The user must first open the link that the server has mailed to them. */
+/** The user must first open the link that the server has emailed to them. */
 export class UnverifiedError extends Error {}
 
 interface Answer<Data> {
@@ -15,13 +15,13 @@ interface Answer<Data> {
   error: { code?: string; message?: string; status: number } | null;
 }
 
-const LINK_IS_OLD = 'This link was used already or has expired. Go to sign-in to get a new one.';
+const LINK_IS_OLD = 'This link was used already or has expired. Go to sign-in for a new one.';
 const MESSAGES: Record<string, string> = {
   INVALID_TOKEN: LINK_IS_OLD,
   TOKEN_EXPIRED: LINK_IS_OLD,
 };
 
-/** Returns the data of a call to the client, or throws an error with a message for the user. */
+/** Calls the client and returns its data, or throws an error with a message for the user. */
 export async function callAuth<Data>(call: (auth: Client) => Promise<Answer<Data>>): Promise<Data> {
   const { data, error } = await loadClient()
     .then(call)
@@ -31,5 +31,5 @@ export async function callAuth<Data>(call: (auth: Client) => Promise<Answer<Data
   if (data !== null) return data;
   if (error?.code === 'EMAIL_NOT_VERIFIED') throw new UnverifiedError();
   const message = MESSAGES[error?.code ?? ''] ?? error?.message;
-  throw new Error(message || 'The server has failed. Try again later.');
+  throw new Error(message || 'Something went wrong on the server. Try again later.');
 }

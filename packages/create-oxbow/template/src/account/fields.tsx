@@ -1,6 +1,6 @@
 import { Field } from '../frame/Form.tsx';
 
-/** With `fixed`, the user cannot change the address. */
+/** Pass `fixed` to show an address that the user cannot change. */
 export function EmailField({ fixed }: { fixed?: string }) {
   return (
     <Field

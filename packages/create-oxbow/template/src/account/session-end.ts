@@ -1,4 +1,4 @@
-/** Whether the session has ended. Only one tab talks to the server, so it tells the others. */
+/** Tracks whether the session has ended. The one tab that talks to the server tells the others. */
 import { useSyncExternalStore } from 'react';
 
 const KEY = 'oxbow-app-session-end';

@@ -1,4 +1,4 @@
-/** The parts of which the small screens are made. */
+/** The building blocks of the small screens: cards, forms and fields. */
 import { useState, type ComponentProps, type ReactNode, type SubmitEvent } from 'react';
 
 interface CardProps {
@@ -64,7 +64,7 @@ export function Field({ label, ...input }: FieldProps) {
   );
 }
 
-/** For the name of a user or a workspace, which must have more than blanks. */
+/** A field for the name of a user or a workspace, which must not be blank. */
 export function NameField(props: FieldProps) {
   return <Field name="name" pattern=".*\S.*" maxLength={100} {...props} />;
 }

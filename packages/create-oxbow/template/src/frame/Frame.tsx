@@ -1,4 +1,4 @@
-/** What surrounds each screen of a signed-in user: the top bar and the notices. */
+/** The layout around every screen of a signed-in user: the top bar and the notices. */
 import { useHealth } from '@oxbow/sdk/react';
 import { useState, type ReactNode } from 'react';
 import { useSessionEnd } from '../account/session-end.ts';
@@ -53,7 +53,7 @@ function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => voi
     <header className="row">
       <span role="status" className={online ? 'online' : ''} title={stalled?.message}>
         <b>{user.name}</b> · {online ? 'Online' : 'Offline'}
-        {unsent > 0 && ` · ${unsent} waiting`}
+        {unsent > 0 && ` · ${unsent} pending`}
       </span>
       <label>
         <input type="checkbox" checked={worksOffline} onChange={toggleOffline} /> Work offline

@@ -23,8 +23,8 @@ export function NewVersion() {
   const [isAvailable] = needRefresh;
   if (!isAvailable) return null;
   return (
-    <Notice button="Load it" onClick={updateServiceWorker}>
-      There is a new version of this app. Your changes are kept.
+    <Notice button="Reload" onClick={updateServiceWorker}>
+      There is a new version of this app. Reloading keeps your changes.
     </Notice>
   );
 }

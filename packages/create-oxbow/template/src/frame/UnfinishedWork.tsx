@@ -7,9 +7,9 @@ import { countOf, Notice } from './Notice.tsx';
 
 type Replica = Session['replica'];
 
-/** For the rejections that have no text of their own from app.ts. */
+/** Messages for the rejections that don't come with their own text from app.ts. */
 const REASONS: Record<string, string> = {
-  forbidden: 'You no longer have the right to do that.',
+  forbidden: 'You no longer have permission to do that.',
   'managers-only': 'Only an admin can do that.',
   'last-manager': 'The workspace needs another admin first.',
   'space-deleted': 'The workspace was deleted.',
@@ -41,20 +41,20 @@ function Conflicts({ replica, name }: { replica: Replica; name: string }) {
 }
 
 function explain(outcome: FinalOutcome): string {
-  if (outcome.kind === 'unknown') return 'Nobody knows whether one of your changes has arrived.';
-  if (outcome.kind !== 'rejected') return 'Your change was combined with that of somebody else.';
+  if (outcome.kind === 'unknown') return 'The result of one of your changes is unknown.';
+  if (outcome.kind !== 'rejected') return 'Your change was merged with somebody else’s.';
   const { code, detail } = outcome;
   const reason = typeof detail === 'string' ? detail : REASONS[code];
   return `Your change was undone. ${reason ?? `Reason: ${code}.`}`;
 }
 
-/** These changes would wait for ever, unless the user gets their right back. */
+/** These changes stay pending forever unless the user regains access. */
 function LostWork({ replica, lost }: { replica: Replica; lost: UnfinishedSpace[] }) {
   const count = lost.reduce((sum, { pending, files }) => sum + pending + files, 0);
   const changes = countOf(count, 'change');
 
   function discard() {
-    if (!confirm(`Discard ${changes} for good?`)) return;
+    if (!confirm(`Permanently discard ${changes}?`)) return;
     const discarded = lost.map(({ space }) => replica.discard(space));
     Promise.all(discarded).catch((error: Error) => alert(error.message));
   }

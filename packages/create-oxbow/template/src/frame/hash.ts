@@ -1,4 +1,4 @@
-/** The page keeps its place in the address, as in `#workspace=…`, which no server gets to see. */
+/** Routing by the URL's hash, as in `#workspace=…`, which the browser never sends to a server. */
 import { useSyncExternalStore } from 'react';
 
 function subscribe(listener: () => void) {
@@ -11,7 +11,7 @@ export function useHash(name: string): string | null {
   return useSyncExternalStore(subscribe, read);
 }
 
-/** Replaces the address, so that used links leave the browser's history. Nulls are left out. */
+/** Replaces the URL, so that used links don't stay in the history. Null values are omitted. */
 export function navigate(values: Record<string, string | null>): void {
   const hash = new URLSearchParams();
   for (const [name, value] of Object.entries(values)) {
@@ -20,7 +20,7 @@ export function navigate(values: Record<string, string | null>): void {
   location.replace(`#${hash}`);
 }
 
-/** Loads the page anew. It leaves the screens for accounts, but keeps a workspace or invitation. */
+/** Reloads the page. It leaves the account screens, but keeps the workspace or invitation. */
 export function restart(): void {
   const hash = new URLSearchParams(location.hash.slice(1));
   hash.delete('screen');

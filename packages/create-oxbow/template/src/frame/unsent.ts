@@ -15,7 +15,7 @@ export function confirmLoss(health: ReplicaHealth, question: string): boolean {
   const unsent = unsentOf(health);
   const losses = [];
   if (unsent > 0) losses.push(countOf(unsent, 'unsent change'));
-  // A conflict may have the only copy of what the user wrote.
+  // A conflict may hold the only copy of what the user wrote.
   if (conflicts > 0) losses.push(countOf(conflicts, 'unread conflict'));
   return losses.length === 0 || confirm(`You will lose ${losses.join(' and ')}. ${question}`);
 }

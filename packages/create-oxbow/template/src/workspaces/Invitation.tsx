@@ -1,4 +1,4 @@
-/** The screen behind an invitation link. */
+/** The screen that an invitation link opens. */
 import { useHealth } from '@oxbow/sdk/react';
 import { acceptInvitation } from '@oxbow/sdk/workspaces';
 import { Card, Form } from '../frame/Form.tsx';
@@ -11,13 +11,13 @@ export function Invitation({ session, code }: { session: Session; code: string }
 
   async function join() {
     const { id, receipt } = acceptInvitation(home, { code, memberName: user.name });
-    // Only the server can read the invitation, so this is one of the few changes to wait for.
+    // Only the server can read the invitation, so here we have to wait for its answer.
     const outcome = await receipt.until('committed');
     if (outcome.kind === 'applied') {
       navigate({ workspace: id });
       return;
     }
-    // The form explains the rejection, so it needs no notice as well.
+    // The form explains the rejection, so don't also show it as a notice.
     for (const conflict of home.conflicts) {
       if (conflict.name === 'acceptInvitation') conflict.dismiss();
     }
@@ -27,7 +27,7 @@ export function Invitation({ session, code }: { session: Session; code: string }
   return (
     <Card title="You are invited" hint={`Join the workspace as ${user.name}.`}>
       {!online && (
-        <p className="hint">You are offline, so joining will take until you are online.</p>
+        <p className="hint">You are offline. Joining will finish once you are back online.</p>
       )}
       <Form button="Join" onSubmit={join} />
       <a className="link" href="#">

@@ -73,7 +73,7 @@ function Invitations({ people }: { people: Space }) {
         {invitations.map(({ id, role, endsAt }) => (
           <li key={id}>
             <span className="hint">
-              A link for one {role}, until {new Date(endsAt).toLocaleDateString()}
+              Invitation for one {role}, valid until {new Date(endsAt).toLocaleDateString()}
             </span>
             <button onClick={() => people.mutate.revokeInvitation({ id })}>Revoke</button>
           </li>

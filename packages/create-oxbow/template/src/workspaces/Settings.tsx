@@ -1,4 +1,4 @@
-/** Renaming, leaving and deleting a workspace. */
+/** The settings for renaming, leaving and deleting a workspace. */
 import type { SpaceHealth } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { renameWorkspace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
@@ -13,17 +13,17 @@ interface SettingsProps {
   team: Space;
 }
 
-function isWaiting({ pending, files }: Pick<SpaceHealth, 'pending' | 'files'>): boolean {
+function hasUnsentWork({ pending, files }: Pick<SpaceHealth, 'pending' | 'files'>): boolean {
   return pending > 0 || (files?.unsynced ?? 0) > 0;
 }
 
 export function Settings({ session, workspace, people, team }: SettingsProps) {
   const { home, user } = session;
   const { isAdmin, isOnlyAdmin } = useStanding(people, user);
-  // Leaving and deleting end the user's right, after which waiting changes cannot arrive.
-  const isTeamWaiting = useHealth(team, isWaiting);
-  const arePeopleWaiting = useHealth(people, isWaiting);
-  const mustWait = isTeamWaiting || arePeopleWaiting;
+  // Leaving or deleting ends the user's access, so pending changes must be sent first.
+  const isTeamUnsent = useHealth(team, hasUnsentWork);
+  const arePeopleUnsent = useHealth(people, hasUnsentWork);
+  const mustWait = isTeamUnsent || arePeopleUnsent;
 
   function rename(form: FormData) {
     renameWorkspace(people, String(form.get('name')));
@@ -59,7 +59,7 @@ export function Settings({ session, workspace, people, team }: SettingsProps) {
           </button>
         )}
       </p>
-      {mustWait && <p className="hint">You can leave or delete once your changes are sent.</p>}
+      {mustWait && <p className="hint">You can leave or delete once your changes have synced.</p>}
       {isOnlyAdmin && <p className="hint">To leave, first make another member an admin.</p>}
     </section>
   );

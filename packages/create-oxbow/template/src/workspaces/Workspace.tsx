@@ -20,7 +20,7 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
     return members.find((member) => member.user === id)?.name ?? 'A former member';
   }
 
-  // The home can be behind the members, for example while the backend is not running.
+  // The user's list of workspaces can be out of date, for example while the backend is down.
   if (members.length === 0 && stalled?.code === 'access-ended') {
     return (
       <Notice
@@ -31,7 +31,7 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
       </Notice>
     );
   }
-  // A workspace always has a member, so this one has not arrived yet.
+  // A workspace always has a member, so an empty list means that it has not loaded yet.
   if (members.length === 0) {
     return (
       <p className="hint">

@@ -1,4 +1,4 @@
-/** Chooses and founds workspaces. The user's home space lists them. */
+/** Lets the user select or create a workspace. Their workspaces are listed in their home space. */
 import { useLive } from '@oxbow/sdk/react';
 import { foundWorkspace } from '@oxbow/sdk/workspaces';
 import { Suspense } from 'react';
@@ -46,7 +46,7 @@ export function Workspaces({ session }: { session: Session }) {
 }
 
 function NewWorkspace({ session: { home, user } }: { session: Session }) {
-  function found(form: FormData) {
+  function create(form: FormData) {
     const { id } = foundWorkspace(home, { name: String(form.get('name')), memberName: user.name });
     navigate({ workspace: id });
   }
@@ -54,16 +54,16 @@ function NewWorkspace({ session: { home, user } }: { session: Session }) {
   return (
     <Card
       title="A new workspace"
-      hint="Only the people you invite can see it. To join another one, open its link."
+      hint="Only people you invite can see it. To join an existing one, open its invitation link."
     >
-      <Form button="Create" onSubmit={found}>
-        <NameField label="Its name" />
+      <Form button="Create" onSubmit={create}>
+        <NameField label="Workspace name" />
       </Form>
     </Card>
   );
 }
 
-/** Tells the user why a workspace has left their list. */
+/** Tells the user why a workspace has disappeared from their list. */
 function FormerWorkspaces({ home }: { home: Space }) {
   const former = useLive(home, (tx) => tx.formerWorkspace.all());
   return former.map(({ id, notice }) => {
