@@ -65,7 +65,7 @@ async function misfitIn(app: AppDefinition, { rows }: StoredSpace): Promise<Misf
     if (issue === undefined) continue;
     const next = app.version + 1;
     const cure = step > from ? mend
-      : `Raise the app's \`version\` to ${next}, and give the table \`migrate: { ${next}: (row) => ({ ...row, … }) }\``;
+      : `Raise the app's \`version\` to ${next}, and give the table \`migrate: { ${next}: (row: object) => ({ ...row, … }) }\``;
     return { code: 'rows-outdated', problem: `in a row of '${table}', ${issue}`, cure };
   }
   return undefined;
