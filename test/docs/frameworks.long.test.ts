@@ -53,7 +53,7 @@ let here: Awaited<ReturnType<typeof opened>>;
 beforeAll(() => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
   folder = mkdtempSync(join(root, '.tmp/frameworks-'));
-  const docs = ['docs/frameworks.md', 'docs/app.md', 'docs/rights.md', 'docs/several-spaces.md', 'docs/replica.md', 'docs/quick-start.md']
+  const docs = ['docs/frameworks.md', 'docs/app.md', 'docs/rights.md', 'docs/several-spaces.md', 'docs/replica.md', 'docs/installing.md']
     .map((page) => readFileSync(join(root, page), 'utf8')).join('\n');
   for (const [, code = ''] of docs.matchAll(/```tsx?\n([\s\S]*?)```/g)) {
     const name = /^\/\/ (\w+\.tsx?)/.exec(code)?.[1];

@@ -13,7 +13,7 @@ const RULES = `- An app is one module, which the page and the server both load: 
 
 export function llmsPage(): string {
   const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
-  const [, ...intro] = readme.slice(0, readme.indexOf('<picture>')).trim().split('\n\n');
+  const [, ...intro] = readme.slice(0, readme.indexOf('\n## ')).trim().split('\n\n');
   const [summary, ...more] = intro.map((paragraph) => paragraph.replaceAll('\n', ' '));
   const contents = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8');
   const lines = contents.split('\n').flatMap((line) => {

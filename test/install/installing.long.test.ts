@@ -37,7 +37,8 @@ console.log(named.length > 0, named.filter((doc) => !existsSync(folder + '/' + d
 
 const bench = new Workbench();
 const clone = join(bench.folder, 'clone');
-const guide = readFileSync(join(root, 'docs/installing.md'), 'utf8').replaceAll('/path/to/clone', clone);
+const guide = readFileSync(join(root, 'docs/installing.md'), 'utf8')
+  .replaceAll('/path/to/clone', clone).replaceAll('\\\n', '');
 const FILES = {
   'package.json': '{ "name": "notes", "type": "module" }', 'app.js': APP, 'main.js': MAIN,
   'pnpm-workspace.yaml': /```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '',

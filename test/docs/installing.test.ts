@@ -1,4 +1,4 @@
-/** Follows the quick start's first app as it is printed there, in a folder outside the clone. */
+/** Follows "Set up an app from scratch" in docs/installing.md, in a folder outside the clone. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,23 +10,23 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findNode24 } from '../../scripts/node-24.mjs';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(join(root, 'docs/quick-start.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/installing.md'), 'utf8');
 const run = promisify(execFile);
 
-/** Returns the examples in the quick start that are the file `name`. */
+/** Returns the examples on the page that are the file `name`. */
 const versionsOf = (name: string): string[] => [...page.matchAll(/```ts\n([\s\S]*?)```/g)]
   .map(([, code = '']) => code).filter((code) => code.startsWith(`// ${name}\n`));
 
-/** The arguments that the quick start gives to a program. */
+/** The arguments that the page gives to a program. */
 function argsOf(program: string): string[] {
   const [, args] = new RegExp(`^node_modules/.bin/${program} (.*?) *(#.*)?$`, 'm').exec(page) ?? [];
-  if (args === undefined) throw new Error(`The quick start does not run ${program}.`);
+  if (args === undefined) throw new Error(`The page does not run ${program}.`);
   return args.split(' ');
 }
 
 /** Makes the folder, with links to the built packages, and starts the server with the first app. */
 async function firstApp(node: string) {
-  const cwd = mkdtempSync(join(tmpdir(), 'oxbow-quick-start-'));
+  const cwd = mkdtempSync(join(tmpdir(), 'oxbow-from-scratch-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   const save = (name: string, code = ''): void => writeFileSync(join(cwd, name), code);
   mkdirSync(join(cwd, 'node_modules/@oxbow'), { recursive: true });
@@ -63,7 +63,7 @@ async function firstApp(node: string) {
 
 const BOOKED = "booked: [ 'blue' ]\n{ kind: 'applied' }\n";
 
-test('the first app in the quick start books a room, and a saved rule moves the next booking without a restart', async () => {
+test('the app from scratch books a room, and a saved rule moves the next booking without a restart', async () => {
   const { cwd, save, main, outputOf } = await firstApp(process.execPath);
   expect(await outputOf(main())).toBe(BOOKED);
 
@@ -83,19 +83,19 @@ test('the first app in the quick start books a room, and a saved rule moves the 
   expect(String(warning)).toContain('oxbow: token-invalid: ');
 });
 
-test('the README and the first page of the site show the rule of the quick start', () => {
+test('the README and the first page of the site show the rule of the app from scratch', () => {
   const [, withRule = ''] = versionsOf('app.ts');
   expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(withRule);
   const [, shown = ''] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs/index.md'), 'utf8')) ?? [];
   const bare = (code: string): string => code.replace(/\/\/.*|\s/g, '');
   expect(shown).toContain('check:');
-  for (const field of shown.split(/^ {2}(?=\S)/m).slice(1)) expect(bare(withRule)).toContain(bare(field).replace(/\}\),$/, ''));
+  for (const field of shown.split(/^ {2}(?=\S)/m).slice(1)) expect(bare(withRule)).toContain(bare(field).replace(/\}\);$/, ''));
 });
 
 const node24 = findNode24();
 
 // `npm test` says if this test is left out, and fails then in CI.
-test.runIf(node24 !== undefined)('under Node 24, the commands of the quick start serve its first app, and book a room', async () => {
+test.runIf(node24 !== undefined)('under Node 24, the printed commands serve the app from scratch and book a room', async () => {
   const { main, outputOf } = await firstApp(node24 ?? '');
   expect(await outputOf(main())).toBe(BOOKED);
 });
