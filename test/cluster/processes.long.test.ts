@@ -117,16 +117,20 @@ it('clients that wait for a process get their answers from another one when it i
   served.start('--processes', '2');
   await served.until('both are ready', async () => (await served.metric('oxbow_ready')).get('a-2') === 1);
   const stopped = served.pidOf('a-2');
-  process.kill(stopped, 'SIGSTOP');
-  // The server gives each new connection to the process that has the fewest.
   const url = new URL('/livez', served.url.replace('ws:', 'http:'));
-  const answers = Array.from({ length: 8 }, () => new Promise<number | undefined>((resolve) => {
-    get(url, { agent: false }, (answer) => resolve(answer.resume().statusCode)).on('error', () => resolve(undefined));
-  }));
-  const all = Promise.all(answers);
-  expect(await Promise.race([all, sleep(1_000)]), 'some wait for the stopped process').toBeUndefined();
+  let answers: Promise<number | undefined>[] = [];
+  // The main process learns a little later that the other is ready, and gives it no client till then.
+  await served.until('some clients wait for the stopped process', async () => {
+    process.kill(stopped, 'SIGSTOP');
+    answers = Array.from({ length: 8 }, () => new Promise((resolve) => {
+      get(url, { agent: false }, (answer) => resolve(answer.resume().statusCode)).on('error', () => resolve(undefined));
+    }));
+    const areAnswered = await Promise.race([Promise.all(answers).then(() => true), sleep(1_000, false)]);
+    if (areAnswered) process.kill(stopped, 'SIGCONT');
+    return !areAnswered;
+  });
   process.kill(stopped, 'SIGKILL');
-  expect(await all).toEqual(answers.map(() => 200));
+  expect(await Promise.all(answers)).toEqual(answers.map(() => 200));
 });
 
 it('a process that cannot start tells why, while the others serve', async () => {

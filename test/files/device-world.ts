@@ -41,11 +41,14 @@ interface DeviceOptions {
 /** `what`: the method and the piece, such as `POST 3`. */
 type Meddler = (what: string, pass: () => Promise<Response>) => Promise<Response>;
 
-/** Tests run at the same time, so each server has its own entry. */
+/**
+ * Tests run at the same time, so each server has its own entry. Other test files share this process,
+ * and their requests must pass unchanged.
+ */
 const meddlers = new Map<string, Meddler>();
 const realFetch = globalThis.fetch;
 globalThis.fetch = (input, init) => {
-  const { port, pathname } = new URL(String(input));
+  const { port, pathname } = new URL(input instanceof Request ? input.url : input);
   const pass = (): Promise<Response> => realFetch(input, init);
   return meddlers.get(port)?.(`${init?.method} ${pathname.split('/').at(-1)}`, pass) ?? pass();
 };

@@ -7,7 +7,8 @@ import { rowKey } from './store-keys.js';
 import { bytesOfRecord, sealRecord } from './store-records.js';
 
 test('the checksum of short records is that of zlib', () => {
-  const bytes = fc.uint8Array({ maxLength: 600, size: 'max' });
+  // An empty buffer may have no address, for which zlib ignores `before`. An empty view has one.
+  const bytes = fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' });
   fc.assert(fc.property(bytes, fc.nat(9), fc.nat(0x7fff_ffff), (all, from, half) => {
     const [view, before] = [all.subarray(1), 2 * half + 1];
     const to = Math.max(from, view.length - 1);
