@@ -13,3 +13,4 @@ export {
   applyTypes, asType, holderOf, looksLikeDate, withTypes, type Path,
 } from './data/typed-json.js';
 export { decodeStoredRows } from './wire/stored-rows.js';
+export { fieldsIn, isCount, parseJson } from './data/unchecked.js';

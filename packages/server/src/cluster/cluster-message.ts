@@ -4,6 +4,7 @@
  * capture. The same links also carry Paxos messages, which have their own format. The first byte
  * tells the two apart.
  */
+import { fieldsIn, isCount, parseJson } from '@oxbow/sdk/internal';
 import { isSpaceId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration, Member } from '../paxos/data/configuration.js';
@@ -176,7 +177,7 @@ export const encodeClusterMessage = (message: ClusterMessage): string => JSON.st
 /** Undefined: the text is not a valid message. */
 export function decodeClusterMessage(text: string): ClusterMessage | undefined {
   if (text.length > TEXT_CHARS_MAX) return undefined;
-  const fields = fieldsOf(parse(text));
+  const fields = fieldsIn(parseJson(text));
   switch (fields['kind']) {
     case 'announce': return announcementOf(fields);
     case 'form': return formOf(fields);
@@ -196,7 +197,7 @@ export function decodeClusterMessage(text: string): ClusterMessage | undefined {
  * `member.json` on a node's disk.
  */
 export function configurationOf(value: unknown): Configuration | undefined {
-  const { number, fromSlot, voters, learners } = fieldsOf(value);
+  const { number, fromSlot, voters, learners } = fieldsIn(value);
   const [voting, learning] = [membersOf(voters), membersOf(learners)];
   if (!isCount(number) || !isCount(fromSlot)) return undefined;
   if (voting === undefined || learning === undefined) return undefined;
@@ -249,7 +250,7 @@ function positionOf(fields: Fields): ClusterMessage | undefined {
 function stuckIn(value: unknown): Position['stuck'] {
   if (!Array.isArray(value)) return undefined;
   const stuck = value.slice(0, STUCK_TOLD_MAX).flatMap((given) => {
-    const { space, home, group } = fieldsOf(given);
+    const { space, home, group } = fieldsIn(given);
     return isSpaceId(space) && isSpaceId(home) && isCount(group) ? [{ space, home, group }] : [];
   });
   return stuck.length > 0 ? stuck : undefined;
@@ -258,7 +259,7 @@ function stuckIn(value: unknown): Position['stuck'] {
 function detoursIn(value: unknown): Position['detours'] {
   if (!Array.isArray(value)) return undefined;
   return value.flatMap((given) => {
-    const { to, via } = fieldsOf(given);
+    const { to, via } = fieldsIn(given);
     return isNodeName(to) && isNodeName(via) ? [{ to, via }] : [];
   });
 }
@@ -307,7 +308,7 @@ function timeOf(fields: Fields): ClusterMessage | undefined {
 }
 
 function timekeepersOf(value: unknown): TimekeeperList | undefined {
-  const { number, ids } = fieldsOf(value);
+  const { number, ids } = fieldsIn(value);
   if (!isCount(number) || !Array.isArray(ids) || !ids.every(isMemberId)) return undefined;
   return ids.length > 0 && ids.length <= 32 ? { number, ids } : undefined;
 }
@@ -315,7 +316,7 @@ function timekeepersOf(value: unknown): TimekeeperList | undefined {
 function membersOf(value: unknown): readonly Member[] | undefined {
   if (!Array.isArray(value) || value.length > MEMBERS_MAX) return undefined;
   const members = value.flatMap((given) => {
-    const { id, name, peerAddress, clientUrl } = fieldsOf(given);
+    const { id, name, peerAddress, clientUrl } = fieldsIn(given);
     const isSound = isMemberId(id) && isNodeName(name) && isText(peerAddress) && isText(clientUrl);
     return isSound ? [{ id, name, peerAddress, clientUrl }] : [];
   });
@@ -328,21 +329,5 @@ function isStanding(value: unknown): value is Standing {
 
 const isText = (value: unknown): value is string =>
   typeof value === 'string' && value.length > 0 && value.length <= 512 && !/[^\x20-\x7e]/.test(value);
-const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-
 const isMeasure = (value: unknown): value is number =>
   typeof value === 'number' && Number.isFinite(value) && value >= 0;
-
-function fieldsOf(value: unknown): Fields {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The text is not JSON, so it is not a message.
-    return undefined;
-  }
-}

@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fileModeIn, renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { fieldsIn, parseJson } from '@oxbow/sdk/internal';
 import { dataError } from './data-error.js';
 
 export interface NoteFile {
@@ -19,22 +20,14 @@ export interface NoteFile {
 export function noteFile(folder: string, name: string): NoteFile {
   const path = join(folder, name);
   return {
-    read: () => guarded(path, () => (fs.existsSync(path) ? fieldsOf(fs.readFileSync(path, 'utf8')) : undefined)),
+    read: () => guarded(path, () =>
+      (fs.existsSync(path) ? fieldsIn(parseJson(fs.readFileSync(path, 'utf8'))) : undefined)),
     write: (fields) => guarded(path, () => replace(folder, path, `${JSON.stringify(fields, undefined, 2)}\n`)),
     remove: () => guarded(path, () => {
       fs.rmSync(path, { force: true });
       syncFolder(folder);
     }),
   };
-}
-
-function fieldsOf(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? { ...value } : {};
-  } catch {
-    return {};
-  }
 }
 
 /**

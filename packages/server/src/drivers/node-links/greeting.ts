@@ -12,6 +12,7 @@
  * is to check that the certificate was issued for the node's name.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import { fieldsIn, parseJson } from '@oxbow/sdk/internal';
 import { allChannels, type NodeChannel } from '../../cluster/node-links.js';
 import { isNodeName } from '../../cluster/node-name.js';
 import { frameKind } from './frame.js';
@@ -95,7 +96,7 @@ export class Greeting {
 
   /** Handles a frame that arrives before the other node has proven who it is. */
   frame(kind: number, payload: Buffer): void {
-    const fields = parse(payload);
+    const fields = fieldsIn(parseJson(payload.toString('utf8')));
     if (kind === frameKind.verdict && typeof fields['code'] === 'string') {
       const message = typeof fields['message'] === 'string' ? fields['message'] : '';
       this.#out.failed({ code: told(fields['code']), message: printable(message) });
@@ -249,17 +250,6 @@ function helloOf({ oxbow, from, to, run, channel, nonce }: Fields): Hello | Prob
   const isSound = isNodeName(from) && isNodeName(to) && isHex(run) && isHex(nonce);
   if (known === undefined || !isSound) return malformed;
   return { name: from, to, run, channel: known };
-}
-
-/** Reads the fields of a JSON object. Any other bytes give an object without fields. */
-function parse(payload: Buffer): Fields {
-  try {
-    const value: unknown = JSON.parse(payload.toString('utf8'));
-    return typeof value === 'object' && value !== null ? { ...value } : {};
-  } catch {
-    // Invalid JSON has no fields, and is refused for that reason.
-    return {};
-  }
 }
 
 /**

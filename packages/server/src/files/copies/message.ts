@@ -10,6 +10,7 @@
  * | `check` | the same, with only those of the named pieces whose hashes are right |
  * | `status` | `status` |
  */
+import { fieldsIn, isCount, parseJson } from '@oxbow/sdk/internal';
 import { isFileId, isSpaceId, type Piece } from '@oxbow/sdk/protocol';
 import { isPlace } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
@@ -67,7 +68,7 @@ export function decodeFrame(
   if (end > frame.length) return undefined;
   let text = '';
   for (const byte of frame.subarray(LENGTH_BYTES, end)) text += String.fromCharCode(byte);
-  const head = headOf(fieldsOf(parse(text)));
+  const head = headOf(fieldsIn(parseJson(text)));
   return head && { head, bytes: frame.subarray(end) };
 }
 
@@ -76,15 +77,15 @@ type Fields = Readonly<Record<string, unknown>>;
 function headOf(fields: Fields): Head | undefined {
   const { number } = fields;
   if (!isCount(number)) return undefined;
-  if ('answer' in fields) return { number, answer: answerOf(fieldsOf(fields['answer'])) };
-  const question = questionOf(fieldsOf(fields['question']));
+  if ('answer' in fields) return { number, answer: answerOf(fieldsIn(fields['answer'])) };
+  const question = questionOf(fieldsIn(fields['question']));
   return question && { number, question };
 }
 
 /** Space, place and piece become a path, so they are checked although the sender is trusted. */
 function questionOf({ kind, file: named, piece, hash, ...more }: Fields): Question | undefined {
   if (kind === 'status') return { kind };
-  const { space, place, id } = fieldsOf(named);
+  const { space, place, id } = fieldsIn(named);
   if (!isSpaceId(space) || typeof place !== 'string' || !isPlace(place) || !isFileId(id)) {
     return undefined;
   }
@@ -97,12 +98,12 @@ function questionOf({ kind, file: named, piece, hash, ...more }: Fields): Questi
 }
 
 function answerOf({ failure, pieces, isMember, status }: Fields): Answer {
-  const { isFull, message } = fieldsOf(failure);
+  const { isFull, message } = fieldsIn(failure);
   return {
     failure: typeof message === 'string' ? { isFull: isFull === true, message } : undefined,
     pieces: piecesOf(pieces),
     isMember: isMember === true,
-    status: statusOf(fieldsOf(status)),
+    status: statusOf(fieldsIn(status)),
   };
 }
 
@@ -114,22 +115,7 @@ function statusOf({ missing, lost, leaving, ...flags }: Fields): CopiesStatus | 
   };
 }
 
-const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-
 const isPiece = (value: unknown): value is Piece => value === 'list' || isCount(value);
 
 const piecesOf = (value: unknown): readonly Piece[] | undefined =>
   (Array.isArray(value) ? value.filter(isPiece) : undefined);
-
-const fieldsOf = (value: unknown): Fields =>
-  (typeof value === 'object' && value !== null ? { ...value } : {});
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}

@@ -8,7 +8,7 @@
  *     {"replica":"r1","seq":7,"user":"ann",…}    and its ledger
  *     {"end":"…"}                                the SHA-256 of all lines before, see `canonical`
  */
-import { applyTypes } from '@oxbow/sdk/internal';
+import { applyTypes, isCount } from '@oxbow/sdk/internal';
 import {
   decodeEffects, encodeEffects, errorMessage, isReplicaId, isSpaceId, limits, OxbowError, valueForm,
 } from '@oxbow/sdk/protocol';
@@ -136,9 +136,6 @@ function ledgerLineIn({ replica, seq, user, lamport, madeAt }: Fields): LedgerLi
     isCount(madeAt) && madeAt <= limits.atMax;
   return isMark ? { replica, seq, user, lamport, madeAt } : undefined;
 }
-
-export const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 
 export const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
