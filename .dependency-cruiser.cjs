@@ -42,7 +42,7 @@ module.exports = {
     ...serverRooms('cluster', ['.', 'placement', 'status']),
     ...serverRooms('clients', ['.', 'router']),
     ...serverRooms('group', ['peers', '.']),
-    ...serverRooms('drivers', ['process', 'app-guard', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
+    ...serverRooms('drivers', ['process', 'watchdog', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('store', ['records', 'lmdb']),
     ...serverRooms('engine', ['.', 'embedded', 'postgres']),
     ...serverRooms('engine/postgres', ['.', 'laws', 'sql', '(backup|views)', 'operating']),

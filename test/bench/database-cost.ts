@@ -72,8 +72,8 @@ async function writerOf(database: SqlDatabase): Promise<(size: number) => Promis
     const batch: Batch = {
       commits: made, former: [], rows: made.map(({ space }) => rowOf(space, 'key', text(230))),
     };
-    const guard = { term: 'term', batch: batches++, loans: [], timeline, highestUs: commits };
-    const { kind } = await ask<Written>((done) => database.write(guard, batch, done));
+    const fencing = { term: 'term', batch: batches++, loans: [], timeline, highestUs: commits };
+    const { kind } = await ask<Written>((done) => database.write(fencing, batch, done));
     if (kind !== 'written') throw new Error('A batch was fenced.');
   };
 }

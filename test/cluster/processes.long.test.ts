@@ -119,7 +119,7 @@ it('clients that wait for a process get their answers from another one when it i
   const stopped = served.pidOf('a-2');
   const url = new URL('/livez', served.url.replace('ws:', 'http:'));
   let answers: Promise<number | undefined>[] = [];
-  // The main process learns a little later that the other is ready, and gives it no client till then.
+  // The main process hears a little later that this one is ready, and only then gives it clients.
   await served.until('some clients wait for the stopped process', async () => {
     process.kill(stopped, 'SIGSTOP');
     answers = Array.from({ length: 8 }, () => new Promise((resolve) => {

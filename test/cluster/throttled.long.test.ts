@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { MS_PER_TICK, STAT_FIELDS } from '../../packages/server/src/drivers/app-guard/thread-time.js';
+import { MS_PER_TICK, STAT_FIELDS } from '../../packages/server/src/drivers/watchdog/thread-time.js';
 import { bundledApp } from './bundled-app.js';
 import { Nodes } from './nodes.js';
 import { appOf } from './slow-app.js';

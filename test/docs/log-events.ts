@@ -61,7 +61,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'update-failed': 'An update was rejected because of a mistake in the app. `unlogged` counts those since the last line that got none.',
   'app-code-slow': "A call of the app's code has [kept the server from answering](server.md#slow-code) for a second or more. `ms` is the elapsed time, and `processorMs` the processor time.",
   'app-code-stopped': "The server has [stopped code of the app](server.md#code-that-does-not-end), for this `user`, `space` and `name`. If it cannot, it writes `app-code-ends-process` to standard error, and ends.",
-  'watchdog-failed': "The guard of the app's code lacks a thread or its file. `message` says what follows.",
+  'watchdog-failed': "The watchdog of the app's code lacks a thread or its file. `message` says what follows.",
   'spaces-unlocked': 'The rows of these `spaces` are free again in the database.',
   'files-share-used': 'This `user` has uploaded [as much as one user may](files-server.md#limits). Further files wait on the devices.',
   'row-not-migrated': 'A `migrate` step has failed for a row, which stays as it was. Correct the step.',

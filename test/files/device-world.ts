@@ -42,8 +42,8 @@ interface DeviceOptions {
 type Meddler = (what: string, pass: () => Promise<Response>) => Promise<Response>;
 
 /**
- * Tests run at the same time, so each server has its own entry. Other test files share this process,
- * and their requests must pass unchanged.
+ * Tests run at the same time, so each server has its own entry. Other test files share this
+ * process, and their requests must pass unchanged.
  */
 const meddlers = new Map<string, Meddler>();
 const realFetch = globalThis.fetch;

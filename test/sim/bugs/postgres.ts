@@ -53,10 +53,10 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
       what: 'a node reads its fence to learn whether a failed batch is committed',
       breaks: 'no fault of its database stops a node',
       file: `${engine}/batches.ts`,
-      find: 'database.write(guard, batch, done)',
-      put: `database.write(guard, batch, (answer) => answer.kind !== 'passing' ? done(answer)
+      find: 'database.write(fencing, batch, done)',
+      put: `database.write(fencing, batch, (answer) => answer.kind !== 'passing' ? done(answer)
         : calls.persist((read) => database.settle(term, read), (count) =>
-          count !== guard.batch ? this.#settle(flight, guard)
+          count !== fencing.batch ? this.#settle(flight, fencing)
             : (this.#forget(flight), this.#isWriting = false, this.#maybeBegin())))`,
     },
     {
@@ -77,7 +77,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     breaks: 'no acknowledged commit is lost',
     file: `${engine}/batches.ts`,
     find: 'return this.#write(flight, EMPTY_BATCH, []);',
-    put: 'return this.#tellWhenPassed(flight, guard.highestUs);',
+    put: 'return this.#tellWhenPassed(flight, fencing.highestUs);',
   }], { servers: 1 }),
   ...inOnly({
     statements: { runMs: 100, travelMs: 50 }, database: { crashEveryMs: 1_500, failoverEveryMs: 2_000 },
@@ -88,7 +88,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     breaks: 'a database that loses nothing keeps its history',
     file: `${engine}/batches.ts`,
     find: 'if (count < this.#sureCount)',
-    put: 'if (count < guard.batch)',
+    put: 'if (count < fencing.batch)',
   }], { servers: 1 }),
   ...inOnly({
     statements: { slow: 0.03, slowMs: 4_000 }, database: { suspectEveryMs: 1_000 }, programs: { readEveryMs: 2_000 },
@@ -98,9 +98,9 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
       what: 'an empty batch succeeds without its fence',
       breaks: 'everything settles once the faults are over',
       file: `${engine}/batches.ts`,
-      find: "if (written.kind === 'fenced') return this.#settle(flight, guard);",
+      find: "if (written.kind === 'fenced') return this.#settle(flight, fencing);",
       put: `if (written.kind === 'fenced') {
-        return batch.commits.length === 0 ? this.#tellWhenPassed(flight, 0) : this.#settle(flight, guard);
+        return batch.commits.length === 0 ? this.#tellWhenPassed(flight, 0) : this.#settle(flight, fencing);
       }`,
     },
     {

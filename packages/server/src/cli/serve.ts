@@ -3,7 +3,7 @@
  * ends the process at once.
  */
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
-import { watchdog } from '../drivers/app-guard/watchdog.js';
+import { watchdog } from '../drivers/watchdog/watchdog.js';
 import { createLogger, logWritten, type Logger } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';

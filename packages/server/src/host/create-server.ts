@@ -12,7 +12,7 @@ import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
-import { openAppGuard } from '../drivers/app-guard/app-guard.js';
+import { watchAppCalls } from '../drivers/watchdog/watched-calls.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
@@ -414,7 +414,7 @@ export class NodeServer implements OxbowServer {
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
     const keep = this.#keep;
     const place = { data, name: `${app.name} ${prepared.node}`, closing: this.#abort.signal };
-    const asApp = this.#asApp ??= await openAppGuard(place, logger);
+    const asApp = this.#asApp ??= await watchAppCalls(place, logger);
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });

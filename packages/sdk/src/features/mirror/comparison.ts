@@ -1,7 +1,7 @@
 /**
  * Finds the rows that differ although they have no note, and notes them. This makes the first copy,
  * and repairs what went past the triggers. It writes only notes, and a needless note does no harm.
- * So it needs no common snapshot of both sides, and runs beside the `Carrier`.
+ * So it needs no common snapshot of both sides, and runs beside the `Forwarder`.
  *
  * The plan (plan.ts) is stored in the database, so the next holder of the lock goes on from there.
  */
@@ -14,13 +14,13 @@ import { OxbowError, type Row, type SpaceId } from '../../protocol/index.js';
 import { rowsOf as rowsOfBase } from '../backend/feed/change.js';
 import { SpaceReader, type Read, type ReaderHost } from '../backend/feed/space-reader.js';
 import { HeadWatch, type WatchHost } from '../heads/head-watch.js';
-import { isMirrorSpace, type Carrier } from './carrier.js';
+import { isMirrorSpace, type Forwarder } from './forwarder.js';
 import { rowsOf } from './database.js';
 import { placingSql } from './parents.js';
 import { IN_OXBOW, makePlan, POSTPONED } from './plan.js';
-import { basisOf, called, LOOK_MS, Pauses, requestSql, type Run } from './run.js';
+import { fingerprintOf, called, LOOK_MS, Pauses, requestSql, type Run } from './run.js';
 import { KEYS_AT_ONCE, strayNote, type Source } from './source.js';
-import type { Sources } from './sources.js';
+import type { TableStates } from './table-states.js';
 import { noteFailures } from './status.js';
 import { nameIn } from './triggers.js';
 
@@ -30,8 +30,8 @@ const UNREADABLE = 'comparison';
 
 export interface ComparisonParts {
   readonly run: Run;
-  readonly sources: Sources;
-  readonly carrier: Carrier;
+  readonly sources: TableStates;
+  readonly forwarder: Forwarder;
   readonly replica: Pick<Replica<AppDefinition>, 'spaces'>;
   readonly host: () => ReaderHost & WatchHost;
   readonly signal: AbortSignal;
@@ -106,29 +106,29 @@ export class Comparison {
         and not exists (select from ${schema}.uncompared)`);
   }
 
-  /** Makes a new plan if the basis has changed, or the last comparison is old. */
+  /** Makes a new plan if the fingerprint has changed, or the last comparison is old. */
   async #look(): Promise<void> {
-    const { run, sources, carrier } = this.#parts;
+    const { run, sources, forwarder } = this.#parts;
     const { app, options, database, home } = run;
     const { spaces, read, obeysPolicies, compareEveryMs = COMPARE_EVERY_MS } = options;
     const tables = [...sources.tables.values()].flatMap((one) => [one, ...one.parents ?? []]);
-    const basis = await basisOf(
+    const fingerprint = await fingerprintOf(
       database, 'read', tables.map(({ table }) => table),
       [this.#watch.history, app.version, spaces, read, obeysPolicies]);
-    await sources.refresh(basis);
+    await sources.refresh(fingerprint);
     const [state] = await rowsOf<{ isSame: boolean; isDone: boolean; isOld: boolean }>(database, `
       select basis is not distinct from $1 as "isSame", (compared >= planned) is true as "isDone",
         (now() - compared > $2 * interval '1 ms') is true as "isOld"
-      from ${database.schema}.state where direction = 'read'`, [basis, compareEveryMs]);
+      from ${database.schema}.state where direction = 'read'`, [fingerprint, compareEveryMs]);
     const { isSame = false, isDone = false, isOld = false } = state ?? {};
     this.#isDone = isSame && isDone && !isOld;
     if (!isSame || (isDone && isOld)) {
       this.#isRoutine = isSame;
-      await carrier.flush();
+      await forwarder.flush();
       await database.query(`
         delete from ${database.schema}.failure where direction = 'read' and tab = '' and key = $1 and space <> ''`,
       [UNREADABLE]);
-      await makePlan(run, sources, basis, await this.#spacesInOxbow());
+      await makePlan(run, sources, fingerprint, await this.#spacesInOxbow());
     }
     this.#lookedAt = home.clock.now();
   }

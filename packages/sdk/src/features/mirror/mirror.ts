@@ -1,6 +1,6 @@
 /**
  * `mirror` runs both directions. Each table has one owner, so the directions never meet, and each
- * has a lock of its own. From the database: carrier.ts and comparison.ts. To it: copy.ts.
+ * has a lock of its own. From the database: forwarder.ts and comparison.ts. To it: copy.ts.
  */
 import { mustBeOptions } from '../../api/arguments.js';
 import { INSIDES } from '../../api/insides.js';
@@ -15,7 +15,7 @@ import { observedFeed } from '../backend/feed/feed.js';
 import { LEASE_MS } from '../backend/locks/candidate.js';
 import { lead, type Lock } from '../backend/locks/lead.js';
 import { LOCK_LOST } from '../backend/rows/tickets.js';
-import { Carrier } from './carrier.js';
+import { Forwarder } from './forwarder.js';
 import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
 import { Copy } from './copy.js';
 import { Database, type Pool } from './database.js';
@@ -24,8 +24,8 @@ import { mustBeInstalled } from './install.js';
 import { HOME } from './mirrored.js';
 import type { KeysIn } from './moves.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
-import { basisOf, LOOK_MS, repeat, sleep, type Run } from './run.js';
-import { Sources } from './sources.js';
+import { fingerprintOf, LOOK_MS, repeat, sleep, type Run } from './run.js';
+import { TableStates } from './table-states.js';
 import { Trouble } from './status.js';
 
 const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
@@ -148,11 +148,12 @@ async function fromDatabase<A extends AppDefinition>(
   const { read, label } = run.options;
   const { page } = replica[INSIDES];
   const work = async (lock: Lock): Promise<void> => {
-    const sources = new Sources(run);
-    const carrier = new Carrier(run, lock, sources);
+    const sources = new TableStates(run);
+    const forwarder = new Forwarder(run, lock, sources);
     const comparison = new Comparison(
-      { run, sources, carrier, replica, signal: lock.signal, host: () => page.present });
-    await Promise.all(Object.entries({ carrier, comparison }).map(([name, part]) =>
+      { run, sources, forwarder, replica, signal: lock.signal, host: () => page.present });
+    // These names are stored in the table `failure`, where a later process clears them.
+    await Promise.all(Object.entries({ carrier: forwarder, comparison }).map(([name, part]) =>
       repeat(run, lock.signal, () => part.step(), new Trouble(run.database, 'read', name))));
     comparison.stop();
   };
@@ -167,8 +168,8 @@ async function fromDatabase<A extends AppDefinition>(
 }
 
 /**
- * Runs a feed for each basis. A new basis begins a round, which writes all rows that differ. A
- * mirror without `write` needs the feed, too, to learn what operators do to its spaces.
+ * Runs a feed for each fingerprint. A new fingerprint begins a round, which writes all rows that
+ * differ. A mirror without `write` needs the feed, too, to learn what operators do to its spaces.
  */
 async function toDatabase<A extends AppDefinition>(
   run: Run, replica: Replica<A>, signal: AbortSignal,
@@ -179,25 +180,26 @@ async function toDatabase<A extends AppDefinition>(
   const keysIn: KeysIn = (space, table, keys) => replica.read([space], (tx) => keys.filter((key) =>
     // reason: a `tx` has a getter for each table of the app.
     (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true));
-  /** Returns the basis as soon as it is not `known`, or undefined if `until` aborts first. */
-  const otherBasis = async (known: string | undefined, until: AbortSignal) => {
+  /** Returns the fingerprint as soon as it is not `known`, or undefined if `until` aborts first. */
+  const otherFingerprint = async (known: string | undefined, until: AbortSignal) => {
     const changed = new AbortController();
-    let basis = known;
+    let fingerprint = known;
     await repeat(run, AbortSignal.any([until, changed.signal]), async () => {
-      basis = tables.length === 0 ? 'no tables'
-        : await basisOf(database, 'write', tables.map(([, { table }]) => table), described);
-      if (basis !== known) changed.abort();
+      fingerprint = tables.length === 0 ? 'no tables'
+        : await fingerprintOf(database, 'write', tables.map(([, { table }]) => table), described);
+      if (fingerprint !== known) changed.abort();
       return LOOK_MS;
     });
-    return until.aborted ? undefined : basis;
+    return until.aborted ? undefined : fingerprint;
   };
-  for (let basis = await otherBasis(undefined, signal); basis !== undefined;) {
+  for (let fingerprint = await otherFingerprint(undefined, signal); fingerprint !== undefined;) {
     const [copy, watch, end] = [new Copy(run, keysIn), new FeedWatch(run), new AbortController()];
     const next: Promise<string | undefined> =
-      otherBasis(basis, AbortSignal.any([signal, end.signal])).finally(() => end.abort());
+      otherFingerprint(fingerprint, AbortSignal.any([signal, end.signal]))
+        .finally(() => end.abort());
     const watching = repeat(run, end.signal, () => watch.step());
     await observedFeed(replica, {
-      name: home.id.slice(FEEDS.length), spaces, revision: basis, atOnce: SPACES_AT_ONCE,
+      name: home.id.slice(FEEDS.length), spaces, revision: fingerprint, atOnce: SPACES_AT_ONCE,
       leaseMs: database.leaseMs, signal: end.signal, ...(label !== undefined && { label }),
       onRestore: async (names, call) => {
         await watch.beforeRound();
@@ -209,6 +211,6 @@ async function toDatabase<A extends AppDefinition>(
         end.abort();
         return watching;
       });
-    basis = await next;
+    fingerprint = await next;
   }
 }

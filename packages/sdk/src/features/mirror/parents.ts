@@ -45,7 +45,7 @@ export async function placeNotes(
     select space, $2, "noted key", $3::timestamptz from unnest($1::text[]) "noted key", lateral (
       select space from ${schema}.placed where tab = $2 and key = "noted key" union ${presentSpace}
     ) found where space is not null`, [part, name, at]);
-  // A row whose `space` fails is noted in the empty space, where the carrier reports it.
+  // A row whose `space` fails is noted in the empty space, where the forwarder reports it.
   await bisect(
     db, keys, (part) => note(part, `select ${spaceSql(table)} from ${table.table} where ${source.isNoted}`),
     (key) => note([key], "select ''"));
@@ -70,7 +70,7 @@ function descendsSql({ table: { parents = [] }, keyTypes }: Source, level: numbe
     `(${listOf(foreignKey)}) in (${at === level - 1 ? noted : `select ${listOf(key)} from ${table} where ${inner}`})`, '');
 }
 
-/** The order keeps the carrier and the comparison from deadlocking each other. */
+/** The order keeps the forwarder and the comparison from deadlocking each other. */
 export const placingSql = (schema: string, rows: string): string =>
   `insert into ${schema}.placed (tab, key, space) ${rows} order by 1, 2, 3 on conflict do nothing`;
 

@@ -8,7 +8,7 @@ import { attempt, dollarQuoted, literal, NO_TIMEOUT, quoted, type Queries } from
 import { columnsOf } from './options.js';
 import type { Run } from './run.js';
 import type { Source } from './source.js';
-import type { Sources } from './sources.js';
+import type { TableStates } from './table-states.js';
 import { keySqlOf, listOf, spaceSql } from './triggers.js';
 
 /** A row of `uncompared` with this table says that Oxbow has the space. */
@@ -20,10 +20,10 @@ export const IN_OXBOW = '';
 export const POSTPONED = 'postponed'.padEnd(200, '.');
 
 export async function makePlan(
-  { database, home }: Run, sources: Sources, basis: string, inOxbow: readonly string[],
+  { database, home }: Run, sources: TableStates, fingerprint: string, inOxbow: readonly string[],
 ): Promise<void> {
   const { schema } = database;
-  // If this process ends or another one interferes, the basis stays wrong, and the plan is
+  // If this process ends or another one interferes, the fingerprint stays wrong, and the plan is
   // repeated.
   const unfinished = `planning ${home.entropy.id()}`;
   const [working, postponed] = [[...sources.working], sources.waiting];
@@ -43,7 +43,7 @@ export async function makePlan(
       on conflict do nothing`, [inOxbow, IN_OXBOW, POSTPONED, postponed]);
     await db.query(
       `update ${schema}.state set basis = $1, planned = now() where direction = 'read' and basis = $2`,
-      [basis, unfinished]);
+      [fingerprint, unfinished]);
   });
 }
 
@@ -60,7 +60,7 @@ async function scan(
     db, () => db.query(store(`(select ${spaceSql(table)}, ${keySqlOf(table)} from ${table.table})`)));
   if (failure === undefined) return true;
   // `space` fails for some row, so go row by row. Such a row gets the empty space, where the
-  // carrier reports it.
+  // forwarder reports it.
   const values = columnsOf(table.key).map((column) => `"this row".${quoted(column)}`);
   await db.query(`do ${dollarQuoted(`
     #variable_conflict use_column

@@ -16,7 +16,7 @@ export interface Run {
   readonly home: BackendSpace;
 }
 
-/** How often the mirror asks for its basis. */
+/** How often the mirror asks for its fingerprint. */
 export const LOOK_MS = 1_000;
 const PAUSE_MS = { min: 250, max: 30_000 };
 
@@ -96,13 +96,13 @@ export class Pauses {
 }
 
 /**
- * The *basis* of a direction is a hash that changes whenever rows may have changed past the
+ * The *fingerprint* of a direction is a hash that changes whenever rows may have changed past the
  * triggers or the feed. It covers the start of PostgreSQL, which follows each physical restore and
  * precedes each failover. It covers the files of the tables and their partitions, which `truncate`
  * and a logical restore replace. And it covers their columns, the names within the types of these,
- * and their triggers. No table is locked.
+ * and their triggers. No table is locked. It is stored in the column `basis` of the table `state`.
  */
-export async function basisOf(
+export async function fingerprintOf(
   database: Database, direction: 'read' | 'write', tables: readonly string[], more: unknown,
 ): Promise<string> {
   const { schema } = database;
@@ -134,6 +134,6 @@ export async function basisOf(
   return found.basis;
 }
 
-/** SQL that makes one direction compare both sides, by changing its basis. */
+/** SQL that makes one direction compare both sides, by changing its fingerprint. */
 export const requestSql = ({ schema }: Database, direction: 'read' | 'write'): string =>
   `update ${schema}.state set requests = requests + 1 where direction = '${direction}'`;

@@ -158,7 +158,7 @@ export class Source {
    * throws `Altered`.
    *
    * It also tells whether the partitions have changed, because one may come and go between two
-   * looks at the basis, and leave its rows in Oxbow.
+   * looks at the fingerprint, and leave its rows in Oxbow.
    */
   async verify(db: Queries): Promise<{ readonly hasOtherPartitions: boolean }> {
     const [described, layout] = [this.#description.layout, await layoutOf(db, this.table)];

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order } from '../../cluster/order.js';
-import { watchdog } from '../../drivers/app-guard/watchdog.js';
+import { watchdog } from '../../drivers/watchdog/watchdog.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import { createLogger, logWritten, type Logger } from '../../drivers/process/log.js';
 import { createNode, type NodeServer } from '../../host/create-server.js';

@@ -17,7 +17,7 @@ import type { GroupLog } from '../engine.js';
 import { batchOf, EMPTY_BATCH, erasureBatch, type SpaceLog } from './batch.js';
 import { pauseMs, type Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
-import type { Batch, Database, Guard, Member, Written } from './database.js';
+import type { Batch, Database, Fencing, Member, Written } from './database.js';
 import type { LockedSpaces } from './locked-spaces.js';
 import type { Tidying } from './tidying.js';
 
@@ -153,17 +153,19 @@ export class Batches implements GroupLog {
 
   #write(flight: Flight, batch: Batch, loans: readonly string[]): void {
     const { database, calls, time, monotonicMs, timeline, member: { term } } = this.#parts;
-    const guard: Guard = { term, loans, timeline, batch: this.#count, highestUs: time.highestUs };
+    const fencing: Fencing = {
+      term, loans, timeline, batch: this.#count, highestUs: time.highestUs,
+    };
     const attempt = (failures: number): void => {
       const sentMs = monotonicMs();
       flight.attempts += 1;
-      calls.once<Written>((done) => database.write(guard, batch, done), (written) => {
-        if (written.kind === 'fenced') return this.#settle(flight, guard);
+      calls.once<Written>((done) => database.write(fencing, batch, done), (written) => {
+        if (written.kind === 'fenced') return this.#settle(flight, fencing);
         if (written.kind === 'locked') return this.#closeLocked(flight, written.spaces);
         this.#count += 1;
         this.#sureCount = this.#count;
         time.read(written.clockUs, sentMs);
-        this.#tellWhenPassed(flight, guard.highestUs);
+        this.#tellWhenPassed(flight, fencing.highestUs);
       }, ({ code }) => {
         const hasNoRoom = code === 'database-full' && batch.commits.length > 0;
         if (hasNoRoom) return flight.isUnwritten ? this.#putBack(flight) : this.#giveUp(flight);
@@ -230,19 +232,19 @@ export class Batches implements GroupLog {
 
   // After a batch was fenced.
 
-  #settle(flight: Flight, guard: Guard): void {
+  #settle(flight: Flight, fencing: Fencing): void {
     const { database, calls, ended } = this.#parts;
-    calls.persist<number | undefined>((done) => database.settle(guard.term, done), (count) => {
+    calls.persist<number | undefined>((done) => database.settle(fencing.term, done), (count) => {
       if (count === undefined) return ended('taken-over');
       if (count < this.#sureCount) return ended('commits-lost');
-      if (count > guard.batch) {
+      if (count > fencing.batch) {
         // An earlier attempt is committed, but perhaps not on the synchronous standbys. They have
         // it when they have the next batch.
         this.#count = count;
         return this.#write(flight, EMPTY_BATCH, []);
       }
       // With loans, the timeline may be new, too. The next batch shows that.
-      if (guard.loans.length === 0) return ended('new-timeline');
+      if (fencing.loans.length === 0) return ended('new-timeline');
       this.#parts.loanLost();
       this.#forget(flight);
       this.#isWriting = false;

@@ -112,7 +112,7 @@ export interface FormerRecord extends Omit<RowRecord, 'value'> {
 }
 
 /** What a batch is written under. */
-export interface Guard {
+export interface Fencing {
   readonly term: TermId;
   /** How many batches the term has written before this one. */
   readonly batch: number;
@@ -151,7 +151,7 @@ export interface ErasureRecord {
 export type Written =
   /** `clockUs`: what the clock of the database showed while the statement ran. */
   | { readonly kind: 'written'; readonly clockUs: number }
-  /** A condition of the `Guard` does not hold, and this call has written nothing. */
+  /** A condition of the `Fencing` does not hold, and this call has written nothing. */
   | { readonly kind: 'fenced' }
   /** Another program has locked rows of these spaces, and this call has written nothing. */
   | { readonly kind: 'locked'; readonly spaces: readonly SpaceId[] };
@@ -188,7 +188,7 @@ export interface Database {
   // Batches.
 
   /** Calls have their own connection, so they never wait for reads. Never cancel one. */
-  write(guard: Guard, batch: Batch, done: Done<Written>): void;
+  write(fencing: Fencing, batch: Batch, done: Done<Written>): void;
   /** Which spaces would a batch with these rows still find locked? */
   locked(rows: readonly RowRecord[], done: Done<readonly SpaceId[]>): void;
   /** The number of the term's fence. Undefined: the fence is gone. */

@@ -3,6 +3,7 @@
  * The command first lets the leader `check` all lines. It then gives `begin`, the lines again in
  * `take`, and `end`. Each order may be repeated, and the answer says where to go on.
  */
+import { isCount } from '@oxbow/sdk/internal';
 import { FILE_TABLE, FORM_TABLE, formEffect, formIn, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
 import { PARTNER_TABLE, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
@@ -12,7 +13,7 @@ import { wasStopped } from '../../space/running/app-code.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { importEffect, importMarkOf } from '../../space/import-mark.js';
 import {
-  badLine, isCount, isFields, mustBeStorable, readExportLine,
+  badLine, isFields, mustBeStorable, readExportLine,
 } from '../../space/import/export-lines.js';
 import { effectOfPlain, type PlainRules } from '../../space/import/plain-rows.js';
 import { LIFTER } from '../../space/running/lift.js';

@@ -54,7 +54,7 @@ export interface AppCodeParts {
 }
 
 export const plainly: AsApp = (_call, _limitMs, run) => ({ kind: 'done', result: run() });
-const UNGUARDED: AppCodeParts = { limitMs: Infinity, elapsedMs: () => 0, stopped: () => undefined };
+const UNWATCHED: AppCodeParts = { limitMs: Infinity, elapsedMs: () => 0, stopped: () => undefined };
 const INDEXING = { kind: 'indexing' } as const;
 const UNFINISHED = new Error('An index is still being built. This run does not count.');
 /** Clients ask for a right or a space again and again. Such a call is not repeated for so long. */
@@ -69,7 +69,7 @@ export class AppCode {
   #unitsLeft = 0;
   #unfinished: Unfinished | undefined;
 
-  constructor(parts: AppCodeParts = UNGUARDED) {
+  constructor(parts: AppCodeParts = UNWATCHED) {
     this.#parts = parts;
   }
 

@@ -69,7 +69,7 @@ export interface LiftParts {
   readonly write: (effects: readonly Effect[]) => void;
 }
 
-/** `paused`: the time was up. `stopped`: the guard had to stop a migration. */
+/** `paused`: the time was up. `stopped`: the watchdog had to stop a migration. */
 export type LiftEnd = 'done' | 'paused' | 'stopped';
 
 /** Converts rows, beginning after those that are converted already. */
@@ -122,7 +122,7 @@ function migrateTo(parts: LiftParts, form: Form, to: number): LiftEnd {
   return 'done';
 }
 
-/** Guarding each row on its own would cost more than most migrations. */
+/** Watching each row on its own would cost more than most migrations. */
 const BATCH_ROWS = 64;
 
 type KeyedRow = readonly [key: KeyText, row: Row];

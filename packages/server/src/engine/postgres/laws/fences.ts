@@ -79,7 +79,7 @@ export const fenceLaws: Readonly<Record<string, Law>> = {
   'the clock of the database shows whole microseconds, and does not run backwards': async (t) => {
     const term = await t.join();
     const write = (batch: number): Promise<Written> =>
-      ask((done) => t.a.write(t.guard(term, { batch }), EMPTY, done));
+      ask((done) => t.a.write(t.fencing(term, { batch }), EMPTY, done));
     const [first, second] = [await write(0), await write(1)];
     ok(first.kind === 'written' && second.kind === 'written');
     ok(Number.isSafeInteger(first.clockUs) && first.clockUs <= second.clockUs);

@@ -35,18 +35,18 @@ test('the database of the simulation keeps all laws', async () => {
 
 test.each<[string, Fault, string]>([
   ['ignores the timeline', (database) => ({
-    write: (guard, ...rest) => database.write({ ...guard, timeline: undefined }, ...rest),
+    write: (fencing, ...rest) => database.write({ ...fencing, timeline: undefined }, ...rest),
   }), 'a batch writes nothing if'],
   ['ignores the fences of loans', (database) => ({
-    write: (guard, batch, done) => database.write({ ...guard, loans: [] }, batch, done),
+    write: (fencing, batch, done) => database.write({ ...fencing, loans: [] }, batch, done),
   }), 'a lender that takes a loan back reads'],
   ['closes a fence whatever its number is', (database) => ({
     closeOwn: (term, _batch, done) => database.settle(term, (answer) =>
       database.closeOwn(term, answer.kind === 'done' ? answer.value ?? 0 : 0, done)),
   }), 'of a batch and a take-over'],
   ['leaves the users in an erased space', (database) => ({
-    write: (guard, { erasure, ...batch }, done) =>
-      database.write(guard, { ...batch, erasure: erasure && { ...erasure, what: 'history' } }, done),
+    write: (fencing, { erasure, ...batch }, done) =>
+      database.write(fencing, { ...batch, erasure: erasure && { ...erasure, what: 'history' } }, done),
   }), 'erasing a space'],
 ])('a law fails for a database that %s', async (_what, fault, start) => {
   const laws = Object.entries(databaseLaws).filter(([law]) => law.startsWith(start));

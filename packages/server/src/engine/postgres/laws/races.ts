@@ -54,10 +54,10 @@ export const raceLaws: Readonly<Record<string, Law>> = {
     async (t, race, round) => {
       const [owner, home, space] = [await t.join(), await t.join(), t.space()];
       await t.take(owner, [round]);
-      const guard = { loans: [await t.lend(owner)], highestUs: t.us(1) };
+      const fencing = { loans: [await t.lend(owner)], highestUs: t.us(1) };
       await ask((done) => t.b.closeOwn(owner, 0, done));
       const [written, seen] = await race(
-        () => t.write(home, slowBatch(space, t.us(1)), guard),
+        () => t.write(home, slowBatch(space, t.us(1)), fencing),
         async () => {
           await t.dismiss(owner, 0);
           const [tenure] = await t.take(home, [round]);

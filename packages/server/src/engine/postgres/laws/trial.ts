@@ -2,7 +2,7 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import type {
-  Answer, Batch, CommitRecord, Database, Done, Guard, Lineage, Look, Member, Meta, RowPage,
+  Answer, Batch, CommitRecord, Database, Done, Fencing, Lineage, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId, Written,
 } from '../database.js';
 
@@ -57,8 +57,8 @@ export class Trial {
     const trial = new Trial(nodes, number);
     await trial.endTerms();
     const term = await trial.join();
-    const guard = trial.guard(term);
-    const written = await ask<Written>((done) => trial.a.write(guard, EMPTY, done));
+    const fencing = trial.fencing(term);
+    const written = await ask<Written>((done) => trial.a.write(fencing, EMPTY, done));
     ok(written.kind === 'written', 'a new term can write');
     trial.#baseUs = written.clockUs + number * DAY_US;
     await ask((done) => trial.a.closeOwn(term, 1, done));
@@ -101,18 +101,19 @@ export class Trial {
     return term;
   }
 
-  guard(term: TermId, more: Partial<Guard> = {}): Guard {
+  fencing(term: TermId, more: Partial<Fencing> = {}): Fencing {
     const batch = this.#batches.get(term) ?? 0;
     return { term, batch, loans: [], timeline: undefined, highestUs: 0, ...more };
   }
 
   /** Writes the next batch of the term. */
   async write(
-    term: TermId, batch: Partial<Batch> = {}, more: Partial<Guard> = {}, node = this.a,
+    term: TermId, batch: Partial<Batch> = {}, more: Partial<Fencing> = {}, node = this.a,
   ): Promise<Written['kind']> {
-    const guard = this.guard(term, more);
-    const { kind } = await ask<Written>((done) => node.write(guard, { ...EMPTY, ...batch }, done));
-    if (kind === 'written') this.#batches.set(term, guard.batch + 1);
+    const fencing = this.fencing(term, more);
+    const { kind } = await ask<Written>((done) =>
+      node.write(fencing, { ...EMPTY, ...batch }, done));
+    if (kind === 'written') this.#batches.set(term, fencing.batch + 1);
     return kind;
   }
 

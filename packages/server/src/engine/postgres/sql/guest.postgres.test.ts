@@ -40,8 +40,8 @@ test('a batch names the space whose row is locked, and the one whose trigger wai
     create trigger fill after insert on ${s}.row for each row when (new.space = 'hooked') execute function ${s}_fill()`);
   const lock = await holding(`select from ${s}.row for update; lock table ${s}_outbox`);
   const rows = spaces.map((space) => rowOf(space, 'k', '["k",{"a":1}]'));
-  const guard = { term: 'term', batch: 1, loans: [], timeline: undefined, highestUs: 1 };
-  expect(await ask<Written>((done) => node.write(guard, { ...EMPTY, rows }, done)))
+  const fencing = { term: 'term', batch: 1, loans: [], timeline: undefined, highestUs: 1 };
+  expect(await ask<Written>((done) => node.write(fencing, { ...EMPTY, rows }, done)))
     .toEqual({ kind: 'locked', spaces: [SPACE, 'hooked'] });
   await lock.end();
   expect(await ask<readonly string[]>((done) => node.locked(rows, done))).toEqual([]);

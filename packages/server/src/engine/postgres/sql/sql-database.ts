@@ -9,7 +9,7 @@ import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
-  Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Guard, Kept, Lineage, Look, Member,
+  Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Fencing, Kept, Lineage, Look, Member,
   Meta, RowPage, RowRecord, Settings, Tenure, TermId, Written,
 } from '../database.js';
 import { Connection, SILENCE_MS, standby, type ConnectOptions } from './connection.js';
@@ -157,12 +157,12 @@ export class SqlDatabase implements Database {
     this.#answer(done, this.#change(this.#owners, this.#sql.join, values).then(hasRows));
   }
 
-  write(guard: Guard, batch: Batch, done: Done<Written>): void {
+  write(fencing: Fencing, batch: Batch, done: Done<Written>): void {
     const { erasure } = batch;
     this.#answer(done, this.#writer.run(async (connection): Promise<Written> => {
       if (!this.#server.isOfTerm(connection)) return { kind: 'fenced' };
       const text = batch.former.length === 0 ? this.#sql.write : this.#sql.writeWithPast;
-      const values = valuesOf(guard, batch);
+      const values = valuesOf(fencing, batch);
       try {
         const rows = erasure === undefined
           ? await this.#prepared<Clock>(connection, text, values)
@@ -175,7 +175,7 @@ export class SqlDatabase implements Database {
       } catch (error) {
         if (sqlStateOf(error) === DIVISION_BY_ZERO) return { kind: 'fenced' };
         if (sqlStateOf(error) !== LOCK_NOT_AVAILABLE) throw error;
-        const fences = [guard.term, ...guard.loans];
+        const fences = [fencing.term, ...fencing.loans];
         const locked = await lockedSpaces(connection, this.#sql, fences, batch.rows);
         const spaces = locked && erasure ? [erasure.space] : locked ?? [];
         if (spaces.length === 0) throw error;
@@ -399,13 +399,14 @@ const select = <Row extends QueryResultRow>(
   throw sqlStateOf(error) === DIVISION_BY_ZERO ? standby(connection.url) : error;
 });
 
-function valuesOf(guard: Guard, { commits, rows, former }: Batch): unknown[] {
+function valuesOf(fencing: Fencing, { commits, rows, former }: Batch): unknown[] {
   const places = (records: Batch['rows'] | Batch['former']): Buffer[] => [
     textArray(records.map(({ space }) => space)), textArray(records.map(({ table }) => table)),
     byteaArray(records.map(({ key }) => keyBytes(key))),
   ];
   const values = [
-    guard.term, guard.batch, textArray(guard.loans), guard.timeline, Math.ceil(guard.highestUs),
+    fencing.term, fencing.batch, textArray(fencing.loans), fencing.timeline,
+    Math.ceil(fencing.highestUs),
     textArray(commits.map(({ space }) => space)), bigintArray(commits.map(({ csn }) => csn)),
     bigintArray(commits.map(({ timestampUs }) => timestampUs)),
     textArray(commits.map(({ replica }) => replica)), textArray(commits.map(({ line }) => line)),

@@ -197,7 +197,7 @@ export class MemoryDatabase {
       join: (member, epoch, done) =>
         send('join', done, () => tables.join(member, epoch), () => ['meta']),
       locked: (rows, done) => send('locked', done, () => this.#lockedAmong(rows)),
-      write: (guard, batch, done) => {
+      write: (fencing, batch, done) => {
         if (this.isFull && batch.commits.length > 0) {
           const error = new OxbowError('database-full', 'The disk is full.');
           return void this.#options.clock.after(1, () => deliver(() => done({ kind: 'passing', error })));
@@ -207,9 +207,9 @@ export class MemoryDatabase {
           const { timeline } = this.lineage;
           const spaces = this.#lockedAmong(batch.rows);
           if (spaces.length > 0) return { kind: 'locked', spaces };
-          isWritten = (guard.timeline ?? timeline) === timeline && tables.write(guard, batch);
+          isWritten = (fencing.timeline ?? timeline) === timeline && tables.write(fencing, batch);
           return isWritten ? { kind: 'written', clockUs } : { kind: 'fenced' };
-        }, () => [guard.term, ...guard.loans], () => (isWritten ? batch : undefined));
+        }, () => [fencing.term, ...fencing.loans], () => (isWritten ? batch : undefined));
       },
       settle: (term, done) => send('settle', done, () => tables.settle(term)),
       look: (done) => send('look', done, () => tables.look()),

@@ -8,7 +8,7 @@ import { OxbowError, type KeyText, type ReplicaId, type SpaceId } from '@oxbow/s
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
-  Batch, CommitRecord, ErasureRecord, FormerRecord, Guard, Kept, Look, Member, Meta, RowPage,
+  Batch, CommitRecord, ErasureRecord, FormerRecord, Fencing, Kept, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId,
 } from '../database.js';
 import {
@@ -115,11 +115,11 @@ export class MemoryTables {
   }
 
   /** False: a fence is gone or has another number. The caller checks the timeline. */
-  write(guard: Guard, batch: Batch): boolean {
-    if (this.settle(guard.term) !== guard.batch) return false;
-    if (!guard.loans.every((id) => this.#fences.has(id))) return false;
-    for (const id of [guard.term, ...guard.loans]) {
-      this.#changeFence(id, guard.highestUs, id === guard.term ? 1 : 0);
+  write(fencing: Fencing, batch: Batch): boolean {
+    if (this.settle(fencing.term) !== fencing.batch) return false;
+    if (!fencing.loans.every((id) => this.#fences.has(id))) return false;
+    for (const id of [fencing.term, ...fencing.loans]) {
+      this.#changeFence(id, fencing.highestUs, id === fencing.term ? 1 : 0);
     }
     const before = (row: FormerRecord): string | null =>
       this.#space(row.space).rows.get(placeOf(row))?.value ?? null;

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { Batch, Guard, Meta, Written } from '../database.js';
+import type { Batch, Fencing, Meta, Written } from '../database.js';
 import { ask, commitOf, EMPTY, memberOf, rowOf } from '../laws/trial.js';
 import { failureOf } from '../sql/failures.js';
 import { SqlDatabase } from '../sql/sql-database.js';
@@ -31,14 +31,14 @@ export async function joined(url: string, silenceMs?: number): Promise<SqlDataba
 
 /** Writes the batch with this number, once. By default it has one commit and one row. */
 export function write(
-  database: SqlDatabase, number: number, more: Partial<Batch> = {}, guard: Partial<Guard> = {},
+  database: SqlDatabase, number: number, more: Partial<Batch> = {}, fencing: Partial<Fencing> = {},
 ): Promise<Written['kind']> {
   const batch = {
     ...EMPTY, commits: [commitOf(SPACE, number + 1, 1)], rows: [rowOf(SPACE, 'k', '["k",{}]')],
     ...more,
   };
   return new Promise((resolve, reject) => database.write(
-    { term: 'term', batch: number, loans: [], timeline: undefined, highestUs: 1, ...guard }, batch,
+    { term: 'term', batch: number, loans: [], timeline: undefined, highestUs: 1, ...fencing }, batch,
     (answer) => (answer.kind === 'done' ? resolve(answer.value.kind) : reject(answer.error))));
 }
 

@@ -15,18 +15,18 @@ beforeAll(async () => {
   mkdirSync(scratch, { recursive: true });
   folder = mkdtempSync(join(scratch, 'watchdog-'));
   await build({
-    stdin: { contents: "export * from './app-guard.ts'; export * from './watchdog.ts'; export * from '../process/pulse-channel.ts';", resolveDir: import.meta.dirname },
-    outfile: join(folder, 'guard.mjs'), bundle: true, platform: 'node', format: 'esm',
+    stdin: { contents: "export * from './watched-calls.ts'; export * from './watchdog.ts'; export * from '../process/pulse-channel.ts';", resolveDir: import.meta.dirname },
+    outfile: join(folder, 'watchdog.mjs'), bundle: true, platform: 'node', format: 'esm',
   });
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-'))) {
   const child = spawn(process.execPath, ['--input-type=module', '-e', `
-    import { openAppGuard, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'guard.mjs'))};
+    import { watchAppCalls, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
     let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
     ${before}
-    const asApp = await openAppGuard({ data: ${JSON.stringify(data)}, name: 'a' }, logger);
+    const asApp = await watchAppCalls({ data: ${JSON.stringify(data)}, name: 'a' }, logger);
     const run = (code, limitMs = 100) => {
       const ran = asApp({ what: 'mutation', space: 'home', user: 'a\\nb' }, limitMs, code);
       console.log(ran.why ?? ran.result);

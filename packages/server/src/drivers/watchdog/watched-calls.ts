@@ -21,7 +21,7 @@ const UNNOTED = "If the app's code ends the process, the next one will not know 
 const SLOW = "The app's code has kept this server from answering anybody for this long. If `processorMs` is much " +
   'lower than `ms`, the code has blocked, or the server has too small a share of the processor.';
 
-export interface GuardPlace {
+export interface WatchPlace {
   /** Undefined: the node has no folder of its own. */
   readonly data: string | undefined;
   /** Tells apart the servers of one machine, and stays the same after a restart. */
@@ -30,7 +30,7 @@ export interface GuardPlace {
   readonly closing?: AbortSignal;
 }
 
-export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<AsApp> {
+export async function watchAppCalls(place: WatchPlace, logger: Logger): Promise<AsApp> {
   await watchdog.start().catch((error: unknown) => {
     logger.log('warn', 'watchdog-failed', { error, message: UNWATCHED });
   });
@@ -72,7 +72,7 @@ export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<A
 const textOf = ({ what, space, id, name = '', user }: AppCall): string =>
   `${what}\n${space}\n${id ? `${id.replica}/${id.seq}` : ''}\n${name}\n${user ?? ''}`;
 
-function fileOf({ data, name }: GuardPlace): string {
+function fileOf({ data, name }: WatchPlace): string {
   if (data !== undefined) return join(data, 'stopped-calls.txt');
   const uid = process.getuid?.();
   const folder = join(tmpdir(), `oxbow-${uid ?? 'calls'}`);

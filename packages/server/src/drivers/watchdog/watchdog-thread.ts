@@ -74,7 +74,7 @@ const PULSES_FROM_MS = 250;
  */
 const HANG_USED_MS = 3_000;
 const HANG_MS = 30_000;
-/** A turn is logged when it has spent this long outside of guarded calls. */
+/** A turn is logged when it has spent this long outside of watched calls. */
 const STALLED_MS = 5_000;
 
 const ENDS = "The app's code cannot be stopped, so the process ends. Start it again: it will refuse " +
@@ -160,18 +160,18 @@ let turn = { count: 0, ms: 0 };
 
 function watchTurn(count, isInCall, look) {
   if (count !== turn.count || count === 0) {
-    turn = { count, ms: 0, usedMs: 0, unguardedMs: 0, looks: 0 };
+    turn = { count, ms: 0, usedMs: 0, unwatchedMs: 0, looks: 0 };
     return;
   }
   turn.ms += look.ms;
   turn.usedMs += look.usedMs;
-  if (!isInCall) turn.unguardedMs += look.ms;
+  if (!isInCall) turn.unwatchedMs += look.ms;
   const limitMs = cells[CELL.limitMs];
-  // The guard ends a call that blocks. Nothing ends the wait for a broken disk.
+  // The watchdog ends a call that blocks. Nothing ends the wait for a broken disk.
   const isAtWork = isInCall || look.idleMs < ${IDLE_MS};
   const hangs = turn.usedMs > 2 * limitMs + ${HANG_USED_MS} || turn.ms > Math.max(${HANG_MS}, 10 * limitMs);
   if (turn.ms >= ${PULSES_FROM_MS} && isAtWork && !hangs && turn.looks++ % 2 === 0) pulses.postMessage(null);
-  if (turn.unguardedMs < ${STALLED_MS} || turn.isLogged || cells[CELL.isDebugged] === 1) return;
+  if (turn.unwatchedMs < ${STALLED_MS} || turn.isLogged || cells[CELL.isDebugged] === 1) return;
   turn.isLogged = true;
   const last = cells[CELL.chars] === 0 ? {} : { ...lastCall().fields, calledMsAgo: Math.round(performance.now() - call.seenAtMs) };
   logError('event-loop-stalled', { ms: Math.round(turn.ms), ...last, message: ${JSON.stringify(STALLED)} });

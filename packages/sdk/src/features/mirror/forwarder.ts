@@ -9,7 +9,7 @@
  * 4. It deletes exactly the notes that it has read. After a crash, step 3 is repeated with newer
  *    rows, which does no harm.
  *
- * When all spaces have had their turn, the carrier reads no table until some transaction commits.
+ * When all spaces have had their turn, the forwarder reads no table until some transaction commits.
  */
 import { modelLimits } from '../../model/index.js';
 import { isSpaceId, OxbowError } from '../../protocol/index.js';
@@ -28,15 +28,15 @@ import { called, Pauses, requestSql, type Run } from './run.js';
 import {
   charsOf, KEYS_AT_ONCE, STRAY, strayOf, UPDATE_CHARS, type Loaded, type Source,
 } from './source.js';
-import type { Sources } from './sources.js';
+import type { TableStates } from './table-states.js';
 import { noteFailures, type MirrorFailure } from './status.js';
 import { nameIn, TRIGGER_FAILED } from './triggers.js';
 
 const POLL_MS = 50;
-/** The notes of a waiting table are read in vain, so the carrier then looks less often. */
+/** The notes of a waiting table are read in vain, so the forwarder then looks less often. */
 const WAITING_POLL_MS = 250;
 /**
- * After a search that finds nothing, the carrier pauses so many times as long as the search took.
+ * After a search that finds nothing, the forwarder pauses so many times as long as the search took.
  */
 const IDLE = { factor: 30, maxMs: 10_000 };
 const SHARE_MIN = 1 / 1_024;
@@ -66,15 +66,15 @@ type Rejected = Extract<FinalOutcome, { kind: 'rejected' }>;
 export const isMirrorSpace = ({ options }: Run, space: string): boolean =>
   isSpaceId(space) && isInPattern(options.spaces, space) && !space.startsWith(FEEDS);
 
-export class Carrier {
+export class Forwarder {
   readonly #run: Run;
   readonly #lock: Lock;
-  readonly #sources: Sources;
+  readonly #sources: TableStates;
   readonly #pauses: Pauses;
   /** The last space that had its turn. */
   #after: string | undefined;
   /**
-   * The state of the database and of the pauses when the carrier last began with the first space.
+   * The state of the database and of the pauses when the forwarder last began with the first space.
    */
   #beganIn: string | undefined;
   /** The last such state for which all spaces have had their turn. */
@@ -82,13 +82,13 @@ export class Carrier {
   #hasCarried = false;
   /** How long the last searches took that found nothing. */
   #searchesMs = [0, 0, 0, 0];
-  /** The part of a full step that the carrier takes. A statement timeout halves it. */
+  /** The part of a full step that the forwarder takes. A statement timeout halves it. */
   #share = 1;
   /** True: this step has seen a sign of writes that may have no note. */
   #needsComparison = false;
   #step: Promise<unknown> = Promise.resolve();
 
-  constructor(run: Run, lock: Lock, sources: Sources) {
+  constructor(run: Run, lock: Lock, sources: TableStates) {
     this.#run = run;
     this.#lock = lock;
     this.#sources = sources;

@@ -13,13 +13,13 @@ import { Pauses, requestSql, type Run } from './run.js';
 import { Altered, Misfit, Source } from './source.js';
 import { noteFailures, type MirrorFailure } from './status.js';
 
-export class Sources {
+export class TableStates {
   readonly tables: ReadonlyMap<string, ReadTable>;
   readonly working = new Map<string, Source>();
   readonly stopped = new Map<string, MirrorFailure>();
   readonly #run: Run;
   readonly #pauses: Pauses;
-  #basis: string | undefined;
+  #fingerprint: string | undefined;
 
   constructor(run: Run) {
     this.#run = run;
@@ -28,7 +28,7 @@ export class Sources {
   }
 
   get isDescribed(): boolean {
-    return this.#basis !== undefined;
+    return this.#fingerprint !== undefined;
   }
 
   get waiting(): string[] {
@@ -36,12 +36,13 @@ export class Sources {
       .filter((name) => !this.working.has(name) && !this.stopped.has(name));
   }
 
-  /** Describes all tables if the basis is new, and otherwise tries those again that do not work. */
-  async refresh(basis: string): Promise<void> {
+  /** Describes all tables if the fingerprint is new. Otherwise it retries those that failed. */
+  async refresh(fingerprint: string): Promise<void> {
     const { app, database } = this.#run;
     const paused = this.#pauses.names();
     for (const [name, table] of this.tables) {
-      if (basis === this.#basis && (this.working.has(name) || paused.includes(name))) continue;
+      const isUnchanged = fingerprint === this.#fingerprint;
+      if (isUnchanged && (this.working.has(name) || paused.includes(name))) continue;
       const shape = app.shapes.get(name);
       invariant(shape !== undefined, 'the options fit the app');
       await this.guard(name, async () => {
@@ -50,7 +51,7 @@ export class Sources {
         this.stopped.delete(name);
       });
     }
-    this.#basis = basis;
+    this.#fingerprint = fingerprint;
     await database.query(`
       with mended as (
         delete from ${database.schema}.failure

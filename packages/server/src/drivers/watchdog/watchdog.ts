@@ -13,7 +13,7 @@ import type { AppCall, Ran, Stopped } from '../../space/running/app-code.js';
 import { processBytes } from '../process/process-memory.js';
 import { PULSE_CHANNEL } from '../process/pulse-channel.js';
 import { ThreadTime } from './thread-time.js';
-import { withTimer } from './timer-guard.js';
+import { withTimer } from './timer-limit.js';
 import {
   CELL, TURN_MS, WATCHDOG_THREAD, type SlowCall, type ThreadData,
 } from './watchdog-thread.js';
@@ -159,7 +159,7 @@ class Watchdog {
     return { ...ran, isNoted };
   }
 
-  /** Joining and encoding the lines would cost half as much as the rest of the guard. */
+  /** Joining and encoding the lines would cost half as much as the rest of the watchdog. */
   #writeLine(from: number, line: string): number {
     const text = this.#text;
     for (let at = 0; at < line.length; at++) text[from + at] = line.charCodeAt(at);
