@@ -20,6 +20,7 @@ const stages = [[
 ], [
   ['types of the calendar', ['node_modules/typescript/bin/tsc', '-p', 'packages/examples/calendar/tsconfig.source.json']],
   ['types of the inspections', ['node_modules/typescript/bin/tsc', '-p', 'packages/examples/inspections']],
+  ['types of the status page', ['node_modules/typescript/bin/tsc', '-p', 'packages/server/status-page']],
   ['bundle size', ['scripts/size.mjs']],
   ['public API is the committed one', ['scripts/api.mjs']],
   ['packages as they would be published', ['scripts/packages.mjs']],

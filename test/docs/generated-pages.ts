@@ -4,9 +4,11 @@ import { flagsPage } from './flags-page.js';
 import { llmsPage } from './llms-page.js';
 import { logEventsPage } from './log-events-page.js';
 import { metricsPage } from './metrics-page.js';
+import { statusScriptModule } from './status-script.js';
 
 export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
   ['llms.txt', llmsPage], ['docs/flags.md', flagsPage],
   ['docs/metrics.md', metricsPage], ['deploy/monitoring/dashboard.json', dashboardJson],
   ['docs/log-events.md', logEventsPage],
+  ['packages/server/src/admin/status-page-script.ts', statusScriptModule],
 ];

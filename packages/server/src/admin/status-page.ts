@@ -1,6 +1,6 @@
 /**
- * The status page as a single document. It needs no build step and loads nothing else, so it also
- * works when the cluster has problems.
+ * The status page as a single document. It loads nothing else, so it works even when the cluster
+ * has problems. The source of its script is in packages/server/status-page.
  */
 import { createHash } from 'node:crypto';
 import { STATUS_SCRIPT } from './status-page-script.js';
