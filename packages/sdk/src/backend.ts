@@ -6,7 +6,7 @@ export { coordination } from './features/backend/rows/coordination.js';
 export { holderOf, holds } from './features/backend/rows/tickets.js';
 export type { Holder } from './features/backend/rows/tickets.js';
 export { enqueue, failedJobs } from './features/backend/rows/jobs.js';
-export type { EnqueueOptions, FailedJob } from './features/backend/rows/jobs.js';
+export type { EnqueueOptions, FailedJob, JobError } from './features/backend/rows/jobs.js';
 export { lead } from './features/backend/locks/lead.js';
 export type { LeadOptions, Lock } from './features/backend/locks/lead.js';
 export { discard, retry, work } from './features/backend/jobs/work.js';

@@ -10,8 +10,9 @@ export {
 export type { SpacesOptions, SpacesPage } from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
 export type {
-  App, ArgsListOf, ArgsOf, CheckTx, Inverse, Key, MutationContext, MutationName, ReadTx,
-  RefusalPolicy, RowOf, ScanOf, ServerContext, TableTx, Tx,
+  AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MutationContext, MutationName,
+  MutationOptions, Patch, ReadTx, RefusalPolicy, RowOf, ScanOf, ServerContext, ServerRulesOf,
+  SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
 } from './model/index.js';
 export { OxbowError } from './protocol/index.js';
 export type {
@@ -22,7 +23,7 @@ export type { OpenOptions } from './open-replica.js';
 export type { Replica } from './api/replica.js';
 export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';
-export type { Mutate, PendingUpdate, Space } from './api/space.js';
+export type { Mutate, PendingUpdate, Space, WriteListener } from './api/space.js';
 export type { Across, LiveNames } from './api/across.js';
 export type { AcrossTx, Each, KeyOf, TableName, Words } from './model/index.js';
 export type { Presence, PresenceEntry } from './api/presence.js';
@@ -40,16 +41,21 @@ export type { LiveQuery, View } from './replica/space/live.js';
 export type { Stage } from './replica/log/receipt.js';
 export { destroyStorage } from './features/tabs/destroy-storage.js';
 export { indexedDb } from './drivers/storage/storage-indexeddb.js';
+export type { IndexedDbOptions } from './drivers/storage/storage-indexeddb.js';
 export { memory } from './drivers/storage/storage-memory.js';
 export { warnBeforeUnload } from './drivers/page/unload-warning.js';
-export type { UnloadWarning } from './drivers/page/unload-warning.js';
+export type { UnloadWarning, UnsavedHealth } from './drivers/page/unload-warning.js';
 export { tabs } from './features/tabs/tabs.js';
 export type { Tabs, TabsOptions } from './features/tabs/tabs.js';
-export type { TabDriver } from './features/tabs/tab-driver.js';
+export type { TabChannel, TabDriver } from './features/tabs/tab-driver.js';
 export { memoryTransport } from './drivers/transport/transport-memory.js';
+export type { MemoryTransportOptions } from './drivers/transport/transport-memory.js';
 export type { Storage } from './drivers/storage/storage.js';
-export type { Transport } from './drivers/transport/transport.js';
+export type { Link, LinkEvents, Transport } from './drivers/transport/transport.js';
 export type { ServerOptions } from './drivers/transport/transport-websocket.js';
+export type { Clock, Entropy } from './drivers/clock.js';
+export type { QueryOptions, ViewOptions } from './replica/space/space.js';
+export type { LockEvents } from './drivers/page/lock-events.js';
 
 /**
  * Syncs with a server over WebSocket. `urls` is its URL, or the URLs of all nodes of a cluster,

@@ -7,5 +7,7 @@ export { mirror } from './features/mirror/mirror.js';
 export { mirrorSql } from './features/mirror/install.js';
 export { mirrorStatus } from './features/mirror/status.js';
 export type { MirrorFailure, MirrorStatus } from './features/mirror/status.js';
-export type { MirrorOptions, ParentTable, ReadTable, WriteTable } from './features/mirror/options.js';
+export type {
+  InstallOptions, MirrorOptions, ParentTable, ReadTable, WriteTable,
+} from './features/mirror/options.js';
 export type { Pool, PoolClient, SqlResult } from './features/mirror/database.js';

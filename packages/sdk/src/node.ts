@@ -16,6 +16,7 @@ import * as limits from './protocol/data/limits.js';
 
 export * from './index.js';
 export { file } from './drivers/storage/storage-file.js';
+export type { FileOptions } from './drivers/storage/storage-file.js';
 export { keysFile } from './features/peers/drivers/keys-file.js';
 
 /**

@@ -7,7 +7,7 @@ import { openPeers } from './features/peers/open-peers.js';
 import type { Peers } from './features/peers/peers.js';
 import { OxbowError } from './protocol/index.js';
 
-export type { KeyStore } from './features/peers/drivers/replica-keys.js';
+export type { KeyStore, ReplicaKey } from './features/peers/drivers/replica-keys.js';
 export type { ConnectedPeers } from './api/connected-peers.js';
 export type { Peers } from './features/peers/peers.js';
 export type { UpdateRange, WhyMissing, WhyWithheld } from './protocol/index.js';

@@ -1,3 +1,5 @@
 /** The storage for native apps, and for programs that use SQLite already. */
 export { sqlite } from './drivers/sqlite/storage-sqlite.js';
-export type { SqliteDatabase } from './drivers/sqlite/connection.js';
+export type {
+  CapacitorDatabase, ExpoDatabase, SqliteDatabase, SyncDatabase,
+} from './drivers/sqlite/connection.js';

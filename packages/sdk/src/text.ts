@@ -9,7 +9,9 @@ export type { TextChange, TextRange } from './features/text/machine/changes.js';
 export type { EditSchema, TextEdit } from './features/text/machine/edit.js';
 export { passagesOf } from './features/text/machine/passages.js';
 export type { EditConflict, Passage } from './features/text/machine/passages.js';
-export type { TextContent, TextRow } from './features/text/machine/rows.js';
+export type {
+  Atom, Attrs, Marks, Piece, Run, TextContent, TextRow,
+} from './features/text/machine/rows.js';
 export { searchableTextOf } from './features/text/machine/searchable.js';
 export type { LabelOf } from './features/text/machine/searchable.js';
 export type { CursorOptions, TextCursor } from './features/text/cursors.js';
