@@ -11,16 +11,22 @@ export type { GroupMember } from './features/group/roster.js';
 export type { TakeOverOptions } from './features/group/take-over.js';
 
 /**
- * Lets devices share spaces without any server. One device is the *primary*: it runs the server's
- * code, and makes updates final. Put the result into `sync`, with `peers()` and without `server()`.
- * `name` is shown in `health.links`. Errors of `openReplica`: `peers-missing`, `bad-argument`.
+ * Lets devices share spaces without any server. One device, the *primary*, runs the server's code
+ * and makes updates final. Put the result in `sync` along with `peers()`, and leave out `server()`.
+ * `name` is shown in `health.links`.
+ *
+ * Errors from `openReplica`: `peers-missing`, `bad-argument`.
  *
  * @example
+ * ```ts
  * const trip = group('trip', { primary: () => import('@oxbow/server/in-page') });
  * const replica = await openReplica({
- *   app, storage: indexedDb('trip'), sync: [trip, tabs(), peers()],
+ *   app,
+ *   storage: indexedDb('trip'),
+ *   sync: [trip, tabs(), peers()],
  * });
  * await trip.found({ user: 'ann' });
+ * ```
  */
 export function group(name: string, options: GroupOptions): Group {
   return new Group(name, options);

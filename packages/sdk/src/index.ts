@@ -58,20 +58,32 @@ export type { QueryOptions, ViewOptions } from './replica/space/space.js';
 export type { LockEvents } from './drivers/page/lock-events.js';
 
 /**
- * Syncs with a server over WebSocket. `urls` is its URL, or the URLs of all nodes of a cluster,
- * some of which may be down. They are tried in random order.
+ * Syncs with a server over WebSocket. `urls` is the server's URL, or the URLs of all nodes of a
+ * cluster. They are tried in random order, so it doesn't matter if some nodes are down.
  *
- * A lost connection is replaced automatically, at the next node if necessary, and at once when the
- * browser reports that the network is back. A node may redirect the replica to a node that is not
- * in the list, but never from an encrypted connection (wss) to an unencrypted one. Errors:
- * `bad-server-url`.
+ * If the connection is lost, the replica reconnects automatically, to another node if necessary. It
+ * tries immediately when the browser reports that the network is back. A node may redirect the
+ * replica to a node that is not in your list, but never from an encrypted connection (wss) to an
+ * unencrypted one.
  *
- * Needs a global `WebSocket`, which browsers and Node 22 have. In older versions of Node, import
- * `server` from `@oxbow/sdk/node`.
+ * This function needs a global `WebSocket`, which browsers and Node 22 have. In older versions of
+ * Node, import `server` from `@oxbow/sdk/node` instead.
+ *
+ * Errors: `bad-server-url`.
  *
  * @example
- * server('wss://sync.example/sync', { token: async () => (await fetch('/token')).text() })
- * server(['wss://a.example/sync', 'wss://b.example/sync', 'wss://c.example/sync'], { token })
+ * ```ts
+ * async function token() {
+ *   const response = await fetch('/token');
+ *   return response.text();
+ * }
+ *
+ * // One server:
+ * server('wss://sync.example/sync', { token });
+ *
+ * // The nodes of a cluster:
+ * server(['wss://a.example/sync', 'wss://b.example/sync'], { token });
+ * ```
  */
 export function server(
   urls: string | readonly string[], options: ServerOptions = {},

@@ -20,11 +20,13 @@ export type { FileOptions } from './drivers/storage/storage-file.js';
 export { keysFile } from './features/peers/drivers/keys-file.js';
 
 /**
- * Syncs with a server over WebSocket, also in versions of Node without a global `WebSocket`.
- * Otherwise like `server` of `@oxbow/sdk`.
+ * Syncs with a server over WebSocket. It works like `server` from `@oxbow/sdk`, but also runs in
+ * versions of Node that have no global `WebSocket`.
  *
  * @example
- * server('ws://localhost:8787/sync', { token: 'dev:ann' })
+ * ```ts
+ * server('ws://localhost:8787/sync', { token: 'dev:ann' });
+ * ```
  */
 export function server(
   urls: string | readonly string[], options: ServerOptions = {},
@@ -36,30 +38,36 @@ export function server(
   }), (data) => inflateSync(data, { maxOutputLength: limits.frameBytesMax }).toString());
 }
 
+/** The options of {@link nodePeers}. */
 export interface NodePeersOptions {
   /**
-   * The UDP port at which others can call this program when the server is away. They learn its
-   * address from the server in advance. Default: none, so somebody must introduce them.
+   * The UDP port on which other devices can reach this program while the server is unreachable.
+   * They learn its address from the server beforehand. Without a port, someone has to introduce the
+   * devices to each other.
    */
   readonly port?: number;
   /** The IP address to listen on. Default: all addresses of this computer. */
   readonly host?: string;
   /**
-   * Where others reach this computer: IP addresses, or names. Default: `host`, or the addresses of
-   * this computer in its networks.
+   * The IP addresses or host names at which others can reach this computer. Default: `host`, or the
+   * addresses of this computer's network interfaces.
    */
   readonly addresses?: readonly string[];
-  /** As for `peers` of `@oxbow/sdk/peers`. */
+  /** STUN and TURN servers, as for `peers` from `@oxbow/sdk/peers`. */
   readonly iceServers?: readonly IceServer[];
 }
 
 /**
- * Lets this program sync with other replicas directly, like `peers` of `@oxbow/sdk/peers`. It needs
- * the package `node-datachannel`. `folder` is for the keys of this program. Whoever has them can
- * write in its name, so do not copy them with the data.
+ * Lets this program sync directly with other replicas, like `peers` from `@oxbow/sdk/peers`. It
+ * needs the package `node-datachannel`.
+ *
+ * The program's keys are kept in `folder`. Anyone who has them can write in its name, so don't copy
+ * them along with the data.
  *
  * @example
- * sync: [server(url, { token }), nodePeers('./keys', { port: 4100 })]
+ * ```ts
+ * const sync = [server(url, { token }), nodePeers('./keys', { port: 4100 })];
+ * ```
  */
 export function nodePeers(folder: string, options: NodePeersOptions = {}): Peers {
   const { port, host, addresses, iceServers = [] } = options;

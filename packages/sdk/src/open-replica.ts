@@ -28,40 +28,44 @@ import type { OpenedPeers, Peers } from './features/peers/peers.js';
 import { ReplicaHost } from './host/replica-host.js';
 import type { Tabs } from './features/tabs/tabs.js';
 
-/** Options of `openReplica`. */
+/** The options of {@link openReplica}. */
 export interface OpenOptions<A extends AppDefinition> extends Waiting {
+  /** Your app, as {@link defineApp} returned it. */
   readonly app: A;
   /**
-   * `indexedDb(name)`, `memory()`, `file(path)` from `@oxbow/sdk/node`, or `sqlite(db)` from
-   * `@oxbow/sdk/sqlite`. Use a separate store for each signed-in user.
+   * Where the data is stored: `indexedDb(name)`, `memory()`, `file(path)` from `@oxbow/sdk/node`,
+   * or `sqlite(db)` from `@oxbow/sdk/sqlite`. Use a separate store for each signed-in user.
    */
   readonly storage: Storage;
   /**
-   * The connections to servers and other tabs, such as `[server(url, { token }), tabs()]`. Default:
-   * none, so nothing is synced.
+   * The connections to servers and other tabs, such as `[server(url, { token }), tabs()]`. If you
+   * leave this out, nothing is synced.
    */
   readonly sync?: readonly (Transport | Tabs | Peers | Group)[];
   /**
-   * The user's name as the server will verify it. Mutations then see it in `tx.user` even before
-   * the server has answered.
+   * The user's ID, as the server will verify it. Passing it lets mutations see `tx.user` before the
+   * server has answered.
    */
   readonly user?: string | null;
   /**
-   * Development mode: freezes rows and the results of live queries, and reports mistakes. It
-   * reports mutations that throw, that use the clock, its time zone, `Math.random`, timers or
-   * `fetch`, and that make a rejection without returning it. It also reports row schemas that
-   * change their own output. Default: true if `process.env.NODE_ENV` is set to anything but
-   * `production`. Bundlers and test runners set it.
+   * Turns on development mode, which freezes rows and the results of live queries, and reports
+   * common mistakes. It reports mutations that throw, that call `reject` without returning the
+   * result, or that use the clock, the time zone, `Math.random`, timers or `fetch`. It also reports
+   * row schemas that change their own output. By default, it is on if `process.env.NODE_ENV` is set
+   * to anything but `production`. Bundlers and test runners set that variable for you.
    */
   readonly dev?: boolean;
-  /** Do not connect until `goOnline()` is called. Default: false. */
+  /** If true, the replica doesn't connect until you call `goOnline()`. Default: false. */
   readonly offline?: boolean;
-  /** Continue in memory if the store cannot be used. `health.storage` shows this. Default: true. */
+  /**
+   * Whether to keep working in memory if the store cannot be used, which `health.storage` then
+   * shows. Default: true.
+   */
   readonly fallbackToMemory?: boolean;
   /**
-   * Called with errors that the replica has handled itself. Also called once for each reason why
-   * the server refuses this replica or cannot be reached; in browsers, an unreachable server is
-   * reported only in development mode. Default: prints a warning on the console.
+   * Receives the errors that the replica has handled itself. It is also called once for each reason
+   * why the server refuses this replica or cannot be reached, although browsers report an
+   * unreachable server only in development mode. By default, a warning is printed to the console.
    */
   readonly onReport?: (error: OxbowError) => void;
   /** Only for the fuzzer of `@oxbow/server/testing`. It may change at any time. @hidden */
@@ -69,19 +73,24 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
 }
 
 /**
- * Opens the replica of this browser profile or process. It can be used at once, also offline, and
- * connects in the background. Errors: `platform-unsupported`, `bad-argument`, `bad-app`,
- * `storage-missing`, `store-in-use`, `store-newer`, `store-damaged`, `store-unavailable` (only if
- * `fallbackToMemory` is false), and the reason of the signal. A replica that opens after the signal
- * was aborted is closed at once.
+ * Opens the replica, which is the local copy of your data in this browser profile or process. You
+ * can use it immediately, even offline, and it connects in the background. See docs/replica.md.
+ *
+ * If you abort the `signal`, the call rejects with the signal's reason, and a replica that finishes
+ * opening afterwards is closed again.
+ *
+ * Errors: `platform-unsupported`, `bad-argument`, `bad-app`, `storage-missing`, `store-in-use`,
+ * `store-newer`, `store-damaged`, and `store-unavailable` (only if `fallbackToMemory` is false).
  *
  * @example
+ * ```ts
  * const replica = await openReplica({
- *   app: calendar,
- *   storage: indexedDb('calendar'),
- *   sync: [server('wss://sync.example/sync', { token: () => fetchToken() }), tabs()],
+ *   app,
+ *   storage: indexedDb('rooms'),
+ *   sync: [server('wss://sync.example/sync', { token: fetchToken }), tabs()],
  * });
  * const team = await replica.open('team-42');
+ * ```
  */
 export async function openReplica<A extends AppDefinition>(
   options: OpenOptions<A>,

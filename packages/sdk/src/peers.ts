@@ -18,13 +18,14 @@ export type {
   HandOverStage, PeerStatus, VouchRequest, WhyAlone,
 } from './replica/links/peer-status.js';
 
-/** The same as `RTCIceServer` in browsers. */
+/** A STUN or TURN server, described like the browser's `RTCIceServer`. */
 export interface IceServer {
   readonly urls: string | string[];
   readonly username?: string;
   readonly credential?: string;
 }
 
+/** The options of {@link peers}. */
 export interface PeersOptions {
   /**
    * Servers that tell a device its public address (STUN), or that pass data on (TURN). Default:
@@ -32,27 +33,31 @@ export interface PeersOptions {
    */
   readonly iceServers?: readonly IceServer[];
   /**
-   * Makes a connection, on platforms without WebRTC. In Node, use `RTCPeerConnection` of
-   * `node-datachannel/polyfill`. Default: that of the browser.
+   * Creates a connection on platforms without WebRTC. In Node, use `RTCPeerConnection` from
+   * `node-datachannel/polyfill`. By default, the browser's is used.
    */
   readonly connection?: NewConnection;
   /**
-   * Where the replica keeps its keys. In Node, use `keysFile(path)` of `@oxbow/sdk/node`. Default:
-   * in the browser, beside the storage.
+   * Where the replica keeps its keys. In Node, use `keysFile(path)` from `@oxbow/sdk/node`. By
+   * default, they are kept in the browser, next to the replica's storage.
    */
   readonly keys?: KeyStore;
 }
 
 /**
- * Lets this replica sync with other replicas directly. It connects to nobody by itself: call
- * `replica.peers.invite()`. The server must run with `--peers`. A replica that has never met it can
- * only hand over its updates.
+ * Lets this replica sync directly with other replicas. It doesn't connect to anyone until you ask
+ * it to, for example with `replica.peers.invite()`. The server must run with `--peers`. A replica
+ * that has never reached the server can only hand its updates over to another one.
  *
  * @example
+ * ```ts
  * const replica = await openReplica({
- *   app, storage: indexedDb('calendar'), sync: [server(url, { token }), tabs(), peers()],
+ *   app,
+ *   storage: indexedDb('rooms'),
+ *   sync: [server(url, { token }), tabs(), peers()],
  * });
  * const invitation = await replica.peers.invite();
+ * ```
  */
 export function peers({ iceServers = [], connection, keys: given }: PeersOptions = {}): Peers {
   return {

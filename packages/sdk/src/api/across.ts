@@ -21,9 +21,11 @@ import type { CallParts } from './features.js';
 import { INSIDES } from './insides.js';
 import type { PendingUpdate, Space } from './space.js';
 
-/** A list of names that can change, such as a live query. */
+/** A list of space names that can change over time, such as the result of a live query. */
 export interface LiveNames {
+  /** Returns the current names. */
   get(): readonly string[];
+  /** Calls `fn` when the names change. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void;
   /**
    * While this is true, the spaces of the list are missing, and are not opened. React needs that
@@ -90,13 +92,18 @@ const NONE: readonly never[] = [];
 const isLive = (names: unknown): names is LiveNames => 'subscribe' in Object(names);
 
 /**
- * Many spaces that are read like one. Results grow as the spaces arrive. Keys should be unique over
- * the spaces: otherwise scans find all rows with a key, and `get` finds the first in the list.
+ * Many spaces that you can query as if they were one. `replica.across` returns it, and its results
+ * grow as the spaces load.
+ *
+ * Keep primary keys unique across the spaces. If they aren't, a scan returns every row with the
+ * key, and `get` returns the one from the first space in the list.
  *
  * @example
+ * ```ts
  * const month = replica.across(['{site-7}/2026-12', '{site-9}/2026-12']);
  * const due = month.live((tx) => tx.inspection.index('byDue').limit(50).all());
  * month.spaceOf('inspection', id).mutate.finish({ id });
+ * ```
  */
 export class Across<A extends AppDefinition> {
   readonly #parts: AcrossParts<A>;
@@ -128,33 +135,37 @@ export class Across<A extends AppDefinition> {
     return { parts: this.#parts, spaces: this.#spaces, error: this.#error };
   }
 
-  /** The present list, without repetitions. The same array as long as it is equal. */
+  /** The current list of spaces, without duplicates. It is the same array until it changes. */
   get names(): readonly string[] {
     return (this.#spaces ?? this.#parts).names;
   }
 
   /**
-   * The spaces of the list whose data is not here: they are loading, the server refuses them, or
-   * they cannot be opened. The same array as long as it is equal.
+   * The listed spaces whose data is not here, because they are still loading, the server refuses
+   * them, or they cannot be opened. It is the same array until it changes.
    */
   get missing(): readonly string[] {
     return this.#spaces?.missing ?? this.names;
   }
 
-  /** True while a missing space may still arrive. False offline, and for refused spaces. */
+  /**
+   * True while a missing space may still arrive. It is false when the device is offline, and
+   * refused spaces don't count.
+   */
   get loading(): boolean {
     return this.#spaces?.loading ?? (this.#error === undefined && this.names.length > 0);
   }
 
-  /** Why a space cannot be opened, or else its `health.stalled`. */
+  /** Returns the reason why a space cannot be opened, or otherwise its `health.stalled`. */
   stalled(name: string): Stall | undefined {
     return this.#error ?? this.#spaces?.stalled(name);
   }
 
   /**
-   * Like `space.query`, on the rows of all spaces. `tx.in(name)` reads one of them; a space that is
-   * missing or not in the list has no rows. Errors: `query-in-query`, `part-unavailable`,
-   * `live-closed`.
+   * Like `space.query`, but over the rows of all the spaces. Use `tx.in(name)` to read just one of
+   * them. A space that is missing or not in the list appears empty.
+   *
+   * Errors: `query-in-query`, `part-unavailable`, `live-closed`.
    */
   query<R>(fn: (tx: AcrossTx<A>) => R, { view, isShared = false }: QueryOptions = {}): R {
     mustBeFunction(fn, 'across.query((tx) => …)');
@@ -170,22 +181,27 @@ export class Across<A extends AppDefinition> {
   }
 
   /**
-   * Like `space.live`. The query runs once per turn, however many spaces have changed. It also runs
-   * when `names`, `missing` or `loading` change, so it may read them. Errors: `too-many-queries`.
+   * Like `space.live`, but over the rows of all the spaces. The query runs at most once per turn of
+   * the event loop, however many spaces have changed. It also runs when `names`, `missing` or
+   * `loading` change, so it is safe to read them inside it.
+   *
+   * Errors: `too-many-queries`.
    */
   live<R>(fn: (tx: AcrossTx<A>) => R, { view = 'tentative' }: ViewOptions = {}): LiveQuery<R> {
     mustBeFunction(fn, 'across.live((tx) => …)');
     return this.#parts.lives.open(() => this.#observe(fn, view, true), view);
   }
 
-  /** Like `space.revision`. */
+  /** Like `space.revision`, but for all the spaces. */
   get revision(): number {
     return this.#parts.lives.revision;
   }
 
   /**
-   * The space that has this row, to call a mutation in it. It stays open while it is in the list,
-   * so do not close it. Errors: `row-missing`.
+   * Returns the space that holds this row, so that you can call a mutation in it. Don't close that
+   * space: it stays open for as long as it is in the list.
+   *
+   * Errors: `row-missing`.
    */
   spaceOf<N extends TableName<A>>(table: N, key: KeyOf<A, N>, options?: ViewOptions): Space<A> {
     const space = this.#spaces?.spaceOf(table, key, options?.view);
@@ -196,8 +212,10 @@ export class Across<A extends AppDefinition> {
   }
 
   /**
-   * A space of the list, like `spaceOf`. To write to a space that may still be opening, use
-   * `replica.open`. Errors: `space-not-open`.
+   * Returns a listed space by name. As with `spaceOf`, don't close it. To write to a space that may
+   * still be opening, use `replica.open` instead.
+   *
+   * Errors: `space-not-open`.
    */
   space(name: string): Space<A> {
     const space = this.#spaces?.space(name);
@@ -207,26 +225,29 @@ export class Across<A extends AppDefinition> {
     );
   }
 
-  /** `pending()` of all spaces, in the order of the list. */
+  /** Returns the `pending()` updates of all the spaces, in the order of the list. */
   pending(): readonly PendingUpdate[] {
     return this.#spaces?.pending ?? NONE;
   }
 
-  /** `conflicts` of all spaces, in the order of the list. */
+  /** The `conflicts` of all the spaces, in the order of the list. */
   get conflicts(): readonly ConflictOf<A>[] {
     return this.#spaces?.conflicts ?? NONE;
   }
 
   /**
-   * Calls `fn` when `names`, `missing`, `loading`, `pending()` or `conflicts` may have changed. The
-   * returned function ends the subscription.
+   * Calls `fn` when `names`, `missing`, `loading`, `pending()` or `conflicts` may have changed.
+   * Returns a function that unsubscribes.
    */
   subscribe(fn: () => void): () => void {
     mustBeFunction(fn, 'across.subscribe(() => …)');
     return this.#parts.listeners.add(fn);
   }
 
-  /** Ends the live queries and closes the spaces. A live query that gave the list stays open. */
+  /**
+   * Ends the live queries and closes the spaces. If the list of names came from a live query, that
+   * query stays open.
+   */
   close(): void {
     this.#error = new OxbowError('live-closed', 'These spaces were closed. Call across() again.');
     this.#parts.lives.closeAll();

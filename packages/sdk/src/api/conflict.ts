@@ -15,9 +15,9 @@ export interface ConflictDesk {
 }
 
 /**
- * An own update that was rejected, merged, or applied with an alternative. It stays in
- * `space.conflicts`, also after a restart, until the app calls `accept`, `dismiss` or `retry`. In
- * that list, `name` decides the type of `args`.
+ * One of your updates that was rejected, merged, or applied with an alternative. It stays in
+ * `space.conflicts`, even across restarts, until you call `accept`, `dismiss` or `retry`. In that
+ * list, checking `name` narrows the type of `args`. See docs/conflicts.md.
  */
 export class Conflict<N extends string = string, Args = Value> {
   readonly #record: ConflictRecord;
@@ -28,6 +28,7 @@ export class Conflict<N extends string = string, Args = Value> {
     this.#desk = desk;
   }
 
+  /** The ID of the update. */
   get id(): UpdateId {
     return this.#record.id;
   }
@@ -38,21 +39,21 @@ export class Conflict<N extends string = string, Args = Value> {
     return this.#record.name as N;
   }
 
-  /** The arguments that the user asked for, in the form that the mutation takes now. */
+  /** The arguments that the user passed, upgraded to the mutation's current format. */
   get args(): Args {
     // reason: `mutate` has checked the arguments, and `name` decides their type.
     return this.#record.args as Args;
   }
 
-  /** When the mutation was called, in ms since 1970. */
+  /** When the mutation was called, in milliseconds since 1970. */
   get askedAt(): number {
     return this.#record.askedAt;
   }
 
   /**
-   * What happened instead of `applied`. `rolled-back` means that the server was restored to an
-   * earlier state after it had committed the update. `was` then contains the outcome of that
-   * commit. Such an update is not sent again unless `retry` is called.
+   * What happened to the update. `rolled-back` means that the server committed it but was later
+   * restored to an earlier state, and `was` then holds the original outcome. Such an update is only
+   * sent again if you call `retry`.
    */
   get outcome(): FinalOutcome {
     return this.#record.outcome;
@@ -69,18 +70,19 @@ export class Conflict<N extends string = string, Args = Value> {
   }
 
   /**
-   * The updates that stood in the way, oldest first and at most 16. They come from other replicas
-   * and were committed before this one, and the author had not seen them. They changed rows that
+   * The updates that got in the way, oldest first and at most 16. These are updates from other
+   * replicas that the author had not seen, that were committed first, and that changed rows which
    * this update read or wanted to write.
    *
-   * After a long absence, a replica gets only the present rows and not the updates that wrote them.
-   * Then this list is empty. `outcome` has the reason of a rejection.
+   * The list is empty if the replica was offline for so long that it received only the current
+   * rows, without the updates that wrote them. You can still find the reason for a rejection in
+   * `outcome`.
    */
   get obstacles(): readonly Obstacle[] {
     return this.#record.obstacles;
   }
 
-  /** Earlier own updates that this one was built on and that were rejected themselves. */
+  /** Your earlier updates that this one built on and that were themselves rejected. */
   get refused(): readonly UpdateId[] {
     return this.#record.refused;
   }
@@ -94,12 +96,12 @@ export class Conflict<N extends string = string, Args = Value> {
     return outcome.kind === 'rejected' && outcome.code === 'dependency-review';
   }
 
-  /** The update's place in the final order. 0 if it has none or if the place is not known. */
+  /** The update's position in the final order, or 0 if it has none or it is not known. */
   get csn(): number {
     return this.#record.csn;
   }
 
-  /** When the outcome became final, in ms since 1970. */
+  /** When the outcome became final, in milliseconds since 1970. */
   get at(): number {
     return this.#record.at;
   }
@@ -109,15 +111,16 @@ export class Conflict<N extends string = string, Args = Value> {
     this.#desk.accept(this.id);
   }
 
-  /** Does the same as `accept`. The two names fit different buttons. */
+  /** Does the same as `accept`. Use whichever name suits your button. */
   dismiss(): void {
     this.accept();
   }
 
   /**
-   * Calls the mutation again, with other arguments or with the same ones, and removes the conflict
-   * from the list. Errors: `conflict-unknown` if it is no longer in the list, and those of
-   * `mutate`.
+   * Calls the mutation again, with new arguments or the same ones, and removes the conflict from
+   * the list.
+   *
+   * Errors: `conflict-unknown` if it is no longer in the list, and the errors of `mutate`.
    */
   retry(args?: Args): Receipt {
     return this.#desk.retry(this.id, args);
@@ -125,8 +128,8 @@ export class Conflict<N extends string = string, Args = Value> {
 }
 
 /**
- * The conflicts of an app: a union with one type for each mutation. `name` tells them apart. An old
- * store may contain a conflict of a mutation that the app no longer has.
+ * A conflict of the app `A`: a union with one type for each mutation, which you can narrow by
+ * `name`. An old store may still hold a conflict for a mutation that the app no longer has.
  */
 export type ConflictOf<A> = string extends MutationName<A>
   ? Conflict

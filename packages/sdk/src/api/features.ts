@@ -39,15 +39,20 @@ export interface Listing {
 
 /** Options of `replica.spaces`. */
 export interface SpacesOptions extends ReadOptions {
-  /** `next` of the page before, or the name of a space. Default: begin with the first name. */
+  /**
+   * Where to continue: the previous page's `next`, or the name of a space. By default, the list
+   * starts with the first name.
+   */
   readonly after?: string | undefined;
-  /** The most names on the page, from 1 to 500. Default: 100. */
+  /** The maximum number of names on a page, from 1 to 500. Default: 100. */
   readonly limit?: number;
 }
 
+/** One page of the space names that `replica.spaces` returns. */
 export interface SpacesPage {
+  /** The names on this page. A page can be short or empty even if more pages follow. */
   readonly names: readonly string[];
-  /** Undefined on the last page. Other pages may be short, too, or even empty. */
+  /** Pass this as `after` to get the next page. It is undefined on the last page. */
   readonly next: string | undefined;
 }
 
@@ -86,19 +91,23 @@ export interface AcrossSpaces {
   ): Promise<Transacted<Exclude<R, Rejection>>>;
 }
 
+/** The options of `replica.transact`. */
 export interface TransactOptions extends Waiting {
   /**
-   * A name for the work, for example with the number of an order: 1 to 100 characters. The work of
-   * an id is done once, however many backends ask for it, and however often.
+   * An idempotency key of 1 to 100 characters, such as an order number. The work is done once for
+   * each ID, no matter how often or by how many backends it is requested.
    */
   readonly id: string;
-  /** Default: 10,000. */
+  /** How long to keep trying, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
 }
 
 /**
- * What became of a call of `transact`. `applied`: done now. `repeated`: it was done before, under
- * the same id. `rejected`: the function returned `reject(…)`, and nothing was written.
+ * The result of `replica.transact`.
+ *
+ * - `applied`: this call did the work.
+ * - `repeated`: an earlier call with the same ID already did it.
+ * - `rejected`: your function returned `reject(…)`, so nothing was written.
  */
 export type Transacted<R> =
   /** `timestamp`: see `Receipt.timestamp`. It is not enumerable. */
@@ -115,26 +124,29 @@ export interface UnsyncedFiles {
   ): Promise<Imported>;
 }
 
+/** The options of `replica.importUnsynced`. */
 export interface ImportOptions extends Waiting {
   /** How long to wait for the data that the updates build on. Default: 30,000. */
   readonly timeoutMs?: number;
   /**
-   * Called for each space that could not be imported. The result contains the others. Without this
-   * function, the first such error is thrown after the others were imported.
+   * Called for each space that could not be imported, while the result contains the rest. If you
+   * leave this out, the first such error is thrown after the other spaces have been imported.
    */
   readonly onFailed?: (space: string, error: unknown) => void;
   /**
-   * Set it for the file of a colleague. Then only signed updates are imported, each in the name of
-   * its author. That needs `peers()`. Otherwise the file is trusted like your own. Default: false.
+   * Set this if the file comes from someone else. Only signed updates are then imported, each on
+   * behalf of its author, which requires `peers()`. Otherwise, the file is trusted as if it were
+   * your own. Default: false.
    */
   readonly signedOnly?: boolean;
 }
 
 /**
- * A receipt for each imported update, by space. The updates were written by another replica. So
- * their receipts go from `local` to `committed` in one step, the updates never appear in
- * `conflicts`, and only that replica can undo them. Importing the same file again, also after a
- * restart, gives receipts for the same updates.
+ * The result of `replica.importUnsynced`: a receipt for each imported update, grouped by space.
+ *
+ * Because another replica wrote these updates, their receipts go straight from `local` to
+ * `committed`, they never appear in `conflicts`, and only that replica can undo them. If you import
+ * the same file again, even after a restart, you get receipts for the same updates.
  */
 export type Imported = Readonly<Record<string, readonly Receipt[]>>;
 

@@ -14,13 +14,17 @@ import type { Features } from './features.js';
 import type { Covering, Seen, SessionParts, WaitOptions } from './session-wait.js';
 
 /**
- * What the user has written and seen on this replica, as a token for another replica.
+ * Lets a user continue on another device without seeing older data. One replica creates a token
+ * that describes what the user has written and seen, and the other waits until it has caught up.
  *
  * @example
- * // Send the token in any way: over a link, as a QR code.
+ * ```ts
+ * // Send the token any way you like, such as in a link or a QR code.
  * const token = phone.session().token();
+ *
  * await laptop.session().waitFor(token, { timeoutMs: 5_000 });
  * // The laptop now shows what the phone showed.
+ * ```
  */
 export class Session {
   readonly #parts: SessionParts;
@@ -32,23 +36,24 @@ export class Session {
   }
 
   /**
-   * Describes everything that the open spaces of this replica hold now, including the replica's own
-   * updates. It also describes the spaces that were closed last, up to 256 spaces in all. The text
+   * Returns a string that describes everything in this replica's open spaces, including its own
+   * updates. It also covers the most recently closed spaces, up to 256 spaces in total. The token
    * contains no secrets.
    *
-   * Sometimes this replica must change its id and send an update again. The token still has the old
-   * id. Another replica finds the update by it only as long as it stores that commit. Later its
-   * `waitFor` fails with `session-behind`.
+   * Occasionally a replica has to change its ID and send an update again, while the token still has
+   * the old ID. Another replica can then find the update only for as long as it stores that commit.
+   * After that, its `waitFor` fails with `session-behind`.
    */
   token(): string {
     return JSON.stringify({ oxbow: 'session', spaces: Object.fromEntries(this.#parts.seen()) });
   }
 
   /**
-   * Resolves when the guarantees hold here for everything that the token describes. Opens its
-   * spaces meanwhile. Offline it can only wait. Rejects with `session-behind` after the timeout,
-   * with `bad-session-token`, `part-unavailable`, `replica-closed`, the reason of the signal, and
-   * those of `open`.
+   * Resolves once the guarantees hold on this replica for everything that the token describes. The
+   * token's spaces are kept open in the meantime. Offline, all it can do is wait.
+   *
+   * Errors: `session-behind` after the timeout, `bad-session-token`, `part-unavailable`,
+   * `replica-closed`, the signal's reason, and the errors of `open`.
    */
   async waitFor(token: string, options: WaitOptions = {}): Promise<void> {
     const { waitForSeen } = await this.#features.sessionWait();

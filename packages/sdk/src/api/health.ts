@@ -7,33 +7,29 @@ import type { FilesHealth, SpaceFacts } from '../replica/health.js';
 import type { Stall } from '../replica/primitives/stall.js';
 import type { LinkHealth } from '../replica/links/session.js';
 
+/** The state of the store on this device, as `health.storage` shows it. */
 export interface StorageHealth {
-  /** The driver in use: `indexeddb`, `memory`, `file`. */
+  /** The storage driver in use, such as `indexeddb`, `memory` or `file`. */
   readonly kind: string;
   /**
-   * - `ok`: everything that is `saved` survives the end of the program.
-   * - `failing`: writes fail at the moment and are repeated. Nothing is lost while the program
-   *   runs, but new updates are not sent.
-   * - `memory`: the requested store could not be used. Updates stay `local` until another replica
-   *   has them.
+   * With `ok`, everything that is `saved` survives a restart. With `failing`, writes are failing
+   * and being retried; nothing is lost while the program runs, but new updates are not sent. With
+   * `memory`, the store that you asked for could not be used, so updates stay `local` until another
+   * replica has them.
    */
   readonly status: 'ok' | 'failing' | 'memory';
   /** The error code if the status is not `ok`. */
   readonly code?: string;
-  /**
-   * False: the browser may delete the store when disk space runs short. Absent if this is not
-   * known.
-   */
+  /** False if the browser may delete the store when disk space runs low. Absent if unknown. */
   readonly persisted?: boolean;
-  /**
-   * The storage that the whole site uses, as the browser last reported it. Absent if this is not
-   * known.
-   */
+  /** How much storage the whole site uses, as the browser last reported. Absent if unknown. */
   readonly usageBytes?: number;
+  /** How much storage the browser allows the site. Absent if unknown. */
   readonly quotaBytes?: number;
   /**
-   * Set if the store was empty although there had been data, or if it was deleted while it was
-   * open. Names the spaces whose unsynced updates or files were lost. Reported as `store-evicted`.
+   * Set if the store used to have data but was found empty, or was deleted while it was open. It
+   * lists the spaces whose unsynced updates or files were lost. This is also reported as
+   * `store-evicted`.
    */
   readonly evicted?: { readonly unsynced: readonly string[] };
 }
@@ -60,7 +56,10 @@ export interface HealthSource {
   onChange(fn: () => void): () => void;
 }
 
-/** The health of a replica. Reading it is cheap, and the values are always current. */
+/**
+ * The state of a replica's storage and connections. The values are always current and cheap to
+ * read.
+ */
 export class ReplicaHealth {
   readonly #source: HealthSource;
 
@@ -68,6 +67,7 @@ export class ReplicaHealth {
     this.#source = source;
   }
 
+  /** Whether the store works, and how full it is. */
   get storage(): StorageHealth {
     const { kind, condition, failing, loss, evicted } = this.#source.storage();
     const cause = failing ?? loss;
@@ -81,17 +81,16 @@ export class ReplicaHealth {
   }
 
   /**
-   * How many own updates would be lost if the browser deleted the store, because nobody else is
-   * known to have them. Includes all spaces, even those that were not opened since the start; such
-   * a space counts as one update until it has been read. With `tabs()`, it counts the updates of
-   * all tabs.
+   * How many of your updates would be lost if the browser deleted the store, because no one else is
+   * known to have them. This covers all spaces, and all tabs if you use `tabs()`. A space that has
+   * not been opened since startup counts as one update until it has been read.
    */
   get unsynced(): number {
     return this.#source.unshared().unsynced;
   }
 
   /**
-   * How many own updates would be lost if the page were closed now, because they are not on disk
+   * How many of your updates would be lost if the page closed now, because they are not on disk
    * yet.
    */
   get unsaved(): number {
@@ -104,16 +103,16 @@ export class ReplicaHealth {
   }
 
   /**
-   * How many conflicts the user has not acknowledged yet. For a replica, this includes closed
-   * spaces and all tabs, and is undefined for a moment after the start.
+   * How many conflicts the user has not dealt with yet. On a replica, this includes closed spaces
+   * and all tabs, and is undefined for a moment after startup.
    */
   get conflicts(): number | undefined {
     return this.#source.conflicts?.();
   }
 
   /**
-   * The files on this device, in all tabs. Undefined if the app has no `files`, and for a moment
-   * after the start.
+   * The state of the files on this device, across all tabs. It is undefined if the app doesn't
+   * declare `files`, and for a moment after startup.
    */
   get files(): FilesHealth | undefined {
     return this.#source.files?.();
@@ -125,23 +124,24 @@ export class ReplicaHealth {
   }
 
   /**
-   * True if the server answers and can commit, so that the shown data is up to date. False means
-   * that changes of others may be missing, even if no own update is waiting. With `tabs()` the
-   * value is the same in every tab. If a service has several addresses, one connection is enough.
+   * True if the server is answering and can commit, which means that the data on screen is up to
+   * date. If it is false, other people's changes may be missing even though you have no pending
+   * updates. With `tabs()`, every tab has the same value. If a service has several addresses, a
+   * connection to one of them is enough.
    *
-   * With partitions, some spaces may be online while others are not. The replica is online only if
-   * all its open spaces are.
+   * In a partitioned cluster, some spaces can be online while others are not. The replica counts as
+   * online only if all its open spaces are.
    *
-   * A connection that was lost and is being replaced still counts for 2 s. A connection that died
-   * silently is noticed after 30 s at most, and within 5 s after the browser has reported a change
-   * of the network.
+   * The value stays true for 2 seconds while a lost connection is being replaced. A connection that
+   * dies silently is noticed within 30 seconds, or within 5 seconds if the browser reports a
+   * network change.
    */
   get online(): boolean {
     return this.links.some(({ state, leaderless }) =>
       (state === 'live' || state === 'resuming') && !leaderless);
   }
 
-  /** Calls `fn` when a value here may have changed. The returned function ends the subscription. */
+  /** Calls `fn` when any of these values may have changed. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void {
     return this.#source.onChange(fn);
   }
@@ -153,7 +153,9 @@ export interface SpaceHealthSource extends HealthSource {
   now(): number;
 }
 
-/** The health of one space: that of its replica, and the progress of the space. */
+/**
+ * The health of one space: everything in {@link ReplicaHealth}, plus how far the space has synced.
+ */
 export class SpaceHealth extends ReplicaHealth {
   readonly #source: SpaceHealthSource;
 
@@ -166,24 +168,23 @@ export class SpaceHealth extends ReplicaHealth {
     return this.#source.facts().links;
   }
 
-  /** The number of the last commit in the committed view. */
+  /** The sequence number of the last commit that this replica has applied. */
   get csn(): number {
     return this.#source.facts().csn;
   }
 
   /**
-   * False until this device has received committed data, or has learned that there is none. Until
-   * then an empty list says nothing, so show that the data is loading, or show `stalled`. For a
-   * space without any commit, this is known only after the server has answered, again after each
-   * start.
+   * True once this device has received the committed data, or has learned that there is none. Until
+   * then, an empty list doesn't mean that the space is empty, so show a loading state or `stalled`.
+   * If a space has no commits at all, the server has to confirm that again after each startup.
    */
   get loaded(): boolean {
     return this.#source.facts().isLoaded;
   }
 
   /**
-   * True while the first rows may still arrive. Offline on a new device they cannot, and an app
-   * that waited for them would not work.
+   * True while the first rows may still arrive. It is false on a new device that is offline, so an
+   * app that waits for it is not blocked forever.
    */
   get loading(): boolean {
     const { isLoaded, stalled, links } = this.#source.facts();
@@ -192,23 +193,23 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
-   * How many commits exist that this replica does not have yet. Undefined until another replica or
-   * the server has reported a number.
+   * How many commits this replica is missing. It is undefined until the server or another replica
+   * has reported how many exist.
    */
   get behind(): number | undefined {
     return this.#source.facts().behind;
   }
 
   /**
-   * While all committed data is being transferred, as to a new device: how many rows have arrived
-   * so far. Otherwise undefined. No row is shown before all of them are here. The total number is
-   * not known in advance.
+   * How many rows have arrived so far during a full download, such as on a new device, and
+   * otherwise undefined. The total is not known in advance, and no rows are shown until all of them
+   * have arrived.
    */
   get arriving(): number | undefined {
     return this.#source.facts().arriving;
   }
 
-  /** How many own updates are not committed yet. */
+  /** How many of your updates are not committed yet. */
   get pending(): number {
     return this.#source.facts().pending;
   }
@@ -222,8 +223,8 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
-   * The age of the oldest pending update in ms. Undefined if there is none. Show it to the user,
-   * because it grows while nothing can be sent.
+   * The age of the oldest pending update in milliseconds, or undefined if there is none. It keeps
+   * growing while nothing can be sent, so it is worth showing to the user.
    */
   get oldestPendingMs(): number | undefined {
     const at = this.#source.facts().oldestPendingAt;
@@ -231,19 +232,22 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
-   * Set if a part of the space could not be read from disk when it was opened: `store-damaged`, and
-   * what was lost.
+   * Set if part of the space could not be read from disk when it was opened. The code is
+   * `store-damaged`, and the message says what was lost.
    */
   get damage(): Stall | undefined {
     return this.#source.facts().damage;
   }
 
-  /** See `Space.right`. */
+  /** The user's right to the space, as in `Space.right`. */
   get right(): SpaceFacts['right'] {
     return this.#source.facts().right;
   }
 
-  /** The reason if updates cannot be sent or received. Undefined while all is well. */
+  /**
+   * Why updates cannot be sent or received, or undefined if all is well. Look here first if nothing
+   * syncs.
+   */
   get stalled(): Stall | undefined {
     return this.#source.facts().stalled;
   }

@@ -6,36 +6,45 @@ import type { OxbowError, SpaceId } from '../protocol/index.js';
 
 /** Another tab or program that is present in a space. */
 export interface PresenceEntry<V> {
-  /** Tells the tabs apart, also those of one user. It is the same by server and by peer. */
+  /**
+   * Identifies the tab, so two tabs of one user have different IDs. It is the same whether the
+   * entry arrives through the server or from a peer.
+   */
   readonly id: string;
-  /** As the server has verified the user. Null if nobody is signed in there. */
+  /** The user as the server verified them, or null if nobody is signed in there. */
   readonly user: string | null;
+  /** The value that the tab passed to `presence.set`. */
   readonly value: V;
 }
 
 /**
- * Who else has a space open, and what each of them shows, such as a cursor. Values are never saved.
+ * Tells you who else has a space open and what each of them is sharing, such as a cursor position.
+ * Presence values are never stored. See docs/presence.md.
  *
  * @example
+ * ```ts
  * team.presence.set({ cell: 'b7' });
  * team.presence.subscribe(() => drawCursors(team.presence.others));
+ * ```
  */
 export interface Presence<A> {
   /**
-   * Shows this value to the others, until the next call or until the space is closed. With
-   * undefined, this tab is no longer listed. Call it as often as you like: only the newest value is
-   * sent. Errors: `presence-invalid`, `presence-too-large`, `bad-value`, `space-not-open`,
-   * `replica-closed`. With undefined it never throws.
+   * Shares this value with the others until you set another one or close the space. You can call it
+   * as often as you like, because only the latest value is sent. Pass undefined to remove this tab
+   * from the list, which never throws.
+   *
+   * Errors: `presence-invalid`, `presence-too-large`, `bad-value`, `space-not-open`,
+   * `replica-closed`.
    */
   set(value: PresenceIn<A> | undefined): void;
   /**
-   * The other tabs that have set a value, at most 256, ordered by `id`. The array and each entry
-   * stay the same objects until they change.
+   * The other tabs that have set a value, up to 256, ordered by `id`. The array and its entries
+   * keep their identity until they change.
    */
   readonly others: readonly PresenceEntry<PresenceOf<A>>[];
-  /** How many others there are. It is more than `others.length` only if that list is full. */
+  /** How many others are present. This exceeds `others.length` only if that list is full. */
   readonly total: number;
-  /** Calls `fn` after `others` or `total` has changed. The returned function ends that. */
+  /** Calls `fn` when `others` or `total` changes. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void;
 }
 

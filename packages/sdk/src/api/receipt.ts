@@ -22,13 +22,19 @@ export interface ReceiptParts {
 }
 
 /**
- * One own update: which stage it has reached, and what it did.
+ * Tracks one of your updates: how far it has got, and what its outcome is. Every call to
+ * `space.mutate` returns a receipt. See docs/conflicts.md.
  *
  * @example
- * const booking = { id: 'b1', room: 'blue', hour: 9, title: 'Planning', orElse: ['red'] };
+ * ```ts
  * const receipt = team.mutate.book(booking);
- * receipt.outcome; // { kind: 'applied' }: the outcome on this device so far
- * const outcome = await receipt.until('committed'); // final; a rejection is an outcome, no error
+ *
+ * // The outcome on this device so far, such as { kind: 'applied' }.
+ * console.log(receipt.outcome);
+ *
+ * // The final outcome. A rejection is an outcome too, so this doesn't throw.
+ * const outcome = await receipt.until('committed');
+ * ```
  */
 export class Receipt {
   readonly #held: Held;
@@ -40,34 +46,36 @@ export class Receipt {
   }
 
   /**
-   * The id of the update. It changes only if the update must be sent again under another replica
-   * id.
+   * The ID of the update. It changes only if the update has to be sent again under another replica
+   * ID.
    */
   get id(): UpdateId {
     return this.#held.id;
   }
 
+  /** The name of the mutation. */
   get name(): string {
     return this.#held.name;
   }
 
   /**
-   * The arguments of the call. If an earlier version of the app made the call, they are in their
-   * present form.
+   * The arguments of the call. If an earlier version of your app made the call, they have been
+   * upgraded to the current format.
    */
   get args(): Value {
     return this.#held.args;
   }
 
-  /** When the mutation was called, in ms since 1970. Mutations see it as `tx.now`. */
+  /** When the mutation was called, in milliseconds since 1970. Mutations see this as `tx.now`. */
   get at(): number {
     return this.#held.at;
   }
 
   /**
-   * When the server committed the update, in ms since 1970 with a fraction. `replica.read` with
-   * this value as `at` shows the rows right after the commit. Undefined before the commit, and if
-   * the replica was offline for so long that it got all rows instead of the commit.
+   * When the server committed the update, in milliseconds since 1970, with a fraction. Pass it as
+   * `at` to `replica.read` to see the rows just after the commit. It is undefined before the
+   * commit, and also if the replica was offline for so long that it received a snapshot of the rows
+   * instead of the commit.
    */
   get timestamp(): number | undefined {
     const { timestampUs } = this.#held;
@@ -75,14 +83,14 @@ export class Receipt {
   }
 
   /**
-   * How far the update has come.
+   * How far the update has got.
    *
-   * - `local`: in memory on this device.
-   * - `saved`: on the disk of this device.
+   * - `local`: it is in memory on this device.
+   * - `saved`: it is on this device's disk.
    * - `shared`: another replica or the server has it.
    * - `committed`: the server has given it its final place in the order of all updates.
    *
-   * While the store is replaced by memory, no update becomes `saved`.
+   * If the replica has fallen back to memory, updates don't reach `saved`.
    */
   get stage(): Stage {
     const { stage } = this.#held;
@@ -91,36 +99,42 @@ export class Receipt {
   }
 
   /**
-   * What the update does in the tentative view. It may change until the stage is `committed`, and
-   * never after that.
+   * The update's outcome as far as this device knows. It can change until the stage is `committed`,
+   * and never changes after that.
    */
   get outcome(): FinalOutcome {
     return this.#held.outcome;
   }
 
   /**
-   * Why the update cannot reach the next stage at the moment: the value of `health.stalled` of its
-   * space, with a documented code. For example, `forbidden` means that the server accepts nothing
-   * from this user there. The update is kept, and is sent when the problem is solved. Undefined if
-   * there is no problem, and after the commit. To follow this value, subscribe to the health of the
-   * space.
+   * Why the update cannot reach the next stage at the moment, or undefined if nothing is wrong or
+   * it is already committed. For example, the code `forbidden` means that the server accepts
+   * nothing from this user in this space. The update is kept, and is sent once the problem is
+   * solved.
+   *
+   * This is the space's `health.stalled`, so subscribe to the space's health to follow it.
    */
   get stalled(): Stall | undefined {
     return this.stage === 'committed' ? undefined : this.#parts.health.stalled;
   }
 
   /**
-   * Resolves with the outcome as soon as the update has reached this stage or a later one. Offline,
-   * `saved` can be reached, and the later stages wait. For a rejected update it resolves, too: the
-   * outcome is `rejected`, with code and detail.
+   * Waits until the update has reached this stage or a later one, and resolves to its outcome.
+   * Offline, an update can get as far as `saved`. The promise also resolves if the update is
+   * rejected, with a `rejected` outcome that has the code and the detail.
    *
-   * Rejects with `replica-closed` if the replica is closed before that. Closing first saves
-   * everything, so waiting for `saved` normally succeeds. Rejects with the reason of the signal
-   * when that is aborted, which does not stop the update. Rejects with `too-many-replicas` if the
-   * server accepts no updates of this replica; the update is kept.
+   * The promise rejects in these cases:
+   *
+   * - With `replica-closed` if the replica is closed first. Closing saves everything, so waiting
+   *   for `saved` normally succeeds.
+   * - With the signal's reason if you abort the signal. This doesn't stop the update.
+   * - With `too-many-replicas` if the server accepts no updates from this replica. The update is
+   *   kept.
    *
    * @example
+   * ```ts
    * await receipt.until('committed', { signal: AbortSignal.timeout(5_000) });
+   * ```
    */
   until(stage: Stage, { signal }: Waiting = {}): Promise<FinalOutcome> {
     const goal = STAGES.indexOf(stage);
@@ -143,27 +157,31 @@ export class Receipt {
   }
 
   /**
-   * Undoes the update with the inverse that its mutation declares. The undo is an update like any
-   * other: it is stored, works offline, and has an `undo` that does the first one again. A second
-   * call returns the same receipt, unless the first undo was rejected; then it tries again. If the
-   * update itself is rejected in the end, so is its undo.
+   * Undoes the update, using its mutation's `inverse`. The undo is an update like any other: it is
+   * stored, it works offline, and you can call `undo` on its receipt to redo the original. If the
+   * original update ends up being rejected, so is its undo.
    *
-   * Errors: `undo-rejected`, `undo-unknown` (there is no inverse, or the update was settled long
-   * ago), `app-outdated` (the rows have the form of a newer version of the app), `bad-inverse`, and
-   * those of `mutate`.
+   * Calling this again returns the same receipt, unless the first undo was rejected, in which case
+   * it tries again.
+   *
+   * Errors: `undo-rejected`, `undo-unknown` (there is no inverse, or the update became final long
+   * ago), `app-outdated` (the rows are in the format of a newer version of the app), `bad-inverse`,
+   * and the errors of `mutate`.
    *
    * @example
+   * ```ts
    * const receipt = team.mutate.book(booking);
    * const undone = receipt.undo();
-   * undone.undo(); // booked again
+   * undone.undo(); // The room is booked again.
+   * ```
    */
   undo(): Receipt {
     return this.#parts.undo(this.id);
   }
 
   /**
-   * Calls `fn` after the stage, the outcome or the id has changed, but never during `mutate`. The
-   * returned function ends the subscription.
+   * Calls `fn` when the stage, the outcome or the ID changes, but never during `mutate`. Returns a
+   * function that unsubscribes.
    */
   subscribe(fn: () => void): () => void {
     return this.#held.onChange(fn);

@@ -49,7 +49,10 @@ const CLOSED: SpaceFacts = {
   unsynced: 0, unsaved: 0, oldestPendingAt: undefined, stalled: undefined, damage: undefined,
 };
 
-/** The copy of the data on this device, as `openReplica` returns it. */
+/**
+ * The copy of your data on this device. {@link openReplica} returns it, and you call its `open`
+ * method to get a {@link Space} that you can read and write. See docs/replica.md.
+ */
 export class Replica<A extends AppDefinition> {
   readonly #parts: ReplicaParts<A>;
   readonly #closing = new Closing();
@@ -62,7 +65,7 @@ export class Replica<A extends AppDefinition> {
   readonly #source: HealthSource;
   readonly #writeListeners = new Set<WriteListener<A>>();
   #closed: Promise<void> | undefined;
-  /** The state of the disk and the connections. */
+  /** The state of the replica's storage and connections. */
   readonly health: ReplicaHealth;
 
   constructor(parts: ReplicaParts<A>) {
@@ -97,24 +100,25 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * The replica id under which new spaces write. It changes only if this store turns out to be a
-   * copy of another one.
+   * The replica ID that newly opened spaces write under. It changes only if this store turns out to
+   * be a copy of another one.
    */
   get id(): ReplicaId {
     return this.#parts.page.present.machine.replica;
   }
 
   /**
-   * The user's name as a server last verified it, or else as the app gave it. Null if nobody is
-   * signed in.
+   * The user's ID as a server last verified it, or until then as you passed it to `openReplica`. It
+   * is null if nobody is signed in.
    */
   get user(): string | null {
     return this.#parts.page.present.machine.user;
   }
 
   /**
-   * Other replicas that sync with this one directly. Errors: `peers-missing`, `peers-need-https`,
-   * `peers-unsupported`, `keys-unavailable`.
+   * The other replicas that sync directly with this one.
+   *
+   * Errors: `peers-missing`, `peers-need-https`, `peers-unsupported`, `keys-unavailable`.
    */
   get peers(): ConnectedPeers {
     const { peers } = this.#parts;
@@ -122,16 +126,20 @@ export class Replica<A extends AppDefinition> {
     throw new OxbowError('peers-missing', '`sync` has no peers(). Add it from @oxbow/sdk/peers.');
   }
 
-  /** True after `goOffline()`. For the actual state of the connection see `health`. */
+  /**
+   * True if you have called `goOffline()`. For the actual state of the connection, use `health`.
+   */
   get offline(): boolean {
     return !this.#parts.page.present.machine.isOnline;
   }
 
   /**
-   * Opens a space: loads its stored data and keeps it in sync until `space.close()` was called as
-   * often as `open`. Offline it opens with the stored data. While the space is open, the same name
-   * gives the same object. Errors: `bad-space`, `too-many-spaces`, `store-newer`, `replica-closed`,
-   * and the reason of the signal.
+   * Opens a space: loads its stored data, even offline, and keeps it in sync. The space stays open
+   * until you have called `space.close()` once for each call to `open`, and until then the same
+   * name returns the same object.
+   *
+   * Errors: `bad-space`, `too-many-spaces`, `store-newer`, `replica-closed`, or the signal's
+   * reason.
    */
   async open(name: string, waiting?: Waiting): Promise<Space<A>> {
     this.#closing.check();
@@ -146,13 +154,21 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Live queries over many spaces. Opens the spaces of the list in its order, and closes those that
-   * leave it. The list may be a live query. A space that cannot be opened is reported and stays
-   * `missing`, and the others work. Errors: `bad-argument`, `replica-closed`.
+   * Lets you query many spaces as if they were one. The spaces are opened in the order of the list,
+   * which may itself be a live query, and are closed when they leave it. If a space cannot be
+   * opened, the error is reported and the space stays in `missing`, while the others keep working.
+   *
+   * Errors: `bad-argument`, `replica-closed`.
    *
    * @example
-   * const names = home.live((tx) => tx.mySite.all().map(({ id }) => `{${id}}/2026-12`));
-   * const due = replica.across(names).live((tx) => tx.inspection.index('byDue').limit(50).all());
+   * ```ts
+   * const names = home.live((tx) =>
+   *   tx.mySite.all().map((site) => `{${site.id}}/2026-12`),
+   * );
+   * const due = replica
+   *   .across(names)
+   *   .live((tx) => tx.inspection.index('byDue').limit(50).all());
+   * ```
    */
   across(names: readonly string[] | LiveNames): Across<A> {
     this.#closing.check();
@@ -165,7 +181,9 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * The names of the spaces of which this device has rows, waiting updates or conflicts, in order.
+   * Returns the sorted names of the spaces for which this device has rows, pending updates or
+   * conflicts.
+   *
    * Errors: `store-failed`, `store-unavailable`, `part-unavailable`, `replica-closed`.
    */
   async stored(): Promise<string[]> {
@@ -175,28 +193,32 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Deletes a closed space from this device. The server keeps it, and `open` fetches it again.
-   * Errors: `space-open` while any tab has it open, `space-unsynced` while updates, conflicts
-   * or files wait in it, `store-failed`, `part-unavailable`, and those of `open`.
+   * Deletes a closed space from this device. The server keeps the space, so `open` downloads it
+   * again.
+   *
+   * Errors: `space-open` if any tab has it open, `space-unsynced` if it has pending updates,
+   * conflicts or unsent files, `store-failed`, `part-unavailable`, and the errors of `open`.
    */
   forget(name: string): Promise<void> {
     return this.#delete('forget', name);
   }
 
   /**
-   * The spaces that have conflicts or stalled work, open or not, ordered by name. The list is the
-   * same in every tab, and `health.subscribe` tells you when it changes. It is undefined for a
-   * moment after the start, while the store is read.
+   * Lists the spaces, open or closed, that have conflicts or stalled work, ordered by name. The
+   * list is the same in every tab, and `health.subscribe` tells you when it changes. It is
+   * undefined for a moment after startup, while the store is being read.
    */
   get unfinished(): readonly UnfinishedSpace[] | undefined {
     return this.#parts.page.present.unfinished;
   }
 
   /**
-   * Gives up the user's work in a space that the server refuses for lack of a right: deletes its
-   * waiting updates, unsent files and conflicts, in all tabs. The space may be open or closed.
-   * Errors: `space-not-lost` if updates or files wait that the server has not refused,
-   * `leader-tab-silent`, `store-failed`, `part-unavailable`, and those of `open`.
+   * Throws away the user's unsent work in a space that they no longer have the right to write. This
+   * deletes the space's pending updates, unsent files and conflicts in all tabs, whether the space
+   * is open or closed.
+   *
+   * Errors: `space-not-lost` if there are pending updates or files that the server has not refused,
+   * `leader-tab-silent`, `store-failed`, `part-unavailable`, and the errors of `open`.
    */
   discard(name: string): Promise<void> {
     return this.#delete('discard', name);
@@ -210,18 +232,21 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Reads several spaces as they were at one moment. It is a linearizable read, like `space.read`,
-   * of the committed rows of all these spaces. Opens the spaces, at most 256, and closes them
-   * again. It takes two round trips to the server, and more while the spaces change. Rejects with
-   * `read-unavailable` or `forbidden` after `timeoutMs` (default 5,000), and with the errors of
-   * `open`, of `space.read` and of `fn`.
+   * Reads the committed rows of up to 256 spaces as they all were at one moment. Like `space.read`,
+   * this is a linearizable read. It opens the spaces, closes them afterwards, and takes two round
+   * trips to the server, or more if the spaces are changing. Pass `at` to read a moment in the
+   * past, which works only if the server keeps history.
    *
-   * With `at`, the rows are those of a moment in the past. The server must keep them. Then it also
-   * rejects with `history-off`, `history-missing`, `date-wrong` and `bad-moment`.
+   * Errors: `read-unavailable` or `forbidden` after `timeoutMs` (default 5,000), and the errors of
+   * `open`, `space.read` and `fn`. With `at`, it can also reject with `history-off`,
+   * `history-missing`, `date-wrong` or `bad-moment`.
    *
    * @example
-   * const sum = await replica.read(['home/ann', 'home/bob'], (tx) =>
-   *   balance(tx.in('home/ann')) + balance(tx.in('home/bob')));
+   * ```ts
+   * const total = await replica.read(['home/ann', 'home/bob'], (tx) => {
+   *   return balance(tx.in('home/ann')) + balance(tx.in('home/bob'));
+   * });
+   * ```
    */
   async read<R>(
     names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R, options?: PastOptions,
@@ -231,25 +256,29 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * For backends: reads and writes rows of several spaces, in all of them or in none, without a
-   * mutation and without the app's rules. The token needs the right `all` to each space. Works only
-   * online.
+   * Lets a backend read and write several spaces in one atomic transaction, without a mutation and
+   * without the app's rules. It works only online, and the token needs the right `all` to each
+   * space.
    *
-   * `fn` may run several times, because it begins again if somebody changes what it has read. So it
-   * must not do anything but read and write by `tx`. The work of an `id` is done once: a second
-   * call with the same spaces returns `repeated`, for at least seven days.
+   * `fn` starts again if somebody changes what it has read, so it must do nothing except read and
+   * write through `tx`. Each `id` takes effect only once: for at least seven days, another call
+   * with the same `id` and spaces returns `repeated`.
    *
-   * Rejects with `transact-unavailable` after `timeoutMs` (default 10,000). Then call it again with
-   * the same id. Other errors: `bad-transact-id`, `forbidden`, `app-outdated`, and those of `open`
-   * and of `fn`.
+   * If the call rejects with `transact-unavailable` after `timeoutMs` (default 10,000), call it
+   * again with the same `id`. Other errors: `bad-transact-id`, `forbidden`, `app-outdated`, and the
+   * errors of `open` and `fn`.
    *
    * @example
-   * await replica.transact(['home/ann', 'home/bob'], { id: 'swap-4711' }, (tx) => {
-   *   const [ann, bob] = [tx.in('home/ann'), tx.in('home/bob')];
-   *   const was = balance(ann);
+   * ```ts
+   * const spaces = ['home/ann', 'home/bob'];
+   * await replica.transact(spaces, { id: 'swap-4711' }, (tx) => {
+   *   const ann = tx.in('home/ann');
+   *   const bob = tx.in('home/bob');
+   *   const annsBalance = balance(ann);
    *   ann.account.put({ id: 'money', euros: balance(bob) });
-   *   bob.account.put({ id: 'money', euros: was });
+   *   bob.account.put({ id: 'money', euros: annsBalance });
    * });
+   * ```
    */
   async transact<R>(
     names: readonly string[], options: TransactOptions, fn: (tx: SpacesTx<Tx<A>>) => R,
@@ -259,50 +288,56 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Asks the server for the spaces that have data and that the user may read, ordered by name.
-   * `pattern` is as in a token: a name, or its start and `*`. Errors: `list-unavailable` after
-   * `timeoutMs` (default 5,000) without an answer, `server-outdated`, `bad-argument`,
-   * `part-unavailable`, `replica-closed`, and the reason of the signal.
+   * Asks the server which spaces have data that the user may read, and returns one page of names in
+   * order. As in a token, `pattern` is either a name or a prefix followed by `*`.
+   *
+   * Errors: `list-unavailable` if there is no answer within `timeoutMs` (default 5,000),
+   * `server-outdated`, `bad-argument`, `part-unavailable`, `replica-closed`, or the signal's
+   * reason.
    *
    * @example
+   * ```ts
    * const { names, next } = await replica.spaces('{site-7}/*', { limit: 50 });
+   * ```
    */
   async spaces(pattern: string, options?: SpacesOptions): Promise<SpacesPage> {
     const { listSpaces } = await this.#parts.features.listing();
     return listSpaces(this.#callParts(), pattern, options);
   }
 
-  /**
-   * Disconnects until `goOnline()` is called. After a restart the replica connects again. Reads and
-   * writes work as before.
-   */
+  /** Disconnects until you call `goOnline()` or the app restarts. Reads and writes keep working. */
   goOffline(): void {
     this.#closing.check();
     this.#parts.page.present.goOffline();
   }
 
-  /** Connects at once. */
+  /** Connects immediately. */
   goOnline(): void {
     this.#closing.check();
     this.#parts.page.present.goOnline();
   }
 
   /**
-   * Call this when a native app comes to the front, or the network is back. A replica that waits
-   * for its next attempt connects at once, and one that is connected tests its link. It does not
-   * undo `goOffline()`, and does nothing after `close()`. Web pages do this by themselves.
+   * Call this when a native app returns to the foreground or regains its network. If the replica is
+   * waiting to reconnect, it tries immediately, and if it is connected, it tests the connection.
+   * This doesn't undo `goOffline()`, and does nothing after `close()`. In a web page, Oxbow does
+   * this for you.
    *
    * @example
-   * AppState.addEventListener('change', (state) => state === 'active' && replica.wake());
+   * ```ts
+   * AppState.addEventListener('change', (state) => {
+   *   if (state === 'active') replica.wake();
+   * });
+   * ```
    */
   wake(): void {
     this.#parts.page.present.hurry();
   }
 
   /**
-   * Asks the browser not to delete this store when disk space runs short, and returns true if it
-   * agrees. Firefox then asks the user. So if you pass `persist: false`, call this from a button.
-   * The answer stays in `health.storage.persisted`.
+   * Asks the browser not to delete this store when disk space runs low, and resolves to true if it
+   * agrees. The answer is also in `health.storage.persisted`. Because Firefox shows the user a
+   * prompt, you may want to pass `persist: false` to `indexedDb` and call this from a button.
    */
   keepStorage(): Promise<boolean> {
     this.#closing.check();
@@ -310,16 +345,20 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Returns a file with all updates that are not committed yet, in all spaces, open or not. It is
-   * the last resort when a disk fails or the user gives up a browser. A space that cannot be read
-   * is reported and left out. With `peers()`, the file also has the updates of others in the open
-   * spaces. Errors: `part-unavailable`, and if nothing else is unsynced, the reason why a space
-   * could not be read: `bundle-too-large`, and those of `open`.
+   * Exports the pending updates of all spaces, open or closed, as the bytes of a file. Use it as a
+   * last resort when a disk is failing or the user is abandoning a browser. With `peers()`, the
+   * export also contains other people's pending updates in the open spaces.
    *
-   * It lacks the bytes of files. If some are unsynced, `files-left-out` is reported.
+   * A space that cannot be read is reported and left out. Attached files are never included, and
+   * `files-left-out` is reported if any of them are unsynced.
+   *
+   * Errors: `part-unavailable`. If a space cannot be read and nothing else is unsynced, the call
+   * rejects with the reason: `bundle-too-large`, or one of the errors of `open`.
    *
    * @example
+   * ```ts
    * const file = new Blob([await replica.exportUnsynced()]);
+   * ```
    */
   async exportUnsynced(): Promise<Uint8Array<ArrayBuffer>> {
     this.#closing.check();
@@ -332,22 +371,24 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Imports a file that `exportUnsynced` has written for the same user. Each update happens only
-   * once, even if the file is imported twice or the replica that wrote it comes back. Waits until
-   * the server has sent the data that the updates build on, for 30,000 ms unless `timeoutMs` says
-   * otherwise.
+   * Imports a file that `exportUnsynced` wrote for the same user. Each update takes effect only
+   * once, even if you import the file twice or the original replica comes back. The call waits up
+   * to `timeoutMs` (default 30,000) for the server to send the data that the updates build on.
    *
-   * With `peers()` and `signedOnly`, the file may be from another user. This replica then brings
-   * the signed updates in it to the server, each in the name of its author.
+   * It returns a receipt for each of this user's updates, grouped by space. Keep the file until
+   * they are all `committed`. After a restart, you can import it again to get receipts for the same
+   * updates.
    *
-   * Returns a receipt for each update of this user, by space. Keep the file until all of them are
-   * `committed`. After a restart, importing it again returns receipts for the same updates.
+   * With `peers()` and `signedOnly`, the file may come from another user. This replica then
+   * delivers its signed updates to the server on behalf of their authors.
    *
-   * If a space fails, the others are still imported, and `onFailed(space, error)` is called.
-   * Without `onFailed` the first such error is thrown. Errors: `bad-bundle`, `bundle-gap`,
-   * `bundle-other-user`, `bundle-other-app`, `part-unavailable`, `replica-closed`, the reason of
-   * the signal, and those of `open`; `access-ended` or `forbidden` if the data has not come because
-   * the user may not read the space.
+   * If one space fails, the others are still imported, and `onFailed(space, error)` is called.
+   * Without `onFailed`, the first such error is thrown.
+   *
+   * Errors: `bad-bundle`, `bundle-gap`, `bundle-other-user`, `bundle-other-app`,
+   * `part-unavailable`, `replica-closed`, the signal's reason, and the errors of `open`. If the
+   * data never arrives because the user may not read the space, the error is `access-ended` or
+   * `forbidden`.
    */
   async importUnsynced(bytes: Uint8Array, options: ImportOptions = {}): Promise<Imported> {
     this.#closing.check();
@@ -356,8 +397,8 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Describes what was written and seen here, so that another replica can wait until it has the
-   * same.
+   * Returns a {@link Session}, which lets another replica wait until it has everything that was
+   * written and seen on this one.
    */
   session(): Session {
     return new Session({
@@ -371,9 +412,10 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Disconnects, saves unsaved changes and closes the store. Later calls that write or wait fail
-   * with `replica-closed`. A second call returns the same promise. Rejects with `close-unsaved` if
-   * the last changes could not be saved in time.
+   * Disconnects, saves any unsaved changes and closes the store. After that, calls that write or
+   * wait fail with `replica-closed`. Calling `close` again returns the same promise.
+   *
+   * Errors: `close-unsaved` if the last changes could not be saved in time.
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();

@@ -42,10 +42,11 @@ export interface SessionParts extends LendingParts<{ readonly replica: Covering 
 export type Guarantee =
   'read-your-writes' | 'monotonic-reads' | 'writes-follow-reads' | 'monotonic-writes';
 
+/** The options of `session.waitFor`. */
 export interface WaitOptions extends Waiting {
-  /** Default: 10,000. */
+  /** How long to wait, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
-  /** Default: all four. */
+  /** The guarantees to wait for. Default: all four. */
   readonly guarantees?: readonly Guarantee[];
 }
 

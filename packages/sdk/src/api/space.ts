@@ -25,18 +25,21 @@ import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
 import { unread } from './unanswered.js';
 
-/** One function for each mutation of the app. */
+/** The type of `space.mutate`, which has one function for each of the app's mutations. */
 export type Mutate<A> = {
   readonly [N in MutationName<A>]: (...args: ArgsListOf<A, N>) => Receipt;
 };
 
-/** A tentative update in its present state. */
+/** An update that the server has not committed yet, as `space.pending()` lists it. */
 export interface PendingUpdate extends Omit<HeldUpdate, 'receipt'> {
-  /** Only own updates have one. */
+  /** The update's receipt, if it was made on this replica. */
   readonly receipt: Receipt | undefined;
 }
 
-/** Is told of each new update of the app. `undoes`: set if `undo` has written it. */
+/**
+ * A function that is called for each new update that the app makes. If `undo` made the update,
+ * `undoes` is the ID of the update that it undoes.
+ */
 export type WriteListener<A extends AppDefinition> =
   (space: Space<A>, receipt: Receipt, undoes: UpdateId | undefined) => void;
 
@@ -85,27 +88,34 @@ interface Wrapped<Held, Shown> {
 }
 
 /**
- * One space of a replica. Reads and writes are synchronous and work offline. Changes of others
- * arrive by themselves.
+ * A set of rows that is synced as a whole, such as the data of one team or one document. You get a
+ * space from `replica.open`. Reads and writes are synchronous and work offline, and other people's
+ * changes arrive automatically. See docs/spaces.md.
  *
  * @example
+ * ```ts
  * const team = await replica.open('team-42');
- * const booking = { id: 'b1', room: 'blue', hour: 9, title: 'Planning', orElse: [] };
- * const receipt = team.mutate.book(booking);
+ *
  * const bookings = team.live((tx) => tx.booking.all());
  * bookings.subscribe(() => render(bookings.get()));
- * team.query((tx) => tx.booking.get('b1'), { view: 'committed' });
+ *
+ * team.mutate.book({ id: 'b1', room: 'blue', hour: 9, title: 'Planning' });
+ * ```
  */
 export class Space<A extends AppDefinition> {
+  /** The name of the space. */
   readonly id: SpaceId;
   /**
-   * `mutate.<name>(args)` runs a mutation. The result is visible at once, online or not, and is
-   * sent as soon as it is saved. Errors: `args-invalid`, `bad-value`, `value-too-large`,
-   * `args-too-large`, `too-many-pending`, `mutate-in-query`, `replica-closed`. If the app's own
-   * rules reject the update, that is no error: see the outcome of the receipt.
+   * Call `mutate.<name>(args)` to run a mutation. It is an optimistic update: the result is visible
+   * immediately, online or not, and is sent to the server as soon as it has been saved. If your
+   * app's rules reject the update, nothing is thrown, and the outcome of the {@link Receipt} tells
+   * you instead.
+   *
+   * Errors: `args-invalid`, `bad-value`, `value-too-large`, `args-too-large`, `too-many-pending`,
+   * `mutate-in-query`, `replica-closed`.
    */
   readonly mutate: Mutate<A>;
-  /** The state of the disk and the connections, and the progress of this space. */
+  /** The state of storage and connections, and how far this space has synced. */
   readonly health: SpaceHealth;
   readonly #parts: SpaceParts<A>;
   readonly #ofReceipts: ReceiptParts;
@@ -139,9 +149,11 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Runs `fn` on the tables, which it can only read. With `view: 'tentative'` (default) it sees
-   * everything that is known here. With `view: 'committed'` it sees only committed rows. Errors of
-   * `fn` are thrown again. Errors: `query-in-query`.
+   * Runs `fn` once with read-only access to the tables, and returns its result. By default (`view:
+   * 'tentative'`), it sees the changes of pending updates too. Pass `view: 'committed'` to see only
+   * what the server has committed.
+   *
+   * Errors: `query-in-query`, and whatever `fn` throws.
    */
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
     mustBeFunction(fn, 'space.query((tx) => …)');
@@ -154,15 +166,22 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * A linearizable read. Runs `fn` on the committed view as soon as that contains every commit that
-   * anybody, anywhere, had been told of when `read` was called. It needs a round trip to the
-   * server, and does not see own updates that are still waiting. Offline it waits, for 5,000 ms
-   * unless `timeoutMs` says otherwise. Then it rejects with `read-unavailable`, or with `forbidden`
-   * if the user has no right to read the space. Other errors: `too-many-reads`, `space-not-open`,
-   * `replica-closed`, the reason of the signal, and the errors of `fn`.
+   * Reads rows that are guaranteed to be up to date (a linearizable read). `fn` runs on the
+   * committed rows as soon as they include every commit that anyone, anywhere, had been told about
+   * when you called `read`. This takes a round trip to the server, and doesn't include your own
+   * pending updates.
+   *
+   * If there is no answer within `timeoutMs` (default 5,000), the call rejects with
+   * `read-unavailable`, or with `forbidden` if the user may not read the space. Other errors:
+   * `too-many-reads`, `space-not-open`, `replica-closed`, the signal's reason, and whatever `fn`
+   * throws.
    *
    * @example
-   * const isFree = await team.read((tx) => !tx.booking.has('b1'), { timeoutMs: 2_000 });
+   * ```ts
+   * const isFree = await team.read((tx) => !tx.booking.has('b1'), {
+   *   timeoutMs: 2_000,
+   * });
+   * ```
    */
   async read<R>(fn: (tx: ReadTx<A>) => R, options: ReadOptions = {}): Promise<R> {
     const usage = 'space.read((tx) => …, { timeoutMs })';
@@ -190,12 +209,15 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * A query whose result stays up to date. `get()` returns the present result, and the same object
-   * as long as its contents are equal. `subscribe(fn)` calls back after each change. `close()` ends
-   * the query.
+   * Creates a query whose result stays up to date. Call `get()` for the current result,
+   * `subscribe(fn)` to hear about changes, and `close()` when you are done. See
+   * docs/live-queries.md.
    *
-   * The query runs again only if rows that it read through `tx` have changed. All callers get the
-   * same result object, so sort it with `toSorted`. Errors: `too-many-queries`.
+   * The query runs again only when rows that it read through `tx` change, and `get()` keeps
+   * returning the same object while the contents are equal. Because all callers share that object,
+   * sort it with `toSorted` rather than in place.
+   *
+   * Errors: `too-many-queries`.
    */
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
     mustBeFunction(fn, 'space.live((tx) => …)');
@@ -203,17 +225,20 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * The user's right to this space, as the server has told it last, also offline. Undefined if the
-   * user may not read the space, or no server has told a right yet. `health.subscribe` tells of
-   * changes. Use it to hide buttons: the server checks each update itself.
+   * The user's right to this space as the server last reported it, which is also available offline.
+   * It is undefined if the user may not read the space or no server has reported a right yet.
+   * `health.subscribe` tells you when it changes. Use it to hide buttons; the server still checks
+   * every update.
    */
   get right(): SpaceRight | undefined {
     return this.health.right;
   }
 
   /**
-   * The other tabs and programs that have this space open. This tab listens to them from the first
-   * use on. Errors: `presence-missing` if the app declares no `presence`.
+   * The other tabs and programs that have this space open. This tab starts listening for them when
+   * you first use the property.
+   *
+   * Errors: `presence-missing` if the app doesn't declare `presence`.
    */
   get presence(): Presence<A> {
     if (this.#presence !== undefined) return this.#presence;
@@ -226,17 +251,17 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * A number that changes whenever committed or tentative rows change. As long as it is the same,
-   * the result of an earlier query is still right. Use it if you read only now and then and do not
-   * want a live query.
+   * A number that changes whenever the rows change, whether by a commit or a pending update. While
+   * it stays the same, the result of an earlier query is still correct. This is useful if you read
+   * only occasionally and don't want a live query.
    */
   get revision(): number {
     return this.#parts.replica.revision;
   }
 
   /**
-   * All updates that are not committed yet, own ones and those of others, in the order of their
-   * Lamport timestamps. Returns the same array as long as nothing has changed.
+   * Returns all updates that are not committed yet, both yours and other people's, ordered by
+   * Lamport timestamp. You get the same array until something changes.
    */
   pending(): readonly PendingUpdate[] {
     const of = this.#parts.replica.pending();
@@ -249,9 +274,9 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Own updates whose result differs from what the user asked for, oldest first. They are stored,
-   * and stay in the list until they are accepted, dismissed or retried. Returns the same array as
-   * long as nothing has changed.
+   * This replica's updates that didn't turn out as the user asked, oldest first. Conflicts are
+   * stored, and stay in the list until you accept, dismiss or retry them. You get the same array
+   * until something changes.
    */
   get conflicts(): readonly ConflictOf<A>[] {
     const of = this.#parts.replica.conflicts();
@@ -262,8 +287,8 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * The receipt of an own update, also after a restart. Undefined if the update was settled long
-   * ago.
+   * Returns the receipt of one of this replica's updates, even after a restart. Returns undefined
+   * if the update became final long ago.
    */
   receipt(id: UpdateId): Receipt | undefined {
     const held = this.#parts.replica.receipt(id);
@@ -271,32 +296,33 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * The uncommitted updates that a pending update is built on at present, earliest first: those
-   * whose rows it read or overwrote.
+   * Returns the pending updates that this update currently builds on, earliest first. These are the
+   * updates whose rows it read or overwrote.
    */
   builtOn(id: UpdateId): readonly UpdateId[] {
     return this.#parts.replica.builtOn(id);
   }
 
   /**
-   * Calls `fn` after `pending()`, `conflicts` or the committed state has changed. The returned
-   * function ends the subscription.
+   * Calls `fn` whenever `pending()`, `conflicts` or the committed rows change. Returns a function
+   * that unsubscribes.
    */
   subscribe(fn: () => void): () => void {
     mustBeFunction(fn, 'space.subscribe(() => …)');
     return this.#untilClosed(this.#parts.replica.subscribe(fn));
   }
 
-  /** What this replica has of the space, to compare it with another replica. */
+  /** Describes how much of the space this replica has, for comparison with another replica. */
   summary(): Summary {
     return this.#parts.replica.summary();
   }
 
   /**
-   * Writes everything that this replica has of the space into a file (UTF-8 text), for a replica
-   * without a network. `base` is the summary of the replica that will read the file. Without it,
-   * every replica can read the file. Errors: `bundle-too-large`, `bundle-unavailable`,
-   * `part-unavailable`, `replica-closed`.
+   * Exports everything that this replica has of the space as a file of UTF-8 text, which you can
+   * carry to a replica that has no network. If you know the receiving replica's summary, pass it as
+   * `base`. Without `base`, any replica can import the file.
+   *
+   * Errors: `bundle-too-large`, `bundle-unavailable`, `part-unavailable`, `replica-closed`.
    */
   async exportBundle(options: { readonly base?: Summary } = {}): Promise<Uint8Array<ArrayBuffer>> {
     const { exportBundle } = await this.#parts.features.bundles();
@@ -304,10 +330,11 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Imports everything from a bundle of this space that is missing here. Either the whole file is
-   * imported or nothing, and importing it twice does no harm. Updates that their author has not
-   * sent yet are shown, but only their author sends them. Errors: `bad-bundle`, `bundle-gap`,
-   * `bundle-other-space`, `part-unavailable`, `replica-closed`.
+   * Imports whatever this replica is missing from a bundle of this space. The import is all or
+   * nothing, and repeating it does no harm. If the bundle has updates that their author hasn't sent
+   * yet, they are shown here, but only their author sends them to the server.
+   *
+   * Errors: `bad-bundle`, `bundle-gap`, `bundle-other-space`, `part-unavailable`, `replica-closed`.
    */
   async importBundle(bytes: Uint8Array): Promise<BundleHeader> {
     const { importBundle } = await this.#parts.features.bundles();
@@ -316,10 +343,12 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Undoes one `replica.open` of this space. After the last one, its live queries and subscriptions
-   * end, and other calls fail with `space-not-open`. Nothing is lost: waiting updates are still
-   * saved and sent, and their receipts go on. Then the space leaves the memory, and is no longer
-   * kept up to date. Its data stays on the device.
+   * Releases the space. Call this once for each `replica.open`. After the last call, the space's
+   * live queries and subscriptions end, and other calls fail with `space-not-open`.
+   *
+   * Nothing is lost: pending updates are still saved and sent, and their receipts keep working. The
+   * space is then removed from memory and no longer kept up to date, but its data stays on the
+   * device.
    */
   close(): void {
     this.#parts.closing.writeDrafts();

@@ -3,6 +3,7 @@
  * interfaces, so that the simulation can replace them by virtual ones.
  */
 
+/** The clock and timers that a replica uses. Tests can replace them with virtual ones. */
 export interface Clock {
   /** The current time in ms since 1970. */
   now(): number;
@@ -15,6 +16,7 @@ export interface Clock {
   soon(task: () => void): void;
 }
 
+/** The source of the IDs and random numbers that a replica uses. Tests can replace it. */
 export interface Entropy {
   /** A new id (the text of a UUID). */
   id(): string;

@@ -5,27 +5,27 @@
  */
 import { OxbowError } from '../protocol/index.js';
 
-/** Lets the caller stop a call that waits. */
+/** Lets you stop waiting for an asynchronous call. */
 export interface Waiting {
   /**
-   * When this signal is aborted, the call rejects with the signal's `reason`. The work that the
-   * call was waiting for continues.
+   * If you abort this signal, the call rejects with the signal's `reason`. The work that it was
+   * waiting for continues.
    */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Options of reads that ask the server how new their result must be. */
+/** The options of a read that needs an answer from the server, such as `space.read`. */
 export interface ReadOptions extends Waiting {
-  /** Default: 5,000. */
+  /** How long to wait for the server, in milliseconds. Default: 5,000. */
   readonly timeoutMs?: number;
 }
 
-/** Options of `replica.read`. */
+/** The options of `replica.read`. */
 export interface PastOptions extends ReadOptions {
   /**
-   * Reads the spaces as they were at this moment: the `timestamp` of a receipt, a date, ms
-   * since 1970, or `'now'` for the present by the server's time. The server must keep the past
-   * (`oxbow serve --history 30d`). Default: the present, from the rows of this replica.
+   * Reads the spaces as they were at this moment. Pass a receipt's `timestamp`, a date,
+   * milliseconds since 1970, or `'now'` for the server's current time. The server must keep history
+   * (`oxbow serve --history 30d`). By default, you read the current rows from this replica.
    */
   readonly at?: Date | number | 'now';
 }

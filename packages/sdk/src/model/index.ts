@@ -25,7 +25,7 @@ export type {
   Tx, UpdateFacts,
 } from './define/inference.js';
 export type { AcrossTx, KeyOf, PresenceIn, PresenceOf, TableName } from './define/inference.js';
-export type { QueryOf, ReportOf } from './define/inference.js';
+export type { QueryOf, ReportOf, ServerRulesOf } from './define/inference.js';
 export { inverseOf, undone } from './run/inverse.js';
 export type { Done, DoneThere, Written } from './run/inverse.js';
 export { isApp, mustBeApp } from './define/is-app.js';

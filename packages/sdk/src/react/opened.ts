@@ -5,8 +5,9 @@ import type { Replica } from '../api/replica.js';
 import type { Space } from '../api/space.js';
 
 /**
- * A value, a promise of it, or undefined on a server. Pass the same promise in every render: the
- * component suspends until it resolves.
+ * What the hooks accept as a replica or a space: the value itself, a promise of it, or undefined
+ * during server rendering. The component suspends until a promise resolves, so pass the same
+ * promise in every render.
  */
 export type Opening<T> = T | PromiseLike<T> | undefined;
 
@@ -49,13 +50,17 @@ const LINGER_MS = 5_000;
 const UNMOUNTED_MS = 60_000;
 
 /**
- * Opens the space when the first component asks for it, and suspends until it is open. If `open`
- * fails, the error goes to the nearest error boundary, and a reset of the boundary tries again.
- * Undefined while `replica` is undefined. The space is closed five seconds after the last such
- * component has gone. Call `replica.open` if other code needs it for longer.
+ * Opens a space, and suspends the component until it is open. If opening fails, the error goes to
+ * the nearest error boundary, and resetting the boundary tries again. The hook returns undefined
+ * while `replica` is undefined.
+ *
+ * The space is closed five seconds after the last component that uses it unmounts. If other code
+ * needs it for longer, call `replica.open` yourself.
  *
  * @example
+ * ```tsx
  * const team = useSpace(replica, 'team-42');
+ * ```
  */
 export function useSpace<A extends AppDefinition>(
   replica: Replica<A> | PromiseLike<Replica<A>>, name: string,

@@ -10,15 +10,20 @@ import { useStore } from './use-store.js';
 type Names = readonly string[] | LiveNames;
 
 /**
- * `replica.across` for a component. Pass the result to `useLive`, `usePending` or `useConflicts`.
- * It is the same object when the list changes, so the spaces that stay in the list stay on the
- * screen. `names` may be a new array in each render. The component does not suspend for the spaces,
- * and renders again when `names`, `missing` or `loading` of the result change. The spaces are
- * closed five seconds after the component has gone.
+ * Opens many spaces so that a component can query them as one, like `replica.across`. Pass the
+ * result to {@link useLive}, {@link usePending} or {@link useConflicts}.
+ *
+ * You can pass a new `names` array in each render. The hook returns the same object when the list
+ * changes, so the spaces that stay in the list stay on screen. The component doesn't suspend while
+ * the spaces load, but re-renders when the result's `names`, `missing` or `loading` change. The
+ * spaces are closed five seconds after it unmounts.
  *
  * @example
- * const month = useAcross(replica, sites.map(({ id }) => `{${id}}/2026-12`));
- * const due = useLive(month, (tx) => tx.inspection.index('byDue').limit(50).all(), []);
+ * ```tsx
+ * const names = sites.map((site) => `{${site.id}}/2026-12`);
+ * const month = useAcross(replica, names);
+ * const due = useLive(month, (tx) => tx.inspection.index('byDue').all(), []);
+ * ```
  */
 export function useAcross<A extends AppDefinition>(
   replica: Replica<A> | PromiseLike<Replica<A>>, names: Names,

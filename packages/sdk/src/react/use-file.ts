@@ -6,25 +6,28 @@ import type { AppDefinition } from '../model/index.js';
 import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from './store.js';
 import { useStore } from './use-store.js';
 
-/** What `useFile` returns. */
+/** The result of {@link useFile}. */
 export interface ShownFile {
-  /** For `<img>`, `<video>` or a link. Undefined until the file can be shown. */
+  /** The URL for an `<img>`, a `<video>` or a link. It is undefined until the file can be shown. */
   readonly url: string | undefined;
+  /** Where the file is, and how far its upload or download has got. */
   readonly state: FileState | undefined;
   /**
-   * Why there is no `url` yet, or no new one, if an attempt has failed. The hook tries again,
-   * except after `bad-argument` for a text that is no id, and when the space is closed.
+   * Why the last attempt to get or renew the `url` failed. The hook keeps trying, unless the space
+   * is closed or the string is not a file ID (`bad-argument`).
    */
   readonly error: unknown;
 }
 
 /**
- * Gives the address of a file as soon as it can be had, and releases it with the component. An
- * address of the server is replaced when it ends. `type` and `name` are those of `Files.url`.
- * Without `files` or `id`, all fields are undefined.
+ * Returns a URL for an attached file as soon as one is available, and releases it when the
+ * component unmounts. A server URL is replaced automatically when it expires. `type` and `name` are
+ * passed to `Files.url`. If `files` or `id` is missing, all fields of the result are undefined.
  *
  * @example
+ * ```tsx
  * const { url, state } = useFile(photos, report.photo, { type: 'image/jpeg' });
+ * ```
  */
 export function useFile<A extends AppDefinition>(
   files: Files<A> | undefined, id: string | null | undefined,

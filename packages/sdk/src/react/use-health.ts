@@ -10,12 +10,12 @@ import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from './store.js';
 import { useStore, type ServerValue } from './use-store.js';
 
-/** The values of a health object in one render, without its methods. */
+/** A snapshot of a health object's values for one render, without its methods. */
 export type HealthState<H extends ReplicaHealth> = {
   readonly [K in keyof H as H[K] extends (...args: never[]) => unknown ? never : K]: H[K];
 };
 
-/** A replica or a space. */
+/** Anything whose health {@link useHealth} can follow: a replica or a space. */
 export interface Watched<H extends ReplicaHealth> {
   readonly health: H;
 }
@@ -24,12 +24,14 @@ export interface Watched<H extends ReplicaHealth> {
 const AGE_MS = 1_000;
 
 /**
- * Returns the health of a replica or a space. With `select`, the component uses only a part of it,
- * and renders again only when that part has changed. `server` is the result on a server and at
- * hydration. Undefined while `of` is undefined.
+ * Returns the health of a replica or a space, or undefined while `of` is undefined. Pass `select`
+ * to pick out one part, so that the component re-renders only when that part changes. The option
+ * `server` is the result to use during server rendering and hydration.
  *
  * @example
- * const stalled = useHealth(team, (health) => health.stalled?.message);
+ * ```tsx
+ * const problem = useHealth(team, (health) => health.stalled?.message);
+ * ```
  */
 export function useHealth<H extends ReplicaHealth, S = HealthState<H>>(
   of: Watched<H> | PromiseLike<Watched<H>>, select?: (health: HealthState<H>) => S,

@@ -12,10 +12,13 @@ type Lists<A extends AppDefinition> = Pick<Space<A>, 'pending' | 'conflicts' | '
 const NOTHING: readonly never[] = [];
 
 /**
- * Updates that the server has not ordered yet, own ones and those of others: `space.pending()`.
+ * Returns `space.pending()`: the updates that the server has not committed yet, both the user's and
+ * other people's.
  *
  * @example
- * const waiting = usePending(team).filter(({ own }) => own).length;
+ * ```tsx
+ * const unsent = usePending(team).filter((update) => update.own).length;
+ * ```
  */
 export function usePending<A extends AppDefinition>(
   space: Opening<Space<A> | Across<A>>,
@@ -24,13 +27,19 @@ export function usePending<A extends AppDefinition>(
 }
 
 /**
- * Own updates whose result differs from what the user asked for, until the app accepts, dismisses
- * or retries them: `space.conflicts`.
+ * Returns `space.conflicts`: the user's updates that didn't turn out as they asked. Each one stays
+ * in the list until you accept, dismiss or retry it.
  *
  * @example
- * const inbox = useConflicts(team).map((conflict) => (
- *   <Notice key={`${conflict.id.replica}/${conflict.id.seq}`} conflict={conflict} />
+ * ```tsx
+ * const conflicts = useConflicts(team);
+ * return conflicts.map((conflict) => (
+ *   <Notice
+ *     key={`${conflict.id.replica}/${conflict.id.seq}`}
+ *     conflict={conflict}
+ *   />
  * ));
+ * ```
  */
 export function useConflicts<A extends AppDefinition>(
   space: Opening<Space<A> | Across<A>>,

@@ -9,26 +9,35 @@ import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from './store.js';
 import { useStore, type ServerValue } from './use-store.js';
 
+/** The options of {@link useLive}. */
 export interface LiveOptions<R> extends ServerValue<R> {
-  /** Default: `tentative`. */
+  /** Which rows the query sees. The default, `tentative`, includes pending updates. */
   readonly view?: View;
 }
 
 /**
- * Returns the result of `query` and renders again when it has changed. An equal result keeps its
- * reference.
+ * Returns the result of `query`, and re-renders the component when it changes. A result with equal
+ * contents keeps its identity.
  *
- * - `deps` lists the values that the query uses. A change of one runs the new query. Without `deps`
- *   a query that is written inline runs at every render: always correct, but slower.
- * - `space` may be a promise (the component suspends) or undefined (the result is undefined).
- *   It may also be the result of `useAcross` or `replica.across`.
- * - `server` is the result on a server and at hydration.
- * - Once the space is closed, the last result stays. Without one, the query sees no rows.
+ * - `space` can be a space, a promise of one (the component suspends), undefined (the result is
+ *   undefined), or the result of `useAcross` or `replica.across`.
+ * - `deps` lists the values that the query uses, as for `useMemo`. Without `deps`, an inline query
+ *   runs on every render, which is correct but slower.
+ * - The option `server` is the result to use during server rendering and hydration.
  *
- * An error that the query throws goes to the nearest error boundary. Errors: `too-many-queries`.
+ * If the space is closed, the last result stays, and a query that has not run yet sees no rows. An
+ * error that the query throws goes to the nearest error boundary.
+ *
+ * Errors: `too-many-queries`.
  *
  * @example
- * const bookings = useLive(team, (tx) => tx.booking.index('bySlot').get(room).all(), [room]);
+ * ```tsx
+ * const bookings = useLive(
+ *   team,
+ *   (tx) => tx.booking.index('bySlot').get(room).all(),
+ *   [room],
+ * );
+ * ```
  */
 export function useLive<A extends AppDefinition, R>(
   space: Space<A> | PromiseLike<Space<A>>,

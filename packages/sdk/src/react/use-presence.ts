@@ -6,16 +6,20 @@ import type { AppDefinition, PresenceIn } from '../model/index.js';
 import { useOpened, type Opening } from './opened.js';
 import { unlessClosed, type Store } from './store.js';
 
+/** The result of {@link usePresence}: the other tabs, and how many there are in total. */
 export type PresenceState<A> = Pick<Presence<A>, 'others' | 'total'>;
 
 const NOBODY = { others: [], total: 0 } as const;
 
 /**
- * The other tabs that are present in a space: `space.presence`. With `value`, this tab shows that
- * value while the component is mounted. A tab has one value, so pass it in one component only.
+ * Returns the other tabs that are present in a space, from `space.presence`. If you pass `value`,
+ * this tab shares it while the component is mounted. A tab has only one value, so pass it from just
+ * one component.
  *
  * @example
+ * ```tsx
  * const { others } = usePresence(team, { cell: selected });
+ * ```
  */
 export function usePresence<A extends AppDefinition>(
   space: Opening<Space<A>>, value?: PresenceIn<A>,

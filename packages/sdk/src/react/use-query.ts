@@ -16,6 +16,7 @@ import { encodeValue } from '../protocol/data/value.js';
 import { useOpened, type Opening } from './opened.js';
 import { NEVER, unlessClosed, type Store } from './store.js';
 
+/** The options of {@link useQuery}. */
 export interface UseQueryOptions<V> extends OpenQueryOptions {
   /**
    * The value that is rendered on a server and at hydration. It stays on the screen until the
@@ -37,12 +38,19 @@ const NO_QUERY: QueryStore = { get: () => undefined, subscribe: NEVER };
 const NO_PARTS: ReadonlyMap<string, Value> = new Map();
 
 /**
- * `openQuery` for a component, which does not suspend for the answers. `spaces` and `args` may be
- * new objects in each render. Invalid arguments and names of spaces do not throw: they are in
- * `error`. Errors: `query-unknown`, `bad-argument`.
+ * Runs a named query in a component, like `openQuery`. The component doesn't suspend while it waits
+ * for answers, and you can pass new `spaces` and `args` objects in each render. Invalid arguments
+ * and space names show up in `error` instead of being thrown.
+ *
+ * Errors: `query-unknown`, `bad-argument`.
  *
  * @example
- * const { value = [], loading } = useQuery(replica, 'search', { spaces: months, args: { text } });
+ * ```tsx
+ * const { value = [], loading } = useQuery(replica, 'search', {
+ *   spaces: months,
+ *   args: { text },
+ * });
+ * ```
  */
 export function useQuery<A extends AppDefinition, N extends QueryName<A>>(
   replica: Opening<Replica<A>>, name: N,

@@ -4,17 +4,28 @@ import type { Receipt } from '../api/receipt.js';
 import { NOTHING, storeOf, type Store } from './store.js';
 import { useStore } from './use-store.js';
 
-/** The state of a receipt in one render. The receipt itself changes as the update advances. */
+/**
+ * A snapshot of a receipt's `id`, `stage` and `outcome` for one render. The receipt itself keeps
+ * changing as the update advances.
+ */
 export type ReceiptState = Readonly<Pick<Receipt, 'id' | 'stage' | 'outcome'>>;
 
 /**
- * Returns stage and outcome, and renders again when they change. Accepts undefined, so that a form
- * that was not sent yet needs no special case.
+ * Returns an update's stage and outcome, and re-renders the component when they change. You can
+ * pass undefined, so a form that has not been submitted yet needs no special case.
  *
  * @example
- * const [sent, setSent] = useState<Receipt>();
- * const state = useReceipt(sent); // sent by onClick={() => setSent(team.mutate.book(args))}
- * if (state?.stage === 'committed' && state.outcome.kind === 'rejected') return <Refused />;
+ * ```tsx
+ * const [receipt, setReceipt] = useState<Receipt>();
+ * const state = useReceipt(receipt);
+ *
+ * if (state?.stage === 'committed' && state.outcome.kind === 'rejected') {
+ *   return <p>Your booking was rejected.</p>;
+ * }
+ * return (
+ *   <button onClick={() => setReceipt(team.mutate.book(args))}>Book</button>
+ * );
+ * ```
  */
 export function useReceipt(receipt: Receipt): ReceiptState;
 export function useReceipt(receipt: Receipt | undefined): ReceiptState | undefined;

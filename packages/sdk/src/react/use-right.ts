@@ -8,10 +8,12 @@ import { useHealth } from './use-health.js';
 const rightOf = ({ right }: { readonly right: SpaceRight | undefined }): typeof right => right;
 
 /**
- * The user's present right to a space: `space.right`.
+ * Returns `space.right`: what the user may currently do in a space.
  *
  * @example
+ * ```tsx
  * const mayEdit = useRight(site) === 'rw';
+ * ```
  */
 export function useRight<A extends AppDefinition>(
   space: Opening<Space<A>>,

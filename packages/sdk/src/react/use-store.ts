@@ -3,8 +3,9 @@ import { useEffect, useState, useSyncExternalStore } from 'react';
 import { sameResult } from '../model/index.js';
 import type { Store } from './store.js';
 
-/** `server`: the value that is rendered on a server and at hydration. */
+/** The option that hooks take for server-side rendering. */
 export interface ServerValue<T> {
+  /** The value to render on the server and during hydration. */
   readonly server?: T;
 }
 

@@ -9,12 +9,14 @@ import { NOTHING, unlessClosed } from './store.js';
 
 /**
  * Opens a text while the component is mounted, and closes it afterwards. The result is undefined
- * until the text is open, so also on a server, and while `space` is undefined. The functions in
- * `options` may be new in each render.
+ * until the text is open, which includes server rendering and any time that `space` is undefined.
+ * You can pass new functions in `options` in each render.
  *
  * @example
+ * ```tsx
  * const body = useText(page, 'write', id, { cursors: true });
  * return body && <Editor body={body} />;
+ * ```
  */
 export function useText<A extends AppDefinition>(
   opening: Opening<Space<A>>, mutation: TextMutationName<A>, id: string,

@@ -9,13 +9,18 @@ import { NEVER, type Store } from './store.js';
 const NONE: readonly UnfinishedSpace[] = [];
 
 /**
- * The spaces that have conflicts or stalled work, open or not: `replica.unfinished`. The list is
- * empty until the store has been read.
+ * Returns `replica.unfinished`: the spaces, open or closed, that have conflicts or stalled work.
+ * The list is empty until the store has been read.
  *
  * @example
- * const notices = useUnfinished(replica).map(({ space, conflicts }) => (
- *   <a key={space} href={`/${space}`}>{conflicts} changes need your attention</a>
+ * ```tsx
+ * const unfinished = useUnfinished(replica);
+ * return unfinished.map(({ space, conflicts }) => (
+ *   <a key={space} href={`/${space}`}>
+ *     {conflicts} changes need your attention
+ *   </a>
  * ));
+ * ```
  */
 export function useUnfinished<A extends AppDefinition>(
   replica: Opening<Replica<A>>,

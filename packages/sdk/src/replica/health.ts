@@ -13,30 +13,34 @@ import type { LinkHealth } from './links/session.js';
 import type { Stall } from './primitives/stall.js';
 import type { SpaceRight } from './space/known-right.js';
 
-/** The files on this device. */
+/** The state of the attached files on this device, as `health.files` shows it. */
 export interface FilesHealth {
-  /** How many files this device must still bring to the server. */
+  /** How many files this device still has to upload. */
   readonly unsynced: number;
-  /** How many of them would be lost if the page were closed now. */
+  /** How many of those files would be lost if the page closed now. */
   readonly unsaved: number;
-  /** How much of them is still to be sent. */
+  /** How many bytes are left to upload. */
   readonly unsyncedBytes: number;
-  /** How much all files take on this device, with the cache. */
+  /** How many bytes all files take up on this device, including the cache. */
   readonly hereBytes: number;
 }
 
-/** A space, open or closed, with work of this user that will not finish by itself at present. */
+/**
+ * A space, open or closed, in which the user has conflicts or work that is stuck.
+ * `replica.unfinished` lists them.
+ */
 export interface UnfinishedSpace {
+  /** The name of the space. */
   readonly space: string;
-  /** How many conflicts the user has not acknowledged yet. */
+  /** How many conflicts the user has not dealt with yet. */
   readonly conflicts: number;
   /** How many updates are not committed yet. */
   readonly pending: number;
   /** How many files the server does not have yet. */
   readonly files: number;
-  /** Why these updates and files cannot be sent. Undefined if none wait, or if they move. */
+  /** Why these updates and files cannot be sent. Undefined if there are none or they are moving. */
   readonly stalled: Stall | undefined;
-  /** True if they wait because the user lacks the right to the space. See `Replica.discard`. */
+  /** True if they are stuck because the user has no right to the space. See `Replica.discard`. */
   readonly lost: boolean;
 }
 

@@ -26,11 +26,15 @@ import { rowsOfQuery, rowsOfTable, type RowSource } from './shown-rows.js';
 /** The receipts of the mutations that were called for a change of a row. */
 export type Called = Receipt | readonly Receipt[];
 
+/** The options of a collection that shows the result of a query on one space. */
 export interface SpaceCollectionOptions<
   A extends AppDefinition, R extends object, K extends string | number,
 > {
   readonly space: Space<A>;
-  /** Each change of its result costs as much as that is long. For a large table, use `table`. */
+  /**
+   * Returns the collection's rows. The cost of each change grows with the size of the result, so
+   * use `table` for a large table.
+   */
   readonly query: (tx: ReadTx<A>) => readonly R[];
   readonly getKey: (row: R) => K;
   /** TanStack chooses one by default. */
@@ -92,6 +96,7 @@ export type SpaceUtils = {
   readonly takeOver: () => void;
 };
 
+/** What {@link spaceCollection} returns, ready to pass to `createCollection`. */
 export type SpaceCollectionConfig<R extends object, K extends string | number> =
   CollectionConfig<R, K, never, SpaceUtils> & { readonly utils: SpaceUtils; schema?: never };
 
@@ -102,22 +107,26 @@ export const receiptsOf = (transaction: object): readonly Receipt[] =>
   receipts.get(transaction) ?? [];
 
 /**
- * Options for `createCollection`.
+ * Returns the options for TanStack DB's `createCollection`, for a collection that shows a table.
  *
- * If a mutation is refused at once, `isPersisted` rejects with `update-rejected` (the outcome is
- * its cause), and the collection takes the change back. If the server refuses it later, the
- * collection follows the tentative view, and the update appears in `space.conflicts`.
+ * If a mutation is rejected on the device, `isPersisted` rejects with `update-rejected` (with the
+ * outcome as its cause), and the collection rolls the change back. If the server rejects it later,
+ * the collection follows the space's rows, and the update appears in `space.conflicts`.
  *
- * On a new device the collection is loading until the first rows arrive. Offline it is ready at
- * once with the rows that are here, and `space.health.loaded` stays false.
+ * On a new device, the collection is loading until the first rows arrive. Offline, it is ready
+ * immediately with whatever rows are here, and `space.health.loaded` stays false.
  *
  * @example
- * const bookings = createCollection(spaceCollection({
- *   space: team,
- *   table: 'booking',
- *   insert: (mutate, row) => mutate.book({ ...row, orElse: [] }),
- * }));
+ * ```ts
+ * const bookings = createCollection(
+ *   spaceCollection({
+ *     space: team,
+ *     table: 'booking',
+ *     insert: (mutate, row) => mutate.book({ ...row, orElse: [] }),
+ *   }),
+ * );
  * bookings.insert({ id: 'b1', room: 'blue', hour: 9, title: 'Planning' });
+ * ```
  */
 export function spaceCollection<
   A extends AppDefinition, N extends TableName<A>,
@@ -125,11 +134,14 @@ export function spaceCollection<
 >(
   options: TableCollectionOptions<A, N, RowOf<A, N> & object, K>,
 ): SpaceCollectionConfig<RowOf<A, N> & object, K>;
-/** The same for the result of a query. */
+/** Returns the options for a collection that shows the result of a query. */
 export function spaceCollection<
   A extends AppDefinition, R extends object, K extends string | number,
 >(options: SpaceCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;
-/** The same over many spaces. The collection is loading while `across.loading` is true. */
+/**
+ * Returns the options for a collection over many spaces, which is loading while `across.loading` is
+ * true.
+ */
 export function spaceCollection<
   A extends AppDefinition, R extends object, K extends string | number,
 >(options: AcrossCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;

@@ -11,9 +11,9 @@ import { TextEdits } from './text-edits.js';
 import type { Devices, Users } from './users.js';
 
 /**
- * For each mutation to call, an arbitrary of fast-check. It gives the arguments, or a function that
- * takes them from the rows of the device. If the function returns undefined, the step is left out.
- * A `textMutation` takes `textEdits`.
+ * A fast-check arbitrary for each mutation that the fuzzer should call. It generates either the
+ * arguments or a function that picks them from the device's rows. If that function returns
+ * undefined, the step is skipped. For a `textMutation`, use {@link textEdits}.
  */
 export type Generators<A> = {
   readonly [N in MutationName<A>]?: TextEdits | FastCheck.Arbitrary<
@@ -29,15 +29,21 @@ type Spaces<A> = Readonly<Record<string, Generators<A>>>;
  */
 type Fitting<A, S> = NoInfer<S extends Spaces<A> ? unknown : { readonly spaces: Spaces<A> }>;
 
-/** Options of `fuzz`. By default, `rights` gives `ask` to an app with `access`, and else `rw`. */
+/**
+ * The options of {@link fuzz}. By default, `rights` grants `ask` if the app has `access`, and `rw`
+ * otherwise.
+ */
 export interface FuzzOptions<A extends AppDefinition, S = Spaces<A>> extends Partial<Users> {
   /** The app as the server loads it, with its `server` rules. */
   readonly app: A;
   /** The spaces that all devices open, each with the mutations to call there. */
   readonly spaces: S;
-  /** It is checked for each space after each step. */
+  /** What must always be true. It is checked for each space after each step. */
   readonly invariant: Invariant<NoInfer<A>>;
-  /** Each entry gets a device, so a name may occur twice. Default: ann, bob and cid. */
+  /**
+   * One device is opened for each entry, so repeat a name to give a user two. Default: ann, bob and
+   * cid.
+   */
   readonly users?: readonly string[];
   /** Writes the rows with which each history begins, such as members. */
   readonly setup?: (devices: Devices<NoInfer<A>>) => Promise<unknown>;
@@ -45,22 +51,27 @@ export interface FuzzOptions<A extends AppDefinition, S = Spaces<A>> extends Par
   readonly seed?: number;
   /** How many histories to try. Default: 100. */
   readonly runs?: number;
-  /** The most steps of a history. Default: 20. */
+  /** The maximum number of steps in a history. Default: 20. */
   readonly steps?: number;
 }
 
 /**
- * Lets devices call mutations, go offline and come back, in random order. Rejects with
- * `fuzz-failed` and the shortest history that it finds, if the invariant breaks, or if a mutation
- * throws or is not deterministic. It needs the package `fast-check`. Other errors: `bad-app`,
- * `bad-argument`, `part-unavailable`, `not-settled`, and those of `setup`.
+ * Tests your app by having devices call mutations, go offline and come back in random order. If the
+ * invariant breaks, or a mutation throws or is not deterministic, it rejects with `fuzz-failed` and
+ * the shortest history that it can find. It needs the package `fast-check`.
+ *
+ * Other errors: `bad-app`, `bad-argument`, `part-unavailable`, `not-settled`, and whatever `setup`
+ * throws.
  *
  * @example
+ * ```ts
  * const seat = fc.record({ row: fc.constantFrom(1, 2) });
  * await fuzz({
- *   app, spaces: { hall: { book: seat, cancel: seat } },
+ *   app,
+ *   spaces: { hall: { book: seat, cancel: seat } },
  *   invariant: (tx) => tx.booking.index('byRow').get(1).count() <= 1,
  * });
+ * ```
  */
 export function fuzz<A extends AppDefinition, S>(
   options: FuzzOptions<A, S> & Fitting<A, S>,

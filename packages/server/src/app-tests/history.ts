@@ -6,7 +6,7 @@ import { MemoryWorld } from './memory-world.js';
 import { Typing } from './text-edits.js';
 import type { Devices, Users } from './users.js';
 
-/** An update that the server has decided. It may be rejected. */
+/** An update that the server has decided on, whether it was applied or rejected. */
 export type CommittedUpdate<A> = {
   [N in MutationName<A>]: {
     readonly user: string;
@@ -16,7 +16,9 @@ export type CommittedUpdate<A> = {
   };
 }[MutationName<A>];
 
+/** The second parameter of an {@link Invariant}. */
 export interface InvariantContext<A> {
+  /** The name of the space that is being checked. */
   readonly space: string;
   /** The updates that the steps have committed in this space so far, in the server's order. */
   readonly committed: readonly CommittedUpdate<A>[];
@@ -24,7 +26,7 @@ export interface InvariantContext<A> {
   readonly in: (space: string) => ReadTx<A>;
 }
 
-/** Gets the committed rows of a space. It fails by returning false, or by throwing. */
+/** Checks the committed rows of a space. To fail the test, return false or throw. */
 export type Invariant<A> = (tx: ReadTx<A>, context: InvariantContext<A>) => boolean | void;
 
 export interface Scenario<A extends AppDefinition> extends Users {

@@ -20,9 +20,11 @@ export interface TestServerOptions<A extends AppDefinition>
   readonly app: A;
 }
 
+/** A running server for one test, as {@link testServer} returns it. */
 export interface TestServer<A extends AppDefinition> extends Devices<A> {
-  /** With `backendToken`, for code that opens a replica of its own or deletes spaces. */
+  /** The server's URL, for code that opens its own replica or deletes spaces. */
   readonly url: string;
+  /** The token of the user `backend`, to use with `url`. */
   readonly backendToken: string;
   /**
    * Waits until all devices that are online agree with the server: their updates are committed,
@@ -33,18 +35,24 @@ export interface TestServer<A extends AppDefinition> extends Devices<A> {
   settle(options?: { readonly timeoutMs?: number }): Promise<void>;
   /** Checks the user's rights again. Call it after the answer of `rights` has changed. */
   reauthorize(user: string): Promise<void>;
-  /** Closes the devices and the server, and deletes the data. It needs no `this`. */
+  /** Closes the devices and the server, and deletes the data. You can pass it as a callback. */
   readonly close: () => Promise<void>;
 }
 
 /**
- * Starts a server for one test. It enforces rights, `access` and `server` rules as in production.
- * Errors: `bad-argument`, and those of `createServer`.
+ * Starts a server for one test. It enforces rights, `access` and `server` rules just as in
+ * production.
+ *
+ * Errors: `bad-argument`, and the errors of `createServer`.
  *
  * @example
+ * ```ts
  * const server = await testServer({ app, rights: () => ({ 'team/*': 'ask' }) });
  * onTestFinished(server.close);
- * const [ann, bob] = [await server.device('ann'), await server.device('bob')];
+ *
+ * const ann = await server.device('ann');
+ * const bob = await server.device('bob');
+ * ```
  */
 export async function testServer<A extends AppDefinition>(
   options: TestServerOptions<A>,

@@ -7,6 +7,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import { openText, type TextMutationName } from '@oxbow/sdk/text';
 import type * as FastCheck from 'fast-check';
 
+/** The options of {@link textEdits}. */
 export interface TextEditsOptions {
   /** The ids of the texts to edit. */
   readonly ids: readonly string[];
@@ -33,11 +34,19 @@ export class TextEdits {
 }
 
 /**
- * The generator for a `textMutation`: users insert, delete and replace words at random places.
+ * Generates edits for a `textMutation`, in which users insert, delete and replace words at random
+ * positions.
+ *
  * Errors: `bad-argument`.
  *
  * @example
- * await fuzz({ app, spaces: { team: { write: textEdits({ ids: ['plan'] }) } }, invariant });
+ * ```ts
+ * await fuzz({
+ *   app,
+ *   spaces: { team: { write: textEdits({ ids: ['plan'] }) } },
+ *   invariant,
+ * });
+ * ```
  */
 export function textEdits(options: TextEditsOptions): TextEdits {
   const { ids, words = [] }: Partial<TextEditsOptions> = Object(options);

@@ -3,6 +3,7 @@ import type { OpenOptions, Replica } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { Authorized } from '../drivers/tokens/authorize.js';
 
+/** The rights and claims that the users in a test have. */
 export interface Users {
   /**
    * The rights that your sign-in puts into the token of this user, such as
@@ -17,6 +18,7 @@ export interface Users {
 export type DeviceOptions<A extends AppDefinition> =
   Partial<Pick<OpenOptions<A>, 'app' | 'storage' | 'offline' | 'onReport'>>;
 
+/** Opens replicas that are connected to the server under test. */
 export interface Devices<A extends AppDefinition> {
   /** Opens a new device of this user. `goOffline()` and `goOnline()` switch its connection. */
   readonly device: (user: string, options?: DeviceOptions<A>) => Promise<Replica<A>>;

@@ -22,6 +22,10 @@ const SPACES_BYTES_MIN = 16 * MI;
 /** The memory limit of Node on most machines. */
 const PROCESS_BYTES_USUAL = 4 * KI * MI;
 
+/**
+ * The server's limits and timeouts. You can override any of them with the `limits` option of
+ * {@link createServer}.
+ */
 export interface NodeLimits {
   /**
    * How long a new client may take to send its first message with a valid token. After that, its
@@ -44,21 +48,21 @@ export interface NodeLimits {
    */
   readonly claimPatternsMax: number;
   /**
-   * For how many users the server remembers their rights. It uses this only to log when the rights
-   * of a user have changed.
+   * How many users' rights the server remembers. It needs them only to log when a user's rights
+   * change.
    */
   readonly rememberedRightsMax: number;
   /**
    * How many spaces may be in memory at once. Each takes five kilobytes plus its rows. The default
-   * allows each connected client one space of its own and one that it shares. If a further space is
-   * needed, one that nobody uses is closed, or one of the user who has the most open. If that is
-   * impossible, the client gets `server-busy`.
+   * gives each connected client room for one private and one shared space. When another space is
+   * needed, the server closes an unused one, or one that belongs to the user with the most open. If
+   * it can't, the client gets `server-busy`.
    */
   readonly spacesMax: number;
   /**
-   * The memory that the rows of one space may take. A larger space is not opened, and the client
-   * gets `space-too-large`. The default depends on how much memory the process has; so do those of
-   * the next two limits.
+   * How much memory the rows of one space may take. A larger space is not opened, and the client
+   * gets `space-too-large`. The defaults of this limit, `spacesBytesMax` and `spaceFullBytes`
+   * depend on how much memory the process has.
    */
   readonly spaceBytesMax: number;
   /**
@@ -72,26 +76,27 @@ export interface NodeLimits {
    */
   readonly spaceFullBytes: number;
   /**
-   * How much one user may write in an hour, in all spaces together: the number of updates, and the
-   * size of their commits in chars. Above it, the client keeps further updates and gets
-   * `user-quota-used`. By default there is no limit.
+   * How many updates one user may make in an hour, across all spaces. Beyond that, the client gets
+   * `user-quota-used` and keeps its updates for later. By default, there is no limit.
    */
   readonly userUpdatesPerHourMax: number;
+  /** Like `userUpdatesPerHourMax`, but for the size of the user's commits, in characters. */
   readonly userCharsPerHourMax: number;
   /**
-   * How long clients can read the past of a space, in milliseconds. 0, the default: the server
-   * keeps no former values of rows.
+   * How far back clients can read the past of a space, in milliseconds. With the default of 0, the
+   * server keeps no earlier values of rows.
    */
   readonly historyMs: number;
   /**
-   * How many files one space may have, and their size together. Further uploads get
-   * `files-quota-used`. A file counts from the start of its upload until it is deleted.
+   * How many files one space may have. Further uploads get `files-quota-used`. A file counts from
+   * the start of its upload until it is deleted.
    */
   readonly spaceFilesMax: number;
+  /** Like `spaceFilesMax`, but for the total size of the files. */
   readonly spaceFileBytesMax: number;
   /**
-   * How many bytes of files one user may upload to one node in about a week. By default, only the
-   * rule holds that a user leaves as much room for others (files/upload-shares.ts).
+   * How many bytes one user may upload to one node in about a week. By default, the only rule is
+   * that a user must leave as much room for others as they take.
    */
   readonly userFileBytesMax: number;
   /** The size of all files together, if PostgreSQL keeps them. Further uploads wait. */
@@ -105,9 +110,9 @@ export interface NodeLimits {
   /** A space that no client has had open for this long is removed from memory. */
   readonly idleMs: number;
   /**
-   * A replica is one copy of the data at a client, such as a browser profile. For each user, the
-   * server counts this many replicas as active in a space: those that wrote last. A client that
-   * gets all rows is told about the active replicas of its own user (space/ledger/ledger.ts).
+   * How many of each user's replicas count as active in a space, starting with those that wrote
+   * most recently. (A replica is one client's copy of the data, such as a browser profile.) A
+   * client that downloads all rows is told about its own user's active replicas.
    */
   readonly replicasActiveMax: number;
   /**
@@ -115,7 +120,7 @@ export interface NodeLimits {
    * one that wrote longest ago is retired. A client with `peers()` is told about all active ones.
    */
   readonly replicasPerSpaceMax: number;
-  /** A client without `peers()` is told about this many replicas of other users: the last ones. */
+  /** How many of other users' most recent replicas a client without `peers()` is told about. */
   readonly replicasListedMax: number;
   /**
    * How many replicas of one user may be active, if the token contains the user's name. The default
@@ -185,21 +190,24 @@ export interface NodeLimits {
   readonly toldCharsPerTurnMax: number;
   /** The size of one slot of the log. */
   readonly payloadBytesMax: number;
-  /** How many slots may be proposed and not chosen yet, and their total size. */
+  /** How many slots may be proposed but not chosen yet. */
   readonly slotsInFlightMax: number;
+  /** The total size of the slots that may be proposed but not chosen yet. */
   readonly bytesInFlightMax: number;
   /**
-   * A group is under load if this many commits are executed and not chosen. New ones then wait for
-   * the slots in flight, so that more of them share a slot. They wait `batchingMsMax` at most.
+   * A group counts as under load once this many commits are executed but not chosen. New commits
+   * then wait for the slots in flight, so that more of them share a slot.
    */
   readonly batchingEntriesMin: number;
+  /** The longest that a commit waits to share a slot under load. */
   readonly batchingMsMax: number;
   /**
-   * How many commits may be executed and not chosen yet, and their total size. Above either limit,
-   * clients must wait with further updates; only one message may exceed it. The limits also keep a
-   * message short in which the server lists the replicas that have such commits.
+   * How many commits may be executed but not chosen yet. Above this limit or `charsInFlightMax`,
+   * clients must hold back further updates, and only one message may exceed it. Both limits also
+   * keep short the message in which the server lists the replicas that have such commits.
    */
   readonly entriesInFlightMax: number;
+  /** The total size of the commits that may be executed but not chosen yet. */
   readonly charsInFlightMax: number;
   /**
    * How many slots may be chosen while the tables on disk do not include them yet. Above it,
@@ -207,14 +215,15 @@ export interface NodeLimits {
    */
   readonly slotsUnappliedMax: number;
   /**
-   * How many of its newest commits each space keeps in memory, and their total size. A client that
-   * was offline for a short time gets these commits instead of all rows.
+   * How many of its newest commits each space keeps in memory. A client that was offline only
+   * briefly gets these commits instead of all rows.
    */
   readonly keptEntriesMax: number;
+  /** The total size of the commits that each space keeps in memory. */
   readonly keptCharsMax: number;
   /**
-   * The total size of these commits of all spaces together. Above it, the spaces with the longest
-   * lists delete half of theirs.
+   * The total size of the commits that all spaces keep in memory. Above it, the spaces with the
+   * longest lists drop half of theirs.
    */
   readonly keptCharsInAllMax: number;
   /**

@@ -11,13 +11,14 @@ export type LinkId = number;
  * With `ask`, the app's `access` decides, and the other matching entries add to its answer.
  */
 export interface Claims {
+  /** The user's ID, or null for an anonymous user. */
   readonly user: string | null;
   readonly spaces: Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
   /** When the token expires, in milliseconds since 1970. If this is missing, it never expires. */
   readonly expiresAtMs?: number;
   /**
-   * The claims for the app's `server` rules, as the JSON text of an object. A node of an older
-   * version forwards none.
+   * The claims for the app's `server` rules, as a JSON string. Nodes of an older version don't
+   * forward them.
    */
   readonly payload?: string;
 }
@@ -52,6 +53,7 @@ export interface ClientWatches {
   end(code?: string): void;
 }
 
+/** The severity of a log event. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 /** Metrics that only increase. */

@@ -4,6 +4,7 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 
+/** Where a node is located, so that copies of data can be kept apart. */
 export interface NodeLabels {
   /** Nodes with the same label run on one machine, and fail together. */
   readonly machine?: string;

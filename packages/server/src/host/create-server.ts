@@ -57,11 +57,16 @@ import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
 
 /**
- * Creates a server, alone or as a part of a cluster. It does nothing until `listen` is called.
+ * Creates a sync server, either standalone or as a node of a cluster. It does nothing until you
+ * call `listen`. See docs/server.md.
+ *
  * Errors: `bad-app`, `config-invalid`.
  *
- *     const server = createServer({ app: calendar, data: './data', auth: { secret } });
- *     const { url } = await server.listen();
+ * @example
+ * ```ts
+ * const server = createServer({ app, data: './data', auth: { secret } });
+ * const { url } = await server.listen();
+ * ```
  */
 export function createServer(options: ServerOptions): OxbowServer {
   return createNode(options);

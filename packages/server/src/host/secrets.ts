@@ -9,19 +9,26 @@ import type { S3Options } from '../drivers/files/s3-options.js';
 import { mustKey } from '../drivers/node-links/node-links.js';
 import { secretKey } from '../drivers/tokens/auth.js';
 
-/** A secret, or the one to use and another one that is accepted, too. */
+/**
+ * A secret, or a pair of secrets during a rotation: the one to use, and another that is also
+ * accepted.
+ */
 export type Secret = string | readonly [used: string, accepted: string];
 
-/** What `replaceSecrets` takes. Secrets that are left out stay as they are. */
+/** The argument of `server.replaceSecrets`. Any secret that you leave out stays as it is. */
 export interface Secrets {
   /** Replaces `auth.secret`. */
   readonly jwt?: Secret | undefined;
+  /** Replaces `adminToken`. */
   readonly adminToken?: Secret | undefined;
-  /** Replaces `cluster.secret` or `engine.secret`, and what is calculated from it. */
+  /** Replaces `cluster.secret` or `engine.secret`, and everything that is derived from it. */
   readonly cluster?: Secret | undefined;
   /** Replaces `files.key`. */
   readonly filesKey?: Secret | undefined;
-  /** The second one is tried if the database refuses the first. */
+  /**
+   * Replaces the database password. If you pass a pair, the second is tried when the first is
+   * refused.
+   */
   readonly databasePassword?: Secret | undefined;
   /** Replaces `files.s3.credentials`. */
   readonly s3?: S3Options['credentials'] | undefined;

@@ -12,39 +12,46 @@ import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
 import type { Secrets } from './secrets.js';
 
+/** Where and how the server stores attached files. See docs/files-server.md. */
 export interface FilesOptions {
   /**
-   * The secret from which all nodes make the tickets for files, at least 32 characters. Default:
-   * the cluster's secret. Without one, a single server or a database without S3 makes its own.
+   * The secret, at least 32 characters long, from which all nodes derive their file tickets. It
+   * defaults to the cluster's secret. If there is none, a single server generates its own, and so
+   * does a database without S3.
    */
   readonly key?: string | undefined;
   /**
-   * Keeps the bytes in S3: `s3://bucket/prefix`, or an object with more options. Give all nodes the
-   * same. It needs the package `@aws-sdk/client-s3`.
+   * Stores files in S3. Pass `s3://bucket/prefix` or an object with more options, and use the same
+   * value on all nodes. This needs the package `@aws-sdk/client-s3`.
    */
   readonly s3?: string | S3Options | undefined;
-  /** Keeps the bytes in this folder, for a single node with `engine`. */
+  /** Stores files in this folder. Use it for a single node that runs with `engine`. */
   readonly folder?: string | undefined;
 }
 
+/** The options of {@link createServer}. You need `app`, `auth`, and either `data` or `engine`. */
 export interface ServerOptions {
-  /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */
+  /** Your app, as `defineApp` returned it. Import it from the same module that the clients load. */
   readonly app: AppDefinition;
   /**
-   * The folder for the server's data, on a local disk. It is created if it is missing. Only one
-   * process can use it at a time, and it belongs to one app. Give either this or `engine`.
+   * The folder for the server's data, which must be on a local disk and is created if necessary. It
+   * belongs to one app, and only one process can use it at a time. Pass either this or `engine`.
    */
   readonly data?: string;
   /**
-   * Keeps the data in PostgreSQL: its URL, as `postgres://user@host/database`, or an object with
-   * more options. The server then needs no disk. All servers with the same `engine` share the work.
+   * Stores the data in PostgreSQL, so that the server needs no disk. Pass a URL such as
+   * `postgres://user@host/database`, or an object with more options. All servers with the same
+   * `engine` share the work.
    */
   readonly engine?: string | EngineOptions;
-  /** For an app with `files`. By default, their bytes are kept in `data` or in the database. */
+  /**
+   * Options for an app that declares `files`. By default, files are stored in `data` or in the
+   * database.
+   */
   readonly files?: FilesOptions;
   /**
-   * The port on which the server listens. Default: 8787. 0 means any free port. A server that is
-   * mounted in yours (`handleRequest`) has it for health checks, metrics and operators.
+   * The port to listen on, or 0 for any free port. Default: 8787. If you mount Oxbow in your own
+   * server with `handleRequest`, this port still serves health checks, metrics and operators.
    */
   readonly port?: number;
   /**
@@ -55,51 +62,54 @@ export interface ServerOptions {
   /** How users prove who they are. */
   readonly auth: AuthOptions;
   /**
-   * A secret of at least 32 characters for your own backends, beside `auth`. A client with this
-   * token is the user `backend`, with the right `all` to every space. The token also allows
-   * `deleteSpace` and `forgetHistory` of `@oxbow/sdk/backend`. Default: none.
+   * A secret of at least 32 characters for your own backends, accepted in addition to `auth`. A
+   * client that presents it is the user `backend`, with the right `all` to every space. It also
+   * authorizes `deleteSpace` and `forgetHistory` from `@oxbow/sdk/backend`. Default: none.
    */
   readonly backendToken?: string;
   /**
-   * Offers the mutations and queries that have a `description` over HTTP, with an OpenAPI document
-   * and as MCP tools (docs/calls.md). `issuer` is the URL of your OAuth server, to which MCP
-   * clients without a token are sent. Default: false.
+   * Offers every mutation and query that has a `description` over HTTP, with an OpenAPI document,
+   * and as an MCP tool. `issuer` is the URL of your OAuth server, where MCP clients without a token
+   * are sent. Default: false. See docs/calls.md.
    */
   readonly calls?: boolean | { readonly issuer?: string | undefined };
   /**
-   * Receives the lines of the log. By default, they are written to standard output as JSON, from
-   * level `info` on.
+   * Receives the server's log. By default, events of level `info` and above are written to standard
+   * output as JSON.
    */
   readonly logger?: Logger;
   /**
-   * The origins of web pages that may connect. Default: any, because every client needs a token.
-   * With `devAuth`, anybody can make a token. Then the default is only pages from this machine, and
-   * pages from the same IP address under which they reach the server.
+   * The origins of the web pages that may connect. By default any origin may, because every client
+   * needs a token. With `devAuth`, anyone can make up a token, so the default then allows only
+   * pages from this machine and pages served from the same IP address at which they reach the
+   * server.
    */
   readonly origins?: readonly string[];
   /**
-   * Turns on slow checks: rows are frozen, and mutations that throw or are not deterministic are
-   * logged. Default: true unless NODE_ENV is `production`.
+   * Turns on slow development checks, which freeze rows and log mutations that throw or are not
+   * deterministic. Default: true unless NODE_ENV is `production`.
    */
   readonly dev?: boolean;
   /**
-   * Migrates the rows of a space although other nodes run an older app, and cannot serve it then.
-   * Default: such a space waits until all nodes have the new app.
+   * Migrates a space's rows even while other nodes still run an older app, which means that those
+   * nodes cannot serve it. By default, such a space waits until all nodes have the new app.
    */
   readonly migrateAtOnce?: boolean;
   /**
-   * Lets the timestamps go back to the wall clock, if a wrong date has set them ahead. Give it for
-   * one start. In a cluster, stop all nodes first, and give it to all. Default: false.
+   * Lets timestamps go back to the wall clock after a wrong system date has pushed them ahead. Pass
+   * it for one start only. In a cluster, stop all nodes first and pass it to all of them. Default:
+   * false.
    */
   readonly resetTime?: boolean;
   /**
-   * The cluster to which this server belongs. Default: a cluster with only this server, to which
-   * others can be added later.
+   * The cluster that this server belongs to. By default, the server forms a cluster of one, which
+   * others can join later.
    */
   readonly cluster?: ClusterOptions;
   /**
-   * The token that operators need for requests to `/cluster`, at least 32 characters. Default:
-   * calculated from the cluster's secret. Without a secret, all these requests are refused.
+   * The token, at least 32 characters long, that operators need for requests to `/cluster`. By
+   * default, it is derived from the cluster's secret, and without a secret those requests are
+   * refused.
    */
   readonly adminToken?: string;
   /**
@@ -108,87 +118,100 @@ export interface ServerOptions {
    */
   readonly auditLog?: string;
   /**
-   * Set this to true if a proxy in front of the server adds the client's address to the header
-   * `X-Forwarded-For`. The logs then contain that address. Default: false, because without a proxy
-   * any client could write a false address there.
+   * Set this to true if a proxy in front of the server adds the client's address to the
+   * `X-Forwarded-For` header, so that the logs show that address. It is false by default, because
+   * without a proxy any client could forge the header.
    */
   readonly behindProxy?: boolean;
   /**
-   * Lets replicas sync with each other while the server is away. `file`: the server's keys, made by
-   * `oxbow peers-key`. `rightOf`: returns the present right of a user whose updates another replica
-   * brings. Without this function, the user keeps the right that he had when his replica last met
-   * the server. Default: replicas sync only through the server.
+   * Lets replicas sync with each other while the server is unreachable. By default, they sync only
+   * through the server.
    */
   readonly peers?: {
+    /** The file with the server's keys, which `oxbow peers-key` creates. */
     readonly file: string;
+    /**
+     * Returns the current right of a user whose updates another replica delivers. Without it, users
+     * keep the right that they had when their replica last reached the server.
+     */
     readonly rightOf?: (user: string, space: string) => 'none' | 'r' | 'w' | 'rw';
   };
   /**
-   * Lets nodes keep the signed updates of devices while a space cannot commit, and show them to
-   * colleagues. Each device's file goes to `n` nodes (default 3), its updates are `shared` when `w`
-   * have it on disk (default 1), and colleagues ask `r` nodes (default 2). It needs `peers` and
-   * `data`. Give all nodes the same. Default: updates wait on their devices.
+   * Lets nodes hold devices' signed updates while a space cannot commit, and pass them on to other
+   * users. Each device's file goes to `n` nodes (default 3), its updates count as `shared` once `w`
+   * nodes have it on disk (default 1), and other devices ask `r` nodes (default 2). This needs
+   * `peers` and `data`, and the same values on all nodes. By default, updates wait on their
+   * devices.
    */
   readonly keep?: { readonly n?: number; readonly w?: number; readonly r?: number };
-  /**
-   * Replaces some of the default limits (clients/limits.ts). Limits that contradict each other are
-   * refused.
-   */
+  /** Overrides some of the default limits. Limits that contradict each other are refused. */
   readonly limits?: Partial<NodeLimits>;
   /**
-   * Called when the server has stopped because of a failing disk or a bug. End the process then.
+   * Called if the server has stopped because of a failing disk or a bug. You should exit the
+   * process when this happens.
    */
   readonly onFailure?: (error: OxbowError) => void;
 }
 
+/** A sync server, as {@link createServer} returns it. */
 export interface OxbowServer {
   /**
-   * Opens the data, reads the log and starts to listen. Resolves when clients are served, or are
-   * sent to the leader of the cluster. Errors: `data-in-use`, `data-other-app`, `data-unavailable`,
-   * `store-newer`, `store-damaged`, `log-damaged`, `port-in-use`, `listen-failed`,
-   * `config-invalid`; `server-stopping` if `close` was called before it was ready. With `engine`,
-   * this waits while the database is away, and rejects if the database refuses the server.
+   * Opens the data, reads the log and starts listening. The promise resolves once clients are being
+   * served or redirected to the cluster's leader. With `engine`, it waits for as long as the
+   * database is unreachable, and rejects if the database refuses the server.
+   *
+   * Errors: `data-in-use`, `data-other-app`, `data-unavailable`, `store-newer`, `store-damaged`,
+   * `log-damaged`, `port-in-use`, `listen-failed`, `config-invalid`, and `server-stopping` if you
+   * call `close` before the server is ready.
    */
   listen(): Promise<{ readonly url: string }>;
   /** The address on which the server listens. Undefined before `listen` and after `close`. */
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
-   * Mounts the server in your own HTTP server, together with `handleUpgrade`. Answers a request
-   * for a file or a call and returns true, or returns false and leaves the request alone. Call it
-   * before anything reads the body. The routes for operators are never served this way.
+   * Use this together with `handleUpgrade` to mount Oxbow in your own HTTP server. If the request
+   * is for a file or a call, it answers and returns true. Otherwise, it leaves the request alone
+   * and returns false. Call it before anything reads the request's body. The routes for operators
+   * are never served this way.
    */
   handleRequest(
     request: IncomingMessage | Http2ServerRequest, response: ServerResponse | Http2ServerResponse,
   ): boolean;
-  /** Call it for the event `upgrade`. Takes a WebSocket at `/sync`, and otherwise returns false. */
+  /**
+   * Call this from your HTTP server's `upgrade` event. It accepts WebSocket connections at `/sync`,
+   * and returns false for any other path.
+   */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
   /**
-   * Checks the rights of the user's open connections again, on all nodes. Call it after you have
-   * changed them. `authorize` is called again, and clients are asked for a fresh token. Resolves
-   * when each connection has its new rights or is closed. Errors: `node-unreachable` names the
-   * nodes that have not answered; `server-starting`, `bad-argument`.
+   * Rechecks the rights of a user's open connections on all nodes. Call it after you change that
+   * user's rights. `authorize` runs again, and clients are asked for a fresh token. The promise
+   * resolves once every connection has its new rights or has been closed.
+   *
+   * Errors: `node-unreachable` (naming the nodes that didn't answer), `server-starting`,
+   * `bad-argument`.
    */
   reauthorize(user: string): Promise<void>;
-  /** The same for all users, as after a secret has leaked. */
+  /** Like `reauthorize`, but for all users. Use it after a secret has leaked, for example. */
   reauthorizeAll(): Promise<void>;
   /**
-   * Replaces secrets without a restart, also before `listen`. Connections that are open stay.
-   * Errors: `config-invalid`, and then all secrets stay as they were.
+   * Replaces secrets without a restart, and leaves open connections as they are. You can call it
+   * before `listen` too.
+   *
+   * Errors: `config-invalid`, in which case no secret is changed.
    */
   replaceSecrets(secrets: Secrets): void;
   /**
-   * Reads the certificates of the cluster again at once. The server also notices by itself when the
-   * files have changed.
+   * Reloads the cluster's certificates immediately. Even without this call, the server notices when
+   * the files change.
    */
   reloadCertificates(): void;
   /**
-   * Opens the file of the audit log again. Call this after the old file was renamed; the log then
-   * continues in a new one.
+   * Reopens the audit log. Call this after you rename the old file, so that the log continues in a
+   * new one.
    */
   reopenAuditLog(): void;
   /**
-   * Completes accepted updates, tells clients to connect again later, and closes all files. You may
-   * call this more than once.
+   * Finishes the updates that it has accepted, tells clients to reconnect later, and closes all
+   * files. It is safe to call this more than once.
    */
   close(): Promise<void>;
 }

@@ -10,8 +10,8 @@ import { primaryCode } from './primary-code.js';
 
 const code = primaryCode();
 
-/** See `PrimaryCode.keyOf`. */
+/** Derives a group's Ed25519 key from its secret. `group` calls this for you. */
 export const keyOf: PrimaryCode['keyOf'] = (secret) => code.keyOf(secret);
 
-/** See `PrimaryCode.openStore`. */
+/** Opens the store in which a group's primary keeps its commits. `group` calls this for you. */
 export const openStore: PrimaryCode['openStore'] = (storage, done) => code.openStore(storage, done);

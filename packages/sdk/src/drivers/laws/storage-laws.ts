@@ -7,7 +7,7 @@ import * as limits from '../../protocol/data/limits.js';
 import { COLLECTIONS } from '../storage/storage.js';
 import type { Collection, Done, Storage, Store, StoreOp } from '../storage/storage.js';
 
-/** What a test needs of the driver under test. */
+/** Gives the conformance tests access to the driver under test. */
 export interface StorageBench {
   /** The `kind` of the driver's stores. */
   readonly kind: string;
@@ -23,6 +23,7 @@ export interface StorageBench {
   writtenByNewerCode?(place: string): Promise<void>;
 }
 
+/** One conformance test for a storage driver. */
 export interface StorageLaw {
   readonly name: string;
   run(bench: StorageBench): Promise<void>;
@@ -253,10 +254,14 @@ export const newerStoreLaw: StorageLaw = law(
 );
 
 /**
- * The tests that apply to this driver.
+ * Returns the conformance tests that a storage driver has to pass.
  *
  * @example
- * for (const law of lawsFor(bench)) test(law.name, () => law.run(bench));
+ * ```ts
+ * for (const law of lawsFor(bench)) {
+ *   test(law.name, () => law.run(bench));
+ * }
+ * ```
  */
 export function lawsFor(bench: StorageBench): readonly StorageLaw[] {
   return bench.writtenByNewerCode === undefined ? storageLaws : [...storageLaws, newerStoreLaw];

@@ -1,15 +1,18 @@
 /**
- * What can happen to a Web Lock after a page has requested it. This type has its own file because
- * types for apps refer to it, and a Node project does not know the browser's types.
+ * The callbacks through which a {@link TabDriver} reports what happens to a requested lock. (The
+ * type is declared on its own so that Node projects don't need the browser's types.)
  */
 export interface LockEvents {
+  /** Called when this page has acquired the lock. */
   held(): void;
-  /** Another page holds the lock. Called only if the request had the option `ifAvailable`. */
+  /**
+   * Called if another page holds the lock, but only for a request with the option `ifAvailable`.
+   */
   taken(): void;
   /**
-   * We no longer have the lock. Another page has taken it by force, or the browser took it while
-   * this page was frozen, or the page may not hold locks (an opaque origin). `cause`: the browser's
-   * error.
+   * Called if this page loses the lock: another page took it by force, the browser took it while
+   * this page was frozen, or the page may not hold locks (an opaque origin). `cause` is the
+   * browser's error.
    */
   lost(cause?: unknown): void;
 }

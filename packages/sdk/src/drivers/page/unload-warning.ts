@@ -4,7 +4,7 @@
  * its user for no reason.
  */
 
-/** The part of a replica's health that is needed here. */
+/** The part of a replica's health that {@link warnBeforeUnload} reads. */
 export interface UnsavedHealth {
   readonly unsynced: number;
   readonly unsaved: number;
@@ -12,22 +12,27 @@ export interface UnsavedHealth {
   subscribe(fn: () => void): () => void;
 }
 
+/** The options of {@link warnBeforeUnload}. */
 export interface UnloadWarning {
   /**
-   * `unsaved` (default): ask while closing the page would lose updates. `unsynced`: also ask while
-   * updates are only on this disk.
+   * With `unsaved` (the default), the browser asks only if closing the page would lose updates.
+   * With `unsynced`, it also asks if updates exist only on this device's disk.
    */
   readonly while?: 'unsaved' | 'unsynced';
 }
 
 /**
- * Makes the browser ask before the user leaves the page while there are unsaved (or unsynced)
- * updates or files. Browsers ask only on pages that the user has interacted with. iPhones and iPads
- * never ask: show `health.unsaved` there. The returned function stops this. Does nothing outside of
- * a page.
+ * Makes the browser ask for confirmation if the user leaves the page while updates or files are
+ * unsaved (or, optionally, unsynced). Returns a function that turns the warning off. Outside a web
+ * page, it does nothing.
+ *
+ * Browsers only ask if the user has interacted with the page. iPhones and iPads never ask, so show
+ * `health.unsaved` there.
  *
  * @example
+ * ```ts
  * const stop = warnBeforeUnload(replica);
+ * ```
  */
 export function warnBeforeUnload(
   replica: { readonly health: UnsavedHealth }, options: UnloadWarning = {},

@@ -6,19 +6,22 @@ import { OxbowError } from '../../protocol/index.js';
 
 type Parameter = string | number;
 
-/** The used part of `SQLiteDatabase` of expo-sqlite. */
+/** The methods that Oxbow needs from a `SQLiteDatabase` of expo-sqlite. */
 export interface ExpoDatabase {
   runAsync(sql: string, values: Parameter[]): Promise<unknown>;
   getAllAsync(sql: string, values: Parameter[]): Promise<unknown[]>;
 }
 
-/** The used part of `SQLiteDBConnection` of `@capacitor-community/sqlite`. */
+/** The methods that Oxbow needs from a `SQLiteDBConnection` of `@capacitor-community/sqlite`. */
 export interface CapacitorDatabase {
   executeSet(set: Statement[], transaction: boolean): Promise<unknown>;
   query(sql: string, values: Parameter[]): Promise<{ values?: unknown[] | undefined }>;
 }
 
-/** The used part of `DatabaseSync` of `node:sqlite`, and of `Database` of better-sqlite3. */
+/**
+ * The methods that Oxbow needs from a `DatabaseSync` of `node:sqlite` or a `Database` of
+ * better-sqlite3.
+ */
 export interface SyncDatabase {
   prepare(sql: string): {
     /** Only in better-sqlite3, whose `all` refuses a statement that returns no rows. */

@@ -31,16 +31,19 @@ const PRAGMAS = [
 const inUse = new Set<unknown>();
 
 /**
- * Keeps a replica in a SQLite database of expo-sqlite, `@capacitor-community/sqlite`, `node:sqlite`
- * or better-sqlite3. Give it a database of its own: the file is locked while the replica is open,
- * and a transaction of yours on this connection would include the replica's writes. Close the
- * database after the replica.
+ * Stores a replica in a SQLite database from expo-sqlite, `@capacitor-community/sqlite`,
+ * `node:sqlite` or better-sqlite3.
  *
- * Works offline. Errors: `bad-argument`; when opening: `store-in-use`, `store-newer`,
- * `store-unavailable`.
+ * Give the replica a database of its own, because the file is locked while the replica is open, and
+ * your own transactions on this connection would include the replica's writes. Close the replica
+ * before you close the database.
+ *
+ * Errors: `bad-argument`. When it is opened: `store-in-use`, `store-newer`, `store-unavailable`.
  *
  * @example
+ * ```ts
  * const storage = sqlite(await openDatabaseAsync('rooms-ann.db'));
+ * ```
  */
 export function sqlite(db: SqliteDatabase): Storage {
   const connection = connectionTo(db);

@@ -7,8 +7,13 @@ import type { OxbowError } from '../../protocol/index.js';
 import type { Collection, Done, KeyRange, Store, StoreOp } from './storage.js';
 import { StoreQueue, failed, refusal, succeeded } from './store-queue.js';
 
+/** A key and its value, as a store returns them. */
 export type Pair = readonly [key: string, value: string];
 
+/**
+ * A base class for storage drivers that runs reads and writes in order. You implement `pairs`,
+ * `commit` and `release`.
+ */
 export abstract class QueuedStore implements Store {
   abstract readonly kind: string;
   abstract readonly fresh: boolean;

@@ -15,10 +15,12 @@ import type { ChunkStore, Collection, Done, KeyRange, Storage, Store, StoreOp } 
 import { failed, succeeded } from './store-queue.js';
 import { lockStore, takeOwnership, type StoreLock } from './store-owner.js';
 
+/** The options of {@link file}. */
 export interface FileOptions {
   /**
-   * `strict` (default): saved means on disk. `relaxed`: saved means handed to the operating system,
-   * which survives a crash of the process but not a power cut.
+   * With `strict` (the default), an update counts as saved once it is on disk. With `relaxed`, it
+   * counts as saved once the operating system has it, so it survives a crash of the process but not
+   * a power cut.
    */
   readonly durability?: 'strict' | 'relaxed';
 }
@@ -35,15 +37,21 @@ const RIGHTS = { permissionsMode: 0o600 };
 const FORMAT = 1;
 
 /**
- * Keeps a replica in a folder on this machine. The folder is created if it is missing. Only one
- * process, and one thread of it, can have the store open at a time. A process that died no longer
- * holds it. Needs the package `lmdb`.
+ * Stores a replica in a folder on this machine, which is created if necessary. It needs the package
+ * `lmdb`. Only one thread of one process can have the store open at a time, and the store is
+ * released if that process dies.
  *
- * Works offline. Errors when opening: `store-in-use`, `store-newer`, `store-unavailable` (`lmdb` is
- * not installed, or the folder cannot be written).
+ * Errors when it is opened: `store-in-use`, `store-newer`, and `store-unavailable` if `lmdb` is not
+ * installed or the folder is not writable.
  *
  * @example
- * const replica = await openReplica({ app, storage: file('./data/kiosk'), sync: [server(url)] });
+ * ```ts
+ * const replica = await openReplica({
+ *   app,
+ *   storage: file('./data/kiosk'),
+ *   sync: [server(url)],
+ * });
+ * ```
  */
 export function file(path: string, options: FileOptions = {}): Storage {
   return new FileStorage(resolve(path), options);

@@ -25,19 +25,20 @@ import { StoreWitness } from './store-witness.js';
 /** A range without records. Reading it only shows whether the store still exists. */
 const NOTHING: KeyRange = { from: '', to: '\u0000' };
 
+/** The options of {@link indexedDb}. */
 export interface IndexedDbOptions {
   /**
-   * `relaxed` (default): saved means handed to the operating system. This survives a crash of the
-   * browser, but not a power cut within the next seconds. `strict`: saved means on disk, which is
-   * several times slower.
+   * With `relaxed` (the default), an update counts as saved once the operating system has it. It
+   * then survives a browser crash, but not a power cut in the next few seconds. With `strict`, it
+   * counts as saved once it is on disk, which is several times slower.
    */
   readonly durability?: 'relaxed' | 'strict';
-  /** Wait until another tab releases the store, instead of failing with `store-in-use`. */
+  /** Waits for another tab to release the store, instead of failing with `store-in-use`. */
   readonly waitForLock?: boolean;
   /**
-   * Ask the browser not to evict the store, as soon as an update is saved that nobody else has
-   * (default true). Firefox then asks the user. To ask from a button of your own instead, pass
-   * false and call `replica.keepStorage()`.
+   * Whether to ask the browser not to evict the store as soon as it holds an update that no one
+   * else has. Firefox shows the user a prompt for this. To ask from your own button instead, pass
+   * false and call `replica.keepStorage()`. Default: true.
    */
   readonly persist?: boolean;
 }
@@ -50,15 +51,20 @@ const PAGES_AT_ONCE = 8;
 const RECORDS_AT_ONCE = 1024;
 
 /**
- * Keeps a replica in IndexedDB, in the database `oxbow/<name>`. Only one tab can have it open at a
- * time. With `tabs()` all tabs share it.
+ * Stores a replica in the IndexedDB database `oxbow/<name>`. Only one tab can open it at a time,
+ * unless you add {@link tabs} so that all tabs share it.
  *
- * Works offline. Errors when opening: `store-in-use` (another tab has it open), `store-newer`,
- * `store-unavailable` (there is no IndexedDB).
+ * Errors when it is opened: `store-in-use` if another tab has it open, `store-newer`, and
+ * `store-unavailable` if IndexedDB is not available.
  *
  * @example
- * const sync = [server(url), tabs()];
- * const replica = await openReplica({ app, storage: indexedDb('calendar'), sync });
+ * ```ts
+ * const replica = await openReplica({
+ *   app,
+ *   storage: indexedDb('rooms'),
+ *   sync: [server(url), tabs()],
+ * });
+ * ```
  */
 export function indexedDb(name: string, options: IndexedDbOptions = {}): Storage {
   return new IndexedDbStorage(`oxbow/${name}`, options);

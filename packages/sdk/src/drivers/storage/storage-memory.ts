@@ -5,11 +5,15 @@ import type { Done, Storage, Store } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
 
 /**
- * Keeps a replica in memory. Updates that are `saved` here are lost with the page or process.
- * Opening the same `Storage` value again finds them. Errors of `open`: `store-in-use`.
+ * Stores a replica in memory, so even `saved` updates are lost when the page or process ends. If
+ * you open the same `Storage` object again, the data is still there.
+ *
+ * Errors when it is opened: `store-in-use`.
  *
  * @example
- * const replica = await openReplica({ app, storage: memory(), sync: [server(url)] });
+ * ```ts
+ * const replica = await openReplica({ app, storage: memory() });
+ * ```
  */
 export function memory(): Storage {
   return new MemoryStorage();

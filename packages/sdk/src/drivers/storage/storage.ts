@@ -6,12 +6,14 @@
  */
 import type { OxbowError, Piece } from '../../protocol/index.js';
 
+/** The names of the collections of key-value pairs that every store has. */
 export const COLLECTIONS = ['meta', 'updates', 'entries', 'pages'] as const;
+/** The name of one of a store's collections. */
 export type Collection = (typeof COLLECTIONS)[number];
 
 /**
- * Keys can contain any code units, at most `limits.storeKeyUnitsMax`. Values are well-formed text
- * (no lone surrogates), like JSON text.
+ * One write to a store. A key can contain any code units, up to `limits.storeKeyUnitsMax` of them.
+ * A value is a well-formed string without lone surrogates, like JSON text.
  */
 export type StoreOp =
   | {
@@ -28,6 +30,7 @@ export interface KeyRange {
   readonly to: string;
 }
 
+/** The callback through which a store reports a result or an error. */
 export type Done<T> = (
   result:
     | { readonly ok: true; readonly value: T }
@@ -45,8 +48,9 @@ export interface StoreCondition {
   readonly quotaBytes?: number;
 }
 
+/** An open key-value store in which a replica keeps its data. A storage driver implements this. */
 export interface Store {
-  /** `indexeddb`, `memory`, `file`, `sqlite`: shown in `health.storage`. */
+  /** The name that `health.storage` shows, such as `indexeddb`, `memory`, `file` or `sqlite`. */
   readonly kind: string;
   /**
    * True if the database did not exist and this call has created it. If the store had data before,
@@ -56,9 +60,10 @@ export interface Store {
   /** Whether the store detects damaged records of `pages`. It returns them with an empty value. */
   readonly checksPages?: boolean | undefined;
   /**
-   * Returns pairs in key order. It sees every write that was asked for before it. A record that
-   * cannot be read has an empty value; the caller decides what that means. Errors: `store-closed`,
-   * `store-lost`, `store-failed`, `store-newer`, `store-busy`.
+   * Returns the pairs in key order, including every write that was requested earlier. A record that
+   * cannot be read has an empty value, and the caller decides what that means.
+   *
+   * Errors: `store-closed`, `store-lost`, `store-failed`, `store-newer`, `store-busy`.
    */
   read(
     collection: Collection,
@@ -66,10 +71,12 @@ export interface Store {
     done: Done<readonly (readonly [key: string, value: string])[]>,
   ): void;
   /**
-   * Writes all operations, in their order, or none. `done` reports success only after the
-   * transaction has completed: `saved` means exactly this. `unless`: if `meta` has this key,
-   * nothing is written (`store-key-taken`). Only stores that can be shared check it. Errors: those
-   * of `read`, `store-full`, `store-key-too-long`.
+   * Writes all operations in order, or none of them. `done` must report success only after the
+   * transaction has completed, because that is what `saved` means. If the `meta` collection has the
+   * key `unless`, nothing is written (`store-key-taken`). Only stores that can be shared check
+   * this.
+   *
+   * Errors: `store-full`, `store-key-too-long`, and the errors of `read`.
    */
   write(ops: readonly StoreOp[], done: Done<void>, unless?: string): void;
   /** Completes everything that was asked for before, then refuses all calls with `store-closed`. */
@@ -85,6 +92,7 @@ export interface Store {
    * is renewed.
    */
   onLost?: ((error: OxbowError) => void) | undefined;
+  /** Reports whether the browser may evict the store, and how full it is. */
   condition?(done: Done<StoreCondition>): void;
   /** Asks the browser not to evict the store. Then returns the new condition of the store. */
   readonly keep?: ((done: Done<StoreCondition>) => void) | undefined;
@@ -118,9 +126,10 @@ export interface Store {
 }
 
 /**
- * Where the files of a replica lie. Each copy of a file has a place, with a note and the pieces of
- * the file. Writes to one place take effect in the order of the calls. Errors: those of
- * `Store.write`.
+ * Stores a replica's attached files. Each copy of a file has a place, which holds a note and the
+ * pieces of the file. Writes to one place take effect in the order of the calls.
+ *
+ * Errors: the same as for `Store.write`.
  */
 export interface ChunkStore {
   /** The notes of all places. */
@@ -137,8 +146,12 @@ export interface ChunkStore {
   onLost?: (() => void) | undefined;
 }
 
+/**
+ * Where a replica keeps its data. You normally get one from {@link indexedDb}, {@link memory},
+ * `file` or `sqlite`, and implement it only to write a storage driver of your own.
+ */
 export interface Storage {
-  /** Errors: `store-in-use`, `store-newer`, `store-unavailable`. */
+  /** Opens the store. Errors: `store-in-use`, `store-newer`, `store-unavailable`. */
   open(done: Done<Store>): void;
   /**
    * The name under which the tabs of a browser profile share this store. Absent if it cannot be
@@ -146,18 +159,21 @@ export interface Storage {
    */
   readonly sharedName?: string;
   /**
-   * Like `open`, but other tabs may share the store. They must agree on who writes
-   * (fenced-store.ts). Errors: `store-in-use` if another tab has opened the store alone.
+   * Like `open`, but lets other tabs share the store. The tabs must agree on which of them writes.
+   *
+   * Errors: `store-in-use` if another tab has opened the store exclusively.
    */
   share?(done: Done<Store>): void;
   /**
-   * Deletes everything for good. Errors: `store-in-use`, `store-unavailable`. Apps call
-   * `destroyStorage`, which also takes care of other tabs.
+   * Deletes everything permanently. Apps should call `destroyStorage` instead, which also takes
+   * care of other tabs.
+   *
+   * Errors: `store-in-use`, `store-unavailable`.
    */
   destroy?(done: Done<void>): void;
   /**
-   * The store for files, or the name of an IndexedDB database for them. `destroy` deletes it, too.
-   * If this is absent, files lie in the replica's own store, as text.
+   * The store for attached files, or the name of an IndexedDB database for them. `destroy` deletes
+   * it too. If this is absent, files are kept as text in the replica's own store.
    */
   readonly chunks?: ChunkStore | string;
 }

@@ -6,19 +6,22 @@
 import type { Clock } from '../clock.js';
 import type { Link, LinkEvents, Transport } from './transport.js';
 
+/** The options of {@link memoryTransport}. */
 export interface MemoryTransportOptions {
-  /** Shown in `health.links`. Default: `memory`. */
+  /** The name that `health.links` shows. Default: `memory`. */
   readonly name?: string;
+  /** Schedules the delivery of events. */
   readonly clock: Pick<Clock, 'soon'>;
   /**
-   * Called for each attempt, with the other end of the link. Returns that end's events, or
-   * undefined to refuse the attempt.
+   * Called with the other end of the link for each connection attempt. Return the event handlers
+   * for that end, or undefined to refuse the attempt.
    */
   readonly accept: (link: Link) => LinkEvents | undefined;
+  /** The token that the replica presents when it connects. */
   readonly token?: string;
 }
 
-/** A transport between two ends in one process. */
+/** Creates a transport whose two ends are in the same process, without a network. */
 export function memoryTransport(options: MemoryTransportOptions): Transport {
   const { clock, token } = options;
   const transport: Transport = {

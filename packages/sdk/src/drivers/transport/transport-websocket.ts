@@ -41,18 +41,19 @@ const WAITING_MAX = 2 * limits.frameBytesMax;
 /** A waiting frame counts as larger by this much, so that empty frames are bounded, too. */
 const FRAME_COST = 256;
 
+/** The options of {@link server}. */
 export interface ServerOptions {
   /**
-   * Proves who the user is. Either a text, or a function that is called before each connection, and
+   * Proves who the user is. Pass a string, or a function that is called before each connection and
    * again when the server says that the token has expired. If the function throws or rejects, the
    * attempt counts as failed, and the function is called again later.
    */
   readonly token?: string | (() => string | Promise<string>);
-  /** Shown in `health.links`. Default: the first URL without its query. */
+  /** The name that `health.links` shows. Default: the first URL without its query string. */
   readonly name?: string;
   /**
-   * True: begin with the first URL, for example because that node is near. Default: begin with a
-   * random one, so that clients spread over the nodes.
+   * If true, the first URL is tried first, which is useful if that node is nearby. By default, a
+   * random one is tried first, which spreads clients over the nodes.
    */
   readonly preferFirst?: boolean;
 }

@@ -5,44 +5,52 @@
  */
 import type { OxbowError } from '../../protocol/index.js';
 
+/** An open connection of a {@link Transport}. */
 export interface Link {
-  /** Never throws. Does nothing after the link has ended. */
+  /** Sends one frame. It never throws, and does nothing once the link has ended. */
   send(frame: string): void;
+  /** Ends the link. */
   close(): void;
 }
 
+/** The callbacks through which a {@link Transport} reports what happens to a connection. */
 export interface LinkEvents {
+  /** Called when the connection is ready. */
   opened(link: Link): void;
+  /** Called for each frame that arrives. */
   received(frame: string): void;
   /**
-   * Called exactly once. No other event comes after it. If a WebSocket was closed, the reason
-   * begins with its close code, as in `code 1009`, and the session adapts the next link to it.
+   * Called exactly once, as the last event. If a WebSocket was closed, the reason starts with its
+   * close code, as in `code 1009`, which the replica uses to adapt its next connection.
    */
   closed(reason: string): void;
 }
 
-/** One way to reach others that the app has configured, such as `server(url, { token })`. */
+/**
+ * A way for a replica to reach a server. You normally get one from `server(url, { token })` and put
+ * it in the `sync` option.
+ */
 export interface Transport {
+  /** The name that `health.links` shows. */
   readonly name: string;
   /**
-   * The addresses of one service, in the order in which the app gave them. Absent if there is only
-   * one way to connect.
+   * The addresses of one service, in the order that the app gave them. Absent if there is only one
+   * way to connect.
    */
   readonly addresses?: readonly string[];
-  /** True: the first of `addresses` is tried first. Default: a random one. */
+  /** If true, the first of the `addresses` is tried first. By default, a random one is. */
   readonly preferFirst?: boolean | undefined;
-  /** What the hello announces. See `Hello.features`. */
+  /** The protocol features that the replica announces when it connects. */
   readonly features?: readonly string[] | undefined;
   /**
-   * Starts one attempt to connect. `address` is one of `addresses` or one that a server named; it
-   * is not used by a transport without addresses. Events come in a later turn, never during the
-   * call. The returned function abandons the attempt.
+   * Starts one connection attempt, and returns a function that abandons it. `address` is one of the
+   * `addresses` or one that a server redirected to, and a transport without addresses ignores it.
+   * Events must arrive asynchronously, never during this call.
    */
   connect(events: LinkEvents, address?: string): () => void;
   /**
-   * Gets the token for the next `hello`. It may be called again after `token-expired`. If it
-   * returns an error, there is no token now, and the attempt counts as failed. Answers in a later
-   * turn.
+   * Gets the token for the next `hello` message, and answers asynchronously. It may be called again
+   * after `token-expired`. If it answers with an error, the attempt counts as failed.
    */
   token?(done: (token: string | undefined, error?: OxbowError) => void): void;
 }

@@ -8,6 +8,7 @@ import { errorMessage, OxbowError, type Value } from '../../protocol/index.js';
 import { applyTypes } from '../../protocol/data/typed-json.js';
 import type { WithQueryArgs } from '../queries/query-call.js';
 
+/** The options of {@link httpQuery}. */
 export interface HttpQueryOptions {
   /**
    * Where the server runs, such as `https://shop.example`, or the address to which replicas
@@ -24,12 +25,21 @@ export interface HttpQueryOptions {
 }
 
 /**
- * Asks a query that has a `description` over HTTP, and returns its value. That is undefined if
- * there are no spaces. Errors: `query-unavailable` if no Oxbow server answers, the reason of the
- * signal, and the codes of the route, such as `token-expired`, `forbidden` and `args-invalid`.
+ * Runs a query over HTTP and returns its value, which is undefined if there are no spaces. The
+ * query must have a `description`.
+ *
+ * Errors: `query-unavailable` if no Oxbow server answers, the signal's reason, and the route's own
+ * codes, such as `token-expired`, `forbidden` and `args-invalid`.
  *
  * @example
- * const low = await httpQuery(shop, 'low', { origin, token, spaces, args: { below: 5 } });
+ * ```ts
+ * const low = await httpQuery(shop, 'low', {
+ *   origin,
+ *   token,
+ *   spaces,
+ *   args: { below: 5 },
+ * });
+ * ```
  */
 export function httpQuery<A extends AppDefinition, N extends QueryName<A>>(
   app: A, name: N, options: HttpQueryOptions & WithQueryArgs<QueryArgs<A, N>>,

@@ -19,8 +19,8 @@ import type { Bytes } from './machine/outputs.js';
 /** Options of `files`. */
 export interface FilesOptions {
   /**
-   * How much the files of all spaces may take on this device. Beyond that, the least recently used
-   * ones go, unless they are kept or the server lacks them. Default: 500 MB.
+   * How much room the files of all spaces may take on this device. Beyond that, the least recently
+   * used files are removed, unless you keep them or they are not uploaded yet. Default: 500 MB.
    */
   readonly cacheBytes?: number;
 }
@@ -38,8 +38,8 @@ export interface FileReadOptions extends ReadOptions {
 export interface FileUrl {
   readonly url: string;
   /**
-   * When an address of the server ends, in ms since 1970 by this device's clock. Ask again then. A
-   * `blob:` URL has no end.
+   * When a server URL expires, in milliseconds since 1970 on this device's clock. Ask for a new URL
+   * then. A `blob:` URL doesn't expire.
    */
   readonly endsAt?: number;
   /** Frees the memory behind a `blob:` URL, which then no longer works. */
@@ -55,13 +55,16 @@ const REFUSALS =
 const made = new WeakMap<object, unknown>();
 
 /**
- * The files of a space. The same space gives the same object. Errors: `files-off` if the app has no
- * `files`, `bad-argument`.
+ * Returns the attached files of a space. The same space always gives you the same object.
+ *
+ * Errors: `files-off` if the app doesn't declare `files`, and `bad-argument`.
  *
  * @example
+ * ```ts
  * const photos = files(team, { cacheBytes: 500e6 });
  * const photo = await photos.add(input.files[0]);
  * team.mutate.report({ id, photo });
+ * ```
  */
 export function files<A extends AppDefinition>(
   space: Space<A>, options: FilesOptions = {},
@@ -79,8 +82,9 @@ export function files<A extends AppDefinition>(
 }
 
 /**
- * The files of one space. A file is named by its id, a text that is made from its content. Put the
- * id into a row. All methods throw `bad-argument` for a text that is no id, and `space-not-open`.
+ * The attached files of one space. Each file has an ID, a string derived from its content, which
+ * you store in a row. All methods throw `bad-argument` if the string is not a file ID, and
+ * `space-not-open` if the space is closed.
  */
 export class Files<A extends AppDefinition = AppDefinition> {
   readonly #space: Space<A>;
@@ -95,10 +99,11 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Saves the content on this device, also offline, and returns its id. The upload follows by
-   * itself. A `Blob` is read chunk by chunk, so its size does not matter for the memory. Errors:
-   * `file-too-large`, `file-unreadable`, `store-full`, `store-failed`, `store-unavailable`,
-   * `replica-closed`, and the reason of the signal.
+   * Saves the content on this device, even offline, and returns its ID. The file is then uploaded
+   * automatically. A `Blob` is read chunk by chunk, so a large one doesn't need much memory.
+   *
+   * Errors: `file-too-large`, `file-unreadable`, `store-full`, `store-failed`, `store-unavailable`,
+   * `replica-closed`, or the signal's reason.
    */
   async add(content: Blob | Uint8Array | ArrayBuffer, waiting: Waiting = {}): Promise<string> {
     const { size, byteLength }: { size?: number; byteLength?: number } = Object(content);
@@ -127,9 +132,11 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Gives this space a file of another one, under the same id. The bytes come from this device, or
-   * through a space that is open here. It does nothing if this space has the file. Errors: those of
-   * `add` and `blob`.
+   * Copies a file from another space into this one, under the same ID. The bytes come from this
+   * device or through a space that is open here. It does nothing if this space already has the
+   * file.
+   *
+   * Errors: the same as for `add` and `blob`.
    */
   async copyIn(id: string, options: ReadOptions = {}): Promise<void> {
     const [file, { timeoutMs = 5_000 }] = [checked(id), options];
@@ -138,13 +145,16 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Stops the upload of a file that the user has taken back. Remove the id from the rows first:
-   * while a row names it, this does nothing, and resolves with false. The bytes leave this device
-   * when no update or conflict names them. If the removal is rejected, the file is sent after all.
+   * Stops uploading a file that the user has removed. Take its ID out of your rows first, because
+   * while a row refers to it, this does nothing and resolves to false. The bytes are deleted from
+   * this device once no update or conflict refers to them. If the removal is rejected, the file is
+   * uploaded after all.
    *
    * @example
+   * ```ts
    * team.mutate.removePhoto({ id });
    * await photos.cancel(photo);
+   * ```
    */
   async cancel(id: string): Promise<boolean> {
     const file = checked(id);
@@ -152,10 +162,12 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * An address for `<img>`, `<video>` or a link. It is a `blob:` URL if the file is on this device,
-   * or has at most 16 MiB. Otherwise it is an address of the server, which answers `Range` requests
-   * and ends with the token, or within an hour. `name`: the name under which the server's answer is
-   * saved. Errors: those of `blob`.
+   * Returns a URL for an `<img>`, a `<video>` or a link. If the file is on this device or no larger
+   * than 16 MiB, you get a `blob:` URL. Otherwise, you get a server URL, which supports `Range`
+   * requests and expires with the token or within an hour. `name` is the file name under which the
+   * server's response is saved.
+   *
+   * Errors: the same as for `blob`.
    */
   async url(
     id: string, options: FileReadOptions & { readonly name?: string | undefined } = {},
@@ -171,10 +183,12 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * The whole file, from this device or from the server. Each chunk is checked against the id. If
-   * nothing arrives for `timeoutMs` (default 5,000), it rejects: with `file-missing` if the server
-   * lacks the file, and with `files-unavailable` if the server cannot be reached. Other errors:
-   * `file-hash-wrong`, `forbidden`, `files-off`, `replica-closed`, and the reason of the signal.
+   * Returns the whole file, from this device or from the server. Each chunk is verified against the
+   * ID.
+   *
+   * If nothing arrives for `timeoutMs` (default 5,000), it rejects with `file-missing` if the
+   * server doesn't have the file, or `files-unavailable` if the server is unreachable. Other
+   * errors: `file-hash-wrong`, `forbidden`, `files-off`, `replica-closed`, or the signal's reason.
    */
   async blob(id: string, options: FileReadOptions = {}): Promise<Blob> {
     const next = this.#reader(id, options);
@@ -184,7 +198,10 @@ export class Files<A extends AppDefinition = AppDefinition> {
     return new Blob(parts, { type: safeType(options.type) });
   }
 
-  /** The file chunk by chunk, with little memory. The stream fails with the errors of `blob`. */
+  /**
+   * Streams the file chunk by chunk, using little memory. The stream fails with the errors of
+   * `blob`.
+   */
   stream(id: string, options: ReadOptions = {}): ReadableStream<Uint8Array<ArrayBuffer>> {
     const next = this.#reader(id, options);
     return new ReadableStream({
@@ -201,7 +218,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
     return machineOf(this.#insides).state(this.#space.id, checked(id));
   }
 
-  /** Calls `fn` whenever `state(id)` has changed. The returned function ends the subscription. */
+  /** Calls `fn` whenever `state(id)` changes. Returns a function that unsubscribes. */
   subscribe(id: string, fn: (state: FileState) => void): () => void {
     mustBeFunction(fn, 'subscribe(id, (state) => …)');
     let last = JSON.stringify(this.state(id));
@@ -216,10 +233,11 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Waits until the server has the file, also while offline. Rejects if the server refuses this
-   * device's upload: `file-too-large`, `files-quota-used`, `files-disk-full`, `files-off`,
-   * `forbidden`, `server-outdated`. The upload is still tried again later. Other errors:
-   * `upload-cancelled`, `replica-closed`, and the reason of the signal.
+   * Waits until the server has the file, and keeps waiting while the device is offline.
+   *
+   * It rejects if the server refuses the upload, with `file-too-large`, `files-quota-used`,
+   * `files-disk-full`, `files-off`, `forbidden` or `server-outdated`, although the upload is still
+   * retried later. Other errors: `upload-cancelled`, `replica-closed`, or the signal's reason.
    */
   async stored(id: string, waiting: Waiting = {}): Promise<void> {
     return this.#wait<void>(waiting, (_machine, done) => {
@@ -235,12 +253,15 @@ export class Files<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Fetches the files that a live query names, and keeps them on this device whatever the budget.
-   * The query returns texts in which ids stand. The returned function ends this. If the space or
-   * the page is closed instead, the files stay until the next `keep` in this space.
+   * Downloads the files that a live query refers to, and keeps them on this device regardless of
+   * the cache size. The query returns strings that contain file IDs. Call the returned function to
+   * stop. If the space or the page is closed instead, the files stay until the next `keep` in this
+   * space.
    *
    * @example
-   * const stop = photos.keep((tx) => tx.report.all().map((report) => report.photo));
+   * ```ts
+   * const stop = photos.keep((tx) => tx.report.all().map((row) => row.photo));
+   * ```
    */
   keep(query: (tx: ReadTx<A>) => readonly (string | null | undefined)[]): () => void {
     const live: LiveQuery<ReturnType<typeof query>> = this.#space.live(query);

@@ -18,8 +18,9 @@ import type { PrimaryServer, SpaceRights } from './primary-code.js';
 import type { RunningPrimary } from './primary-role.js';
 import { GROUP_SPACE, memberWith, rosterError, whyUnusable, type Roster } from './roster.js';
 
+/** The options of `group.invite`. */
 export interface InviteOptions {
-  /** The user of the new device. A member gets a further device in this way. */
+  /** The user of the new device. Name an existing member to give them another device. */
   readonly user: string;
   /** The user's rights from then on, as in a token: `{ '*': 'rw' }`. */
   readonly spaces: SpaceRights;

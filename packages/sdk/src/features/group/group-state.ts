@@ -2,7 +2,9 @@ import type { GroupMember } from './roster.js';
 
 /** What a device knows of its group. It can be read offline, and is the same in all tabs. */
 export interface GroupState {
-  /** `joining`: this device has an invitation, and the primary has not admitted it yet. */
+  /**
+   * This device's role. `joining` means that it has an invitation but has not been admitted yet.
+   */
   readonly role: 'none' | 'joining' | 'member' | 'deputy' | 'primary';
   /** The user of this device. */
   readonly user: string | undefined;

@@ -31,6 +31,7 @@ import type { PrimaryCode } from './primary-code.js';
 import { withRoster } from './roster.js';
 import type { TakeOverOptions } from './take-over.js';
 
+/** The options of {@link group}. */
 export interface GroupOptions {
   /**
    * Loads the server's code: `() => import('@oxbow/server/in-page')`. It is called only on the
@@ -89,20 +90,22 @@ export class Group extends GroupTransport {
     this.#options = options;
   }
 
-  /** The same object until something changes. */
+  /** What this device knows about the group. It is the same object until something changes. */
   get state(): GroupState {
     return this.#state;
   }
 
-  /** Calls `fn` each time that `state` has changed, until the returned function is called. */
+  /** Calls `fn` when `state` changes. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void {
     return this.#listeners.add(fn);
   }
 
   /**
-   * Begins a new group, with this device as its primary. Updates that were made before are
-   * committed now. Errors: `group-other`, `store-other-user`, `part-unavailable`, `bad-argument`,
-   * and those of a store.
+   * Starts a new group with this device as its primary, and commits any updates that were made
+   * earlier.
+   *
+   * Errors: `group-other`, `store-other-user`, `part-unavailable`, `bad-argument`, and storage
+   * errors.
    */
   async found(options: { readonly user: string }): Promise<void> {
     mustBeOptions(options, "found({ user: 'ann' })");
@@ -110,8 +113,10 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the primary: makes a text for one new device, such as a QR code. The former invitation ends.
-   * Errors: `group-not-primary`, `primary-full`, `bad-argument`, and those of `peers.invite`.
+   * Call this on the primary to create an invitation string for one new device, which you can show
+   * as a QR code. Any earlier invitation stops being valid.
+   *
+   * Errors: `group-not-primary`, `primary-full`, `bad-argument`, and the errors of `peers.invite`.
    */
   async invite(options: InviteOptions): Promise<string> {
     mustBeOptions(options, "invite({ user: 'bob', spaces: { '*': 'rw' } })");
@@ -120,9 +125,11 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the new device: answers an invitation with a text for the primary. `state.role` is `joining`
-   * until the primary has got that text. Errors: `invitation-invalid`, `group-other`,
-   * `store-other-user`, and those of `peers.answer`.
+   * Call this on the new device to answer an invitation. It returns a string for the primary, and
+   * `state.role` is `joining` until the primary has received it.
+   *
+   * Errors: `invitation-invalid`, `group-other`, `store-other-user`, and the errors of
+   * `peers.answer`.
    */
   async join(invitation: string): Promise<string> {
     const { permit, offer } = readInvitation(invitation);
@@ -133,9 +140,11 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the primary: takes the answer to its invitation, and resolves when the other device is a
-   * member. Errors: `invitation-invalid`, `invitation-used`, `invitation-ended`,
-   * `group-not-primary`, `primary-full`, and those of `peers.connect`.
+   * Call this on the primary with the answer to its invitation. It resolves once the other device
+   * is a member.
+   *
+   * Errors: `invitation-invalid`, `invitation-used`, `invitation-ended`, `group-not-primary`,
+   * `primary-full`, and the errors of `peers.connect`.
    */
   async admit(answer: string): Promise<void> {
     const { id, answer: description } = readAnswer(answer);
@@ -145,28 +154,32 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the primary: ends the membership of a user with all devices, and revokes their certificates.
-   * The devices keep the rows that they have. Errors: `group-not-primary`, `primary-full`,
-   * `bad-argument`.
+   * Call this on the primary to remove a user and revoke the certificates of all their devices.
+   * Those devices keep the rows that they already have.
+   *
+   * Errors: `group-not-primary`, `primary-full`, `bad-argument`.
    */
   async remove(user: string): Promise<void> {
     await this.#do('remove', user);
   }
 
   /**
-   * On the primary: makes the connected device of that user the deputy, in place of the former one.
-   * Resolves when it has the group's key and all spaces. Errors: `deputy-unreachable`,
-   * `group-not-primary`, `primary-full`, `bad-argument`.
+   * Call this on the primary to make this user's connected device the deputy, replacing any earlier
+   * one. It resolves once that device has the group's key and all spaces.
+   *
+   * Errors: `deputy-unreachable`, `group-not-primary`, `primary-full`, `bad-argument`.
    */
   async nameDeputy(user: string): Promise<void> {
     await this.#do('nameDeputy', user);
   }
 
   /**
-   * On the deputy: makes this device the primary, for good. It first fetches the newest commits
-   * that any connected device has. Authors find later commits in `conflicts`, as `rolled-back`.
+   * Call this on the deputy to make it the primary permanently. It first fetches the newest commits
+   * that any connected device has. Commits made after those appear in their authors' `conflicts` as
+   * `rolled-back`.
+   *
    * Errors: `not-deputy`, `primary-reached`, `deputy-behind`, `primary-full`, `part-unavailable`,
-   * and those of a store.
+   * and storage errors.
    */
   async takeOver(options: TakeOverOptions = {}): Promise<void> {
     mustBeOptions(options, 'takeOver({ force: true })');
@@ -174,27 +187,32 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the primary of the side that shall stay: ends the other sides in `state.split`. Their
-   * devices follow this primary, and find their commits since the split in `conflicts`. Errors:
-   * `group-not-primary`, and those of a store.
+   * If the group has split, call this on the primary that should remain. The devices on the other
+   * sides in `state.split` then follow this primary, and their commits since the split appear in
+   * `conflicts`.
+   *
+   * Errors: `group-not-primary`, and storage errors.
    */
   async endSplit(): Promise<void> {
     await this.#do('endSplit', null);
   }
 
   /**
-   * On the primary: stops committing, also after a reload, and returns the text of a file for
-   * `oxbow space import`. It has the rows and ledgers of all spaces, but no keys and no members.
-   * Later updates wait on their devices. Calling it again gives the same text.
-   * Errors: `group-not-primary`, `primary-damaged`, and those of a store.
+   * Call this on the primary to get the contents of a file for `oxbow space import`. The file has
+   * the rows and ledgers of all spaces, but no keys or members. The primary stops committing, even
+   * after a reload, so later updates wait on their devices and a second call returns the same text.
+   *
+   * Errors: `group-not-primary`, `primary-damaged`, and storage errors.
    */
   async export(): Promise<string> {
     return this.#do('export', null);
   }
 
   /**
-   * On the primary: commits again after `export`. Throw the file away, because it lacks what is
-   * committed from now on. Errors: `group-not-primary`, and those of a store.
+   * Call this on the primary to start committing again after `export`. Discard the exported file,
+   * because it lacks whatever is committed from now on.
+   *
+   * Errors: `group-not-primary`, and storage errors.
    */
   async resume(): Promise<void> {
     await this.#do('resume', null);

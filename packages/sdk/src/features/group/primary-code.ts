@@ -19,7 +19,7 @@ export interface PrimaryCode {
 
 /** The committed state of a group, on the disk of its primary. */
 export interface PrimaryStore {
-  /** Undefined: the store is empty. */
+  /** The ID of the store's history, or undefined if the store is empty. */
   readonly history: string | undefined;
   readonly spaces: readonly SpaceId[];
   /** The text that came with `begin`. */
@@ -55,12 +55,13 @@ export interface SpaceImage {
 /** Rights by the name of a space, or by a pattern such as `cal/*`, as in a token. */
 export type SpaceRights = Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
 
+/** The options with which a group's primary starts its server. */
 export interface ServeOptions {
   readonly app: AppDefinition;
   readonly dev: boolean;
   /** See `PrimaryCode.keyOf`. */
   readonly secret: string;
-  /** Undefined: the token is not valid. */
+  /** Returns the user and rights of a token, or undefined if the token is not valid. */
   claimsOf(token: string): { readonly user: string; readonly spaces: SpaceRights } | undefined;
   /** The present rights of a user whose updates another device brings. */
   rightsOf(user: string): SpaceRights;
@@ -68,11 +69,15 @@ export interface ServeOptions {
   revocations(): Revocations;
 }
 
+/** The callbacks through which a primary's server reports its state. */
 export interface ServeEvents {
   ready(): void;
-  /** The server cannot commit for now, and tries again by itself. Undefined: that has passed. */
+  /**
+   * Called when the server temporarily cannot commit and is retrying, and with undefined when it
+   * has recovered.
+   */
   troubled(error: OxbowError | undefined): void;
-  /** A space has got its first commit. */
+  /** Called when a space gets its first commit. */
   grew(): void;
   /** A client has commits of this history that the store lacks. */
   ahead(): void;
@@ -80,11 +85,12 @@ export interface ServeEvents {
   failed(error: OxbowError): void;
 }
 
+/** The server that runs inside a group's primary. */
 export interface PrimaryServer {
-  /** A client has connected. */
+  /** Call this when a client has connected. */
   accept(
     link: { send(frame: string): void; close(code: string): void },
   ): { received(frame: string): void; closed(code: string): void };
-  /** The store stays open. */
+  /** Stops the server, and leaves the store open. */
   stop(done: () => void): void;
 }

@@ -27,12 +27,13 @@ import { beginningOf, halvesIn, type Committed, type Half } from './machine/whol
 import type { SpaceImage } from './primary-code.js';
 import { GROUP_SPACE } from './roster.js';
 
+/** The options of `group.takeOver`. */
 export interface TakeOverOptions {
   /**
-   * Take over although this device lacks spaces or commits. The authors of these commits find them
-   * in `conflicts`. An update over several spaces that it has only in part is taken back, with the
-   * later commits of its spaces. If that is not possible, `onReport` gets `update-kept-in-part`.
-   * Default: false.
+   * Takes over even if this device is missing spaces or commits, which then appear in their
+   * authors' `conflicts`. If the device has only part of an update that spans several spaces, that
+   * update is taken back, along with the later commits in its spaces. If that is impossible,
+   * `onReport` receives `update-kept-in-part`. Default: false.
    */
   readonly force?: boolean | undefined;
 }

@@ -33,20 +33,31 @@ const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, writ
 const SPACES_AT_ONCE = 4;
 
 /**
- * Copies the tables of `read` from the database to the devices, and those of `write` from the
- * devices to the database, until `signal` aborts. Call it in any number of processes: one works,
- * and the others stand by. It changes no schema: install `mirrorSql(options)` first. What cannot be
- * copied goes to `onReport` and `mirrorStatus`, and stops nothing else. Errors: `bad-mirror`,
- * `mirror-not-installed`, `backends-only`, `coordination-missing`, `bad-argument`,
- * `replica-closed`.
+ * Copies the `read` tables from your database to the devices, and the `write` tables from the
+ * devices to your database, until `signal` is aborted. You can call it in any number of processes:
+ * one does the work while the others stand by.
+ *
+ * It never changes your schema, so run the SQL from `mirrorSql(options)` first. Anything that
+ * cannot be copied goes to `onReport` and `mirrorStatus` without holding up the rest.
+ *
+ * Errors: `bad-mirror`, `mirror-not-installed`, `backends-only`, `coordination-missing`,
+ * `bad-argument`, `replica-closed`.
  *
  * @example
+ * ```ts
  * await mirror(replica, new pg.Pool(), {
- *   name: 'erp', spaces: 'shop/*',
+ *   name: 'erp',
+ *   spaces: 'shop/*',
  *   read: {
- *     product: { table: 'products', key: 'id', space: `'shop/' || shop_id`, columns: 'name' },
+ *     product: {
+ *       table: 'products',
+ *       key: 'id',
+ *       space: `'shop/' || shop_id`,
+ *       columns: 'name',
+ *     },
  *   },
  * });
+ * ```
  */
 export async function mirror<A extends AppDefinition>(
   replica: Replica<A>, pool: Pool, given: MirrorOptions<NoInfer<A>>,

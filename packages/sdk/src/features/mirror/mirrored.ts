@@ -15,16 +15,21 @@ export type Write = readonly [table: string, key: Key, row: Row | null];
 export type Part = readonly [space: string, writes: readonly Write[]];
 
 /**
- * Marks tables as owned by a database. Mutations and queries read them, and only `mirror` writes
- * them: `put`, `update` and `delete` throw `table-mirrored`. The app also needs `coordination`.
+ * Marks tables as owned by your database. Mutations and queries can read them, but only `mirror`
+ * writes them, so `put`, `update` and `delete` throw `table-mirrored`. The app also needs
+ * `coordination`.
  *
  * @example
+ * ```ts
  * const outside = mirrored({ product: table({ schema: Product, key: 'id' }) });
+ *
  * defineApp({
- *   name: 'shop', version: 1,
+ *   name: 'shop',
+ *   version: 1,
  *   tables: { ...coordination.tables, ...outside.tables, order },
  *   mutations: { ...coordination.mutations, ...outside.mutations, placeOrder },
  * });
+ * ```
  */
 export function mirrored<T extends AnyTables>(tables: T) {
   const marked = Object.entries(tables).map(([name, table]) => {

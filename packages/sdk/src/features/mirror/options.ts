@@ -7,7 +7,7 @@ import { MUTATION } from './mirrored.js';
 export interface ParentTable {
   /** The names of the columns that refer to this parent, in the table before it. */
   readonly foreignKey: string | readonly string[];
-  /** As SQL. */
+  /** The parent table's name, written as in SQL. */
   readonly table: string;
   /** The names of the parent's unique columns to which `foreignKey` refers, in the same order. */
   readonly key: string | readonly string[];
@@ -15,7 +15,7 @@ export interface ParentTable {
 
 /** A table that the database owns. */
 export interface ReadTable {
-  /** As SQL: `public.products`, or `"Sales"."Price list"`. */
+  /** The table's name, written as in SQL: `public.products` or `"Sales"."Price list"`. */
   readonly table: string;
   /**
    * The names of the columns of a unique key, without quotes. The mirror puts their value into the
@@ -38,7 +38,7 @@ export interface ReadTable {
 
 /** A table that Oxbow owns, and its copy in the database. */
 export interface WriteTable<R = never> {
-  /** As SQL. */
+  /** The table's name, written as in SQL. */
   readonly table: string;
   /**
    * The names of the columns of a unique key, which get the row's key. The list may also have
@@ -51,27 +51,33 @@ export interface WriteTable<R = never> {
   readonly row: (row: R) => Readonly<Record<string, unknown>>;
 }
 
-/** Options of `mirror`. Give all processes the same. */
+/** The options of {@link mirror}. Use the same options in all processes. */
 export interface MirrorOptions<A = unknown> {
   /**
-   * Up to 32 small letters, digits and `_`. The mirror uses the schema `mirror_NAME`, and the space
-   * `feeds/mirror-NAME`, where the token needs `all`.
+   * The mirror's name: up to 32 lowercase letters, digits and `_`. The mirror uses the schema
+   * `mirror_NAME` and the space `feeds/mirror-NAME`, to which the token needs the right `all`.
    */
   readonly name: string;
-  /** The spaces of all rows, as in a token: a name, or its start and `*`. */
+  /**
+   * The spaces that the rows belong to. As in a token, this is a name or a prefix followed by `*`.
+   */
   readonly spaces: string;
-  /** From the database to the devices, by the app's name of the table. */
+  /** The tables to copy from the database to the devices, by their name in the app. */
   readonly read?: unknown extends A ? Readonly<Record<string, ReadTable>>
     : { readonly [N in TableName<A>]?: ReadTable };
-  /** From the devices to the database. List a table after those that its foreign keys refer to. */
+  /**
+   * The tables to copy from the devices to the database. List each table after those that its
+   * foreign keys refer to.
+   */
   readonly write?: unknown extends A ? Readonly<Record<string, WriteTable>>
     : { readonly [N in TableName<A>]?: WriteTable<RowOf<A, N>> };
   /**
-   * True: the mirror gets the rows that row-level security shows its role, and all others count as
-   * deleted. Default: a table whose policies apply to the role is stopped and reported.
+   * If true, the mirror copies the rows that row-level security shows to its role, and treats all
+   * others as deleted. By default, a table whose policies apply to the role is stopped and
+   * reported.
    */
   readonly obeysPolicies?: boolean;
-  /** The time between two comparisons that nothing else has caused. Default: one day. */
+  /** The time between routine comparisons. Default: one day. */
   readonly compareEveryMs?: number;
   /** As for `lead`. Default: 10,000. */
   readonly leaseMs?: number;

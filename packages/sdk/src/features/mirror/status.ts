@@ -45,11 +45,14 @@ export const HEARTBEAT_MS = 5_000;
 export const UNCHECKED = 'unchecked';
 
 /**
- * Reads the state of the mirror `name` from the database, also while no backend runs. Errors:
- * `mirror-not-installed`, `bad-mirror`, and those of the pool.
+ * Reads the state of the mirror `name` from the database, even while no backend is running.
+ *
+ * Errors: `mirror-not-installed`, `bad-mirror`, and whatever the pool throws.
  *
  * @example
+ * ```ts
  * const { oldestNoteMs, failed } = await mirrorStatus(pool, 'erp');
+ * ```
  */
 export async function mirrorStatus(pool: Pick<Pool, 'query'>, name: string): Promise<MirrorStatus> {
   const schema = schemaOf(name);

@@ -10,6 +10,7 @@ import { newListeners } from '../../replica/primitives/listeners.js';
 import { Downloader, type OfflineProgress } from './downloader.js';
 import type { OfflineState } from './machine/download-plan.js';
 
+/** The options of {@link keepOffline}. */
 export interface OfflineOptions {
   /**
    * Also download the files that the committed rows name, and keep them whatever the budget of the
@@ -18,7 +19,10 @@ export interface OfflineOptions {
   readonly files?: boolean;
 }
 
-/** A list of spaces that are kept on this device. Its functions need no `this`. */
+/**
+ * The spaces that {@link keepOffline} keeps on this device. You can pass its functions as
+ * callbacks.
+ */
 export interface OfflineSpaces {
   /** Returns the same object until the progress has changed. */
   readonly get: () => OfflineProgress;
@@ -43,17 +47,23 @@ export interface OfflineSpaces {
 const NAMES_MAX = 50_000;
 
 /**
- * Downloads the spaces to the device's store without opening them, and keeps them current in the
- * background. The list may be a live query. Call this again after each start of the app: it then
- * fetches only what is missing or has changed.
+ * Downloads spaces to the device without opening them, and keeps them up to date in the background.
+ * The list may be a live query. Call this every time your app starts; it fetches only what is
+ * missing or has changed.
  *
  * Errors: `bad-argument`, `bad-space`, `too-many-spaces`, `replica-closed`. If a live query later
- * fails or returns a bad name, that is reported, and the other spaces are still kept.
+ * fails or returns an invalid name, that is reported, and the other spaces are still kept.
  *
  * @example
+ * ```ts
  * const names = tree.live((tx) => tx.page.all().map(({ id }) => `page/${id}`));
  * const pages = keepOffline(replica, names);
- * pages.subscribe(() => show(`${pages.get().available} of ${pages.get().total}`));
+ *
+ * pages.subscribe(() => {
+ *   const { available, total } = pages.get();
+ *   show(`${available} of ${total}`);
+ * });
+ * ```
  */
 export function keepOffline<A extends AppDefinition>(
   replica: Replica<A>, names: readonly string[] | LiveNames, options: OfflineOptions = {},

@@ -12,7 +12,9 @@ import { spacesNamed } from './machine/space-names.js';
 import { joinPage } from './open-query.js';
 import { encodedArgs, partsOf, type WithQueryArgs } from './query-call.js';
 
+/** The options of {@link fetchQuery}. */
 export interface FetchQueryOptions extends Waiting {
+  /** The names of the spaces to query. */
   readonly spaces: readonly string[];
   /**
    * A moment in the past: the `timestamp` of a receipt, a date, or ms since 1970. The server must
@@ -34,15 +36,22 @@ export interface FetchedResult<V> {
 const USAGE = "fetchQuery(replica, name, { spaces: ['a', 'b'], args })";
 
 /**
- * Asks the server for the result of a query of the app, even for spaces that are open. For each
- * space it is a linearizable read of the committed rows. It rejects if any space gives no result.
+ * Asks the server to run one of the app's named queries once, even for spaces that are open. For
+ * each space, this is a linearizable read of the committed rows. The call rejects if any space
+ * gives no result.
+ *
  * Errors: `forbidden`, `query-unknown`, `args-invalid`, `query-failed`, `query-too-large`,
  * `query-too-slow`, `query-unavailable`, `server-outdated`, `bad-space`, `bad-argument`,
- * `replica-closed`, and the reason of the signal. With `at` also `history-off`, `history-missing`,
- * `date-wrong` and `bad-moment`.
+ * `replica-closed`, or the signal's reason. With `at`, it can also reject with `history-off`,
+ * `history-missing`, `date-wrong` or `bad-moment`.
  *
  * @example
- * const { value } = await fetchQuery(replica, 'thread', { spaces: ['talk/11'], args: { id } });
+ * ```ts
+ * const { value } = await fetchQuery(replica, 'thread', {
+ *   spaces: ['talk/11'],
+ *   args: { id },
+ * });
+ * ```
  */
 export function fetchQuery<A extends AppDefinition, N extends QueryName<A>>(
   replica: Replica<A>, name: N, options: FetchQueryOptions & WithQueryArgs<QueryArgs<A, N>>,

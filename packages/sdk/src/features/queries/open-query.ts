@@ -9,6 +9,7 @@ import { errorMessage, OxbowError, type Value } from '../../protocol/index.js';
 import { LiveNamedQuery, type QueryState } from './machine/live-query.js';
 import { encodedArgs, partsOf, type WithQueryArgs } from './query-call.js';
 
+/** The options of {@link openQuery}. */
 export interface OpenQueryOptions {
   /** The names of the spaces, or a live query of them. The server is asked in this order. */
   readonly spaces: readonly string[] | LiveNames;
@@ -30,13 +31,20 @@ export interface OpenedQuery<V> {
 const USAGE = "openQuery(replica, name, { spaces: ['a', 'b'], args })";
 
 /**
- * Keeps the result of a query of the app current. Open spaces answer on the device, with the
- * updates that still wait, and the server answers for all others. It never opens a space. Errors:
- * `query-unknown`, `args-invalid`, `bad-space`, `bad-argument`, `replica-closed`.
+ * Runs one of the app's named queries and keeps its result up to date. Open spaces are queried on
+ * the device, including their pending updates, and the server answers for the rest. It never opens
+ * a space.
+ *
+ * Errors: `query-unknown`, `args-invalid`, `bad-space`, `bad-argument`, `replica-closed`.
  *
  * @example
- * const thread = openQuery(replica, 'thread', { spaces: ['talk/2026-11'], args: { id } });
+ * ```ts
+ * const thread = openQuery(replica, 'thread', {
+ *   spaces: ['talk/2026-11'],
+ *   args: { id },
+ * });
  * thread.subscribe(() => draw(thread.get().value));
+ * ```
  */
 export function openQuery<A extends AppDefinition, N extends QueryName<A>>(
   replica: Replica<A>, name: N, options: OpenQueryOptions & WithQueryArgs<QueryArgs<A, N>>,

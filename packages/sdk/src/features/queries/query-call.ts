@@ -10,7 +10,7 @@ import { encodeValue, type EncodedValue } from '../../protocol/data/value.js';
 import { decodeQueryValue, QUERY_ARGS_CHARS_MAX } from '../../protocol/wire/queries.js';
 import { charsOf } from '../../protocol/wire/report-task.js';
 
-/** `args` is optional if the schema accepts undefined. */
+/** The `args` option of a query call, which is optional if the schema accepts undefined. */
 export type WithQueryArgs<Args> =
   undefined extends Args ? { readonly args?: Args } : { readonly args: Args };
 

@@ -8,13 +8,16 @@ import { Slice } from '../../model/words/word-index.js';
 import { OxbowError } from '../../protocol/index.js';
 
 /**
- * Builds an index of words in slices, between which the page can draw and react. Without it, the
- * first search builds the whole index at once. You can read, write and search in the meantime, and
+ * Builds a word index in small slices, so that the page stays responsive. Without this, the first
+ * search builds the whole index in one go. You can read, write and search in the meantime, and
  * calling it again costs nothing. If the space is closed first, it resolves without finishing.
+ *
  * Errors: `bad-argument`.
  *
  * @example
+ * ```ts
  * input.addEventListener('focus', () => prepareSearch(wiki, 'page', 'byWord'));
+ * ```
  */
 export async function prepareSearch<A extends AppDefinition>(
   space: Space<A> | Across<A>, table: TableName<A>, index: string,

@@ -17,21 +17,23 @@ const ASK_AGAIN_MS = 50;
 
 /**
  * Deletes everything that a replica has stored on this device, in all spaces. Use it when a user
- * signs out, and close the replica first.
+ * logs out, after closing the replica. It works offline. See docs/sign-in.md.
  *
- * With `tabs()`, this call also ends the replicas of the other tabs. They report `store-deleted`
- * and show it in `health.storage`.
+ * Updates that no one else has are lost. Check `health.unsynced` first, and offer `exportUnsynced`
+ * to save them to a file.
  *
- * Updates that nobody else has are lost. `health.unsynced` counts those of open spaces, and
- * `exportUnsynced` saves all of them to a file.
+ * With `tabs()`, this also ends the replicas in other tabs, which report `store-deleted` and show
+ * it in `health.storage`.
  *
- * Works offline. Errors: `store-in-use` (the store is still open, in this tab, in another process,
- * or in a tab that the browser has frozen; nothing was deleted), `store-unavailable`, and those of
- * opening the storage.
+ * Errors: `store-unavailable`, the errors of opening the storage, and `store-in-use` if the store
+ * is still open in this tab, in another process or in a frozen tab. In that last case, nothing is
+ * deleted.
  *
  * @example
+ * ```ts
  * await replica.close();
  * await destroyStorage(indexedDb(`rooms-${user}`));
+ * ```
  */
 export async function destroyStorage(storage: Storage): Promise<void> {
   const lead = await takeLead(storage);

@@ -18,6 +18,7 @@ export {} from '../../host/replica-host.js';
 
 type Looked = Pick<Inspection, 'host' | 'wallNow'>;
 
+/** The state of one connection, with its round-trip time and traffic. */
 export interface ConnectionView extends LinkHealth {
   /** True if the link belongs to the leader tab, and this tab uses it only through that one. */
   readonly isOfKeeper: boolean;
@@ -54,6 +55,7 @@ export interface StoreView {
   readonly spaces: readonly StoredSpaceView[];
 }
 
+/** What the store holds of one space. */
 export interface StoredSpaceView {
   readonly space: SpaceId;
   readonly csn: number;

@@ -14,18 +14,25 @@ import { holdLock, pageLocks, tabs } from '../../drivers/page/page-locks.js';
  */
 export type LockHow = 'at-once' | 'queue' | 'steal';
 
+/** A broadcast channel between tabs, which a {@link TabDriver} provides. */
 export interface TabChannel {
   /** Sends plain data to all other tabs on the channel, in order. */
   post(message: unknown): void;
+  /** Leaves the channel. */
   close(): void;
 }
 
+/**
+ * The locks and channels that tabs use to coordinate. Implement this on a platform that has no Web
+ * Locks or BroadcastChannel.
+ */
 export interface TabDriver {
   /**
-   * Requests a lock. Events come in a later turn, never during the call. The returned function
-   * releases the lock or leaves the queue for it. No event comes after that.
+   * Requests a lock. Events must arrive asynchronously, never during this call. Returns a function
+   * that releases the lock or stops waiting for it, after which no more events may arrive.
    */
   lock(name: string, how: LockHow, events: LockEvents): () => void;
+  /** Joins the channel with this name, and calls `received` for each message from another tab. */
   channel(name: string, received: (message: unknown) => void): TabChannel;
 }
 

@@ -7,12 +7,15 @@ import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { TabHost } from './tab-host.js';
 
+/** The options of {@link tabs}. */
 export interface TabsOptions {
-  /** Your own locks and channel, for platforms that have none. Default: those of the browser. */
+  /**
+   * Your own locks and channel, for platforms that lack them. By default, the browser's are used.
+   */
   readonly driver?: TabDriver;
 }
 
-/** An entry of `sync` that makes this tab share its replica with the other tabs of its profile. */
+/** The entry in `sync` that shares a replica between tabs. {@link tabs} returns it. */
 export interface Tabs {
   readonly kind: 'tabs';
   /** @internal */
@@ -20,16 +23,24 @@ export interface Tabs {
 }
 
 /**
- * Makes all tabs (and workers) of a browser profile share one replica. Each tab can write at once
- * and shows what the others write. One of them has the store and the network. If it is closed,
- * crashes or is frozen, another one takes its place.
+ * Makes all tabs and workers of a browser profile share one replica. Every tab can write
+ * immediately and sees what the others write. One tab holds the store and the network connection,
+ * and if it closes, crashes or is frozen, another takes over.
  *
- * Use this in every tab, with the same storage and the same servers. It needs Web Locks and
- * BroadcastChannel (all browsers have them on secure pages) and a storage that can be shared
- * (`indexedDb`). Errors of `openReplica`: `tabs-unsupported`, `too-many-tabs`.
+ * Add this in every tab, with the same storage and the same servers. It needs a storage that can be
+ * shared (`indexedDb`), as well as Web Locks and BroadcastChannel, which all browsers provide on
+ * secure pages.
+ *
+ * Errors from `openReplica`: `tabs-unsupported`, `too-many-tabs`.
  *
  * @example
- * openReplica({ app, storage: indexedDb('calendar'), sync: [server(url, { token }), tabs()] });
+ * ```ts
+ * const replica = await openReplica({
+ *   app,
+ *   storage: indexedDb('rooms'),
+ *   sync: [server(url, { token }), tabs()],
+ * });
+ * ```
  */
 export function tabs(options: TabsOptions = {}): Tabs {
   return {

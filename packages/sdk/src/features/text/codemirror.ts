@@ -12,12 +12,14 @@ import { changeOf, type TextChange, type TextUpdate } from './machine/changes.js
 import type { Binding, SharedText } from './shared-text.js';
 
 /**
- * An extension that shows the text in the editor, and writes what the user types there. The
- * editor's own `history()` undoes only this user's edits. Give the editor no `doc`, or
+ * Returns a CodeMirror extension that shows the text and saves what the user types. The editor's
+ * own `history()` undoes only this user's edits. Either leave out the editor's `doc` or pass
  * `text.toString()`.
  *
  * @example
+ * ```ts
  * new EditorView({ parent, extensions: [history(), codeMirrorText(body)] });
+ * ```
  */
 export function codeMirrorText(text: SharedText): Extension {
   const shared = Annotation.define<true>();

@@ -14,7 +14,7 @@ export interface TextCursor {
   readonly head: number;
 }
 
-/** `V` is the app's value of presence. */
+/** How cursors are shared through presence. `V` is the type of the app's presence value. */
 export interface CursorOptions<V> {
   /** Puts the cursor into this tab's value. Default: `space.presence.set({ cursor })`. */
   readonly show?: (cursor: string | undefined) => void;

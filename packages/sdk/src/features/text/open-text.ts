@@ -16,6 +16,7 @@ import { SharedText } from './shared-text.js';
 export type TextMutationName<A> = string extends MutationName<A> ? string
   : { [N in MutationName<A>]: ArgsOf<A, N> extends TextEdit ? N : never }[MutationName<A>];
 
+/** The options of {@link openText}. */
 export interface OpenTextOptions<A> {
   /** Shows the cursors of others, and this user's to them. The app must declare `presence`. */
   readonly cursors?: boolean | CursorOptions<PresenceOf<A>> | undefined;
@@ -32,13 +33,17 @@ export interface OpenTextOptions<A> {
 const DIGITS = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
 /**
- * Opens the text with this id. `mutation` is the name of a `textMutation`. A text needs no
- * creation: it is empty, or has its `initial` content. Close it when its editor goes. Errors:
- * `bad-argument`, `presence-missing`, `too-many-queries`, `space-not-open`.
+ * Opens the text with this ID for editing. `mutation` is the name of a `textMutation`. You don't
+ * need to create a text first, because it starts out empty or with its `initial` content. Close the
+ * text when the editor unmounts.
+ *
+ * Errors: `bad-argument`, `presence-missing`, `too-many-queries`, `space-not-open`.
  *
  * @example
+ * ```ts
  * const body = openText(space, 'write', noteId);
  * bindTextarea(body, document.querySelector('textarea'));
+ * ```
  */
 export function openText<A extends AppDefinition>(
   space: Space<A>, mutation: TextMutationName<A>, id: string, options: OpenTextOptions<A> = {},

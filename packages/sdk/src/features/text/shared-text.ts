@@ -90,7 +90,7 @@ export class SharedText {
     return this.editor.shown.length;
   }
 
-  /** False after `close`, also that of the space or the replica. */
+  /** False once the text, its space or the replica has been closed. */
   get isOpen(): boolean {
     return !this.#isClosed && this.#parts.isWritable();
   }
@@ -108,7 +108,10 @@ export class SharedText {
     return this.#cursors.others();
   }
 
-  /** In a rich text, a block begins with `\n`, and an inline node is U+FFFC. */
+  /**
+   * Returns the text as a string. In rich text, a block starts with `\n`, and an inline node is
+   * U+FFFC.
+   */
   toString(): string {
     return this.slice(0, this.length);
   }
@@ -123,9 +126,11 @@ export class SharedText {
   }
 
   /**
-   * Replaces `count` characters at a position by `text`. This object shows that at once, and the
-   * space within 250 ms, or a second if it is offline. `\r\n` becomes `\n`. A range that covers
-   * half of a surrogate pair covers all of it. Errors: `bad-argument`, `live-closed`.
+   * Replaces `count` characters at a position with `text`. This object shows the change
+   * immediately, and the space follows within 250 ms, or within a second if it is offline. `\r\n`
+   * becomes `\n`, and a range that covers half of a surrogate pair is extended to cover all of it.
+   *
+   * Errors: `bad-argument`, `live-closed`.
    */
   splice(at: number, count: number, text = ''): void {
     const isWithin = Number.isInteger(at) && Number.isInteger(count)
@@ -167,16 +172,20 @@ export class SharedText {
     }
   }
 
-  /** Calls `fn` after each change, also after `splice`. The returned function ends that. */
+  /**
+   * Calls `fn` after each change, including your own `splice`. Returns a function that
+   * unsubscribes.
+   */
   subscribe(fn: (changes: readonly TextChange[]) => void): () => void {
     mustBeFunction(fn, 'text.subscribe((changes) => …)');
     return this.bind({ changed: ({ changes }) => changes.length > 0 && fn(changes) });
   }
 
   /**
-   * A short text that names a position on all devices, whatever is edited later. It sticks to the
-   * character on its left, or with `side` to the one on its right. Put it into a row for a comment.
-   * The position counts in `toString()`. For one of ProseMirror or Tiptap, use `anchorAtPos`.
+   * Returns a short string that identifies a position on every device, however the text is edited
+   * later. You can store it in a row to attach a comment. The anchor sticks to the character on its
+   * left, unless `side` says otherwise. `position` is an index into `toString()`; for a ProseMirror
+   * or Tiptap position, use `anchorAtPos`.
    */
   anchorAt(position: number, side: 'left' | 'right' = 'left'): string {
     const at = Math.min(position, this.length);

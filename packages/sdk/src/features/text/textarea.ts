@@ -16,11 +16,13 @@ export interface TextField {
 }
 
 /**
- * Shows the text in the element, and writes what the user types there. The selection stays with its
- * characters when others edit. The returned function ends the binding.
+ * Shows the text in a textarea, and saves what the user types there. The selection stays with its
+ * characters while others edit. Returns a function that removes the binding.
  *
  * @example
+ * ```ts
  * const unbind = bindTextarea(openText(space, 'write', id), element);
+ * ```
  */
 export function bindTextarea(text: SharedText, element: TextField): () => void {
   let shown = element.value = text.toString();

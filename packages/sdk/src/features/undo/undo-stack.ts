@@ -10,7 +10,7 @@ import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, updateKey, type UpdateId } from '../../protocol/index.js';
 import { newListeners, type Report } from '../../replica/primitives/listeners.js';
 
-/** `L` is the type of the labels that `group` takes. */
+/** The options of {@link undoStack}. `L` is the type of the labels that `group` takes. */
 export interface UndoOptions<L = string> {
   /** How many steps are kept. Default: 100. */
   readonly limit?: number | undefined;
@@ -43,15 +43,22 @@ interface Step<L> {
 const LASTING = /^(undo-rejected|undo-unknown|app-outdated|mutation-unknown)$/;
 
 /**
- * Records from now on each update of this tab whose mutation has an `inverse`: in one space, or in
- * all spaces of a replica. Steps are kept in memory, and leave with their space when it is closed.
+ * Creates an undo stack for one space, or for all spaces of a replica. From now on, it records each
+ * update in this tab whose mutation has an `inverse`. Steps are kept in memory, and are dropped
+ * when their space is closed.
+ *
  * Errors: `bad-argument`.
  *
  * @example
+ * ```ts
  * const history = undoStack(team);
- * history.group('Move both', () => ids.forEach((id) => team.mutate.move({ id, room: 'red' })));
+ *
+ * history.group('Move both', () => {
+ *   for (const id of ids) team.mutate.move({ id, room: 'red' });
+ * });
  * history.undo();
  * history.redo();
+ * ```
  */
 export function undoStack<A extends AppDefinition, L = string>(
   of: Space<A> | Replica<A>, options: UndoOptions<L> = {},
@@ -134,10 +141,12 @@ export class UndoStack<L = string> {
     return shown(this.#undone.findLast(stands));
   }
 
+  /** True if there is a step to undo. */
   get canUndo(): boolean {
     return this.#done.some(stands);
   }
 
+  /** True if there is a step to redo. */
   get canRedo(): boolean {
     return this.#undone.some(stands);
   }
@@ -165,19 +174,21 @@ export class UndoStack<L = string> {
   }
 
   /**
-   * Undoes the last step. Undefined if there is none. Errors: those of `mutate`; the step then
-   * stays, and no update is undone twice by a second call.
+   * Undoes the last step, or returns undefined if there is none. If it throws one of the errors of
+   * `mutate`, the step stays on the stack, and calling it again undoes no update twice.
    */
   undo(): UndoneStep<L> | undefined {
     return this.#turn(this.#done, this.#undone);
   }
 
-  /** Does the step again that was undone last. A new step ends that possibility. */
+  /**
+   * Redoes the step that was undone last. That is no longer possible once a new step is recorded.
+   */
   redo(): UndoneStep<L> | undefined {
     return this.#turn(this.#undone, this.#done);
   }
 
-  /** Calls `fn` when the next steps may have changed. The returned function ends that. */
+  /** Calls `fn` when the next steps may have changed. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void {
     return this.#listeners.add(fn);
   }

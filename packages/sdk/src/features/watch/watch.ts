@@ -7,27 +7,39 @@ import { OxbowError } from '../../protocol/index.js';
 import type { View } from '../../replica/space/live.js';
 import { ChangedRows, type Watch, type WatchedRows } from './machine/changed-rows.js';
 
+/** The options of {@link watch}. */
 export interface WatchOptions {
-  /** Default: `tentative`. */
+  /** Which rows the watch sees. The default, `tentative`, includes pending updates. */
   readonly view?: View | undefined;
-  /** Only the rows whose key begins with this text. */
+  /** Watches only the rows whose key starts with this string. */
   readonly startsWith?: string | undefined;
 }
 
 /**
- * Tells which rows of a table have changed, to feed a search index, a canvas or another store. The
- * cost of a change does not depend on the size of the table. A watch counts as a live query.
+ * Tells you which rows of a table have changed, so that you can update a search index, a canvas or
+ * another store. The cost of a change doesn't depend on the size of the table. A watch counts as a
+ * live query.
+ *
  * Errors: `bad-argument`, `too-many-queries`, `space-not-open`.
  *
  * @example
+ * ```ts
  * const issues = watch(space, 'issue');
- * const show = () => {
+ *
+ * function show() {
  *   const news = issues.take();
- *   if (news.kind === 'all') chart.reset(news.rows);
- *   else for (const { key, before, now } of news.changes) chart.change(key, before, now);
- * };
+ *   if (news.kind === 'all') {
+ *     chart.reset(news.rows);
+ *     return;
+ *   }
+ *   for (const { key, before, now } of news.changes) {
+ *     chart.change(key, before, now);
+ *   }
+ * }
+ *
  * issues.subscribe(show);
  * show();
+ * ```
  */
 export function watch<A extends AppDefinition, N extends TableName<A>>(
   space: Space<A> | Across<A>, table: N, options?: WatchOptions,

@@ -10,7 +10,7 @@ interface SpaceWith<Name extends string, Args, R> {
   readonly mutate: Readonly<Record<Name, (args: Args) => R>>;
 }
 
-/** Makes a workspace with this user as its manager. It works offline. Errors: `args-invalid`. */
+/** Creates a workspace with this user as its manager. It works offline. Errors: `args-invalid`. */
 export function foundWorkspace<R>(
   home: SpaceWith<'foundWorkspace', { nonce: string; name: string; memberName: string }, R>,
   names: { readonly name: string; readonly memberName: string },
@@ -21,8 +21,8 @@ export function foundWorkspace<R>(
 }
 
 /**
- * Makes an invitation for one guest. Put `code` into a link, behind the `#`. It can be accepted
- * once the receipt is committed. `members` is the space `workspaceSpace(id)`.
+ * Creates an invitation for one guest. `members` is the space `workspaceSpace(id)`. Put the
+ * returned `code` in a link, after the `#`. The guest can accept it once the receipt is committed.
  */
 export function createInvitation<Role, R>(
   members: SpaceWith<'createInvitation', { id: string; role: Role }, R>, role: NoInfer<Role>,

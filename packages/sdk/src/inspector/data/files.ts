@@ -6,6 +6,7 @@ import type { FileId } from '../../protocol/index.js';
 import type { InspectedState } from './inspected-state.js';
 import { allRows } from './rows.js';
 
+/** An attached file, with the rows that refer to it. */
 export interface FileView extends FileState {
   readonly id: string;
   /** The rows that name the file, committed or tentative, each as its table and key. */

@@ -22,7 +22,7 @@ import {
 } from './travel.js';
 import { updatesOf, type UpdateView } from './updates.js';
 
-/** Any `Replica`. */
+/** What you can inspect: a `Replica` of any app. */
 export interface Inspected {
   readonly [INSPECTION]: unknown;
 }
@@ -41,15 +41,22 @@ const ASK_MS = 1_000;
 const inspectors = new WeakMap<object, Inspector>();
 
 /**
- * Returns the inspector of a replica, which is the same object until it is closed. From the first
- * call on, it records which updates run again after a change, and why (rebase steps).
+ * Returns the inspector of a replica, which stays the same object until you close it. From the
+ * first call on, it records which updates run again after a change, and why (the rebase steps).
  *
  * @example
+ * ```ts
  * const inspector = inspect(replica);
  * console.table(inspector.updates('team-42'));
- * inspector.steps('team-42')[0]?.runs;   // what ran again in the newest rebase, and why
- * inspector.rowsAt('team-42', 17).rows;  // the rows at csn 17
+ *
+ * // What ran again in the latest rebase, and why:
+ * console.log(inspector.steps('team-42')[0]?.runs);
+ *
+ * // The rows as they were after commit 17:
+ * console.log(inspector.rowsAt('team-42', 17).rows);
+ *
  * inspector.close();
+ * ```
  */
 export function inspect(replica: Inspected): Inspector {
   let inspector = inspectors.get(replica);
@@ -62,6 +69,7 @@ export function inspect(replica: Inspected): Inspector {
   return inspector;
 }
 
+/** Gives your code the data that the inspector panel shows. {@link inspect} returns it. */
 export class Inspector {
   readonly #inspection: Inspection;
   readonly #onClose: () => void;

@@ -6,6 +6,7 @@ import {
 } from '../../protocol/index.js';
 import type { DeviceNote } from '../../replica/links/peer-snapshot.js';
 
+/** One device in a {@link PeersView}, and how much of the space it has. */
 export interface PeerView extends Pick<DeviceNote, 'replica' | 'user' | 'role' | 'links'> {
   readonly isSelf: boolean;
   /** Set if the device has not answered. Then nothing is known about what it has. */
@@ -20,6 +21,7 @@ export interface PeerView extends Pick<DeviceNote, 'replica' | 'user' | 'role' |
   readonly only: number;
 }
 
+/** The devices that are connected to this one in a space. */
 export interface PeersView {
   /** The first one is this device. */
   readonly devices: readonly PeerView[];

@@ -4,6 +4,7 @@ import type { OpenQueries } from '../../features/queries/machine/open-queries.js
 import type { Extension } from '../../replica/machine.js';
 import type { Stall } from '../../replica/primitives/stall.js';
 
+/** A named query that is live in this tab. */
 export interface QueryView {
   readonly name: string;
   readonly args: unknown;
@@ -11,6 +12,7 @@ export interface QueryView {
   readonly parts: readonly QueryPartView[];
 }
 
+/** The result of a named query in one space. */
 export interface QueryPartView {
   readonly space: string;
   readonly source: 'device' | 'server';

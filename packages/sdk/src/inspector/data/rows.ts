@@ -9,12 +9,14 @@ import type { KeyText, Row, UpdateId, Value } from '../../protocol/index.js';
 import { keyWords } from './key-words.js';
 import type { InspectedState } from './inspected-state.js';
 
+/** A field whose value differs between two versions of a row. */
 export interface FieldTurn {
   readonly field: string;
   readonly before: Value;
   readonly now: Value;
 }
 
+/** A row as the server committed it, and as it is with the pending updates applied. */
 export interface RowPair {
   readonly table: string;
   /** The key in readable form. */
@@ -34,6 +36,7 @@ export interface RowPair {
   }[];
 }
 
+/** The filters of `inspector.rows`. */
 export interface RowSearch {
   /** Default: all. */
   readonly table?: string | undefined;
@@ -47,6 +50,7 @@ export interface RowSearch {
   readonly rowsMax?: number;
 }
 
+/** The rows that `inspector.rows` found. */
 export interface FoundRows {
   readonly rows: readonly RowPair[];
   /** Whether there are more than `rowsMax` rows. */

@@ -43,6 +43,7 @@ export interface Meeting {
   readonly now: Row | undefined;
 }
 
+/** One run of an update during a rebase, and the reason for it. */
 export interface RunView {
   readonly id: UpdateId;
   readonly name: string;
@@ -60,6 +61,7 @@ export interface RunView {
   readonly isChanged: boolean;
 }
 
+/** One rebase: the pending updates that ran again after new data arrived. */
 export interface RebaseStep {
   readonly number: number;
   /** When the rebase happened, in ms since 1970. */

@@ -7,6 +7,7 @@ import {
 } from '../../features/tabs/leader-tab-view.js';
 import type { OxbowError } from '../../protocol/index.js';
 
+/** The health and the contents of the replica's store. */
 export interface StorageView extends StorageHealth, StoreView {
   /** How many own updates only this device has. */
   readonly unsynced: number;
@@ -22,6 +23,7 @@ export interface StoreContents {
   }[];
 }
 
+/** How many records a collection has, and how large they are. */
 export interface Amount {
   readonly records: number;
   /** The length of all keys and values in UTF-16 code units. */

@@ -21,6 +21,7 @@ export type PastRow =
   | { readonly isKnown: true; readonly row: Row | undefined }
   | { readonly isKnown: false };
 
+/** How one commit changed one row. */
 export interface RowChangeView {
   readonly table: string;
   readonly key: string;
@@ -31,11 +32,13 @@ export interface RowChangeView {
   readonly fields: readonly FieldTurn[];
 }
 
+/** A commit, with the changes that it made to rows. */
 export interface EntryView {
   readonly entry: CommitEntry;
   readonly changes: readonly RowChangeView[];
 }
 
+/** A row as it was at an earlier commit, and as it is now. */
 export interface RowThen {
   readonly table: string;
   readonly key: string;
@@ -46,6 +49,7 @@ export interface RowThen {
   readonly isChanged: boolean;
 }
 
+/** The rows of a space at an earlier commit, as `inspector.rowsAt` returns them. */
 export interface RowsThen {
   readonly rows: readonly RowThen[];
   /** Whether there are more than `rowsMax` rows. */
@@ -94,6 +98,7 @@ export function rowsAt(
   return { rows, isCut: changed.length > rowsMax };
 }
 
+/** The filters of `inspector.rowsAt`. */
 export interface RowsThenSearch {
   /** Default: all. */
   readonly table?: string | undefined;

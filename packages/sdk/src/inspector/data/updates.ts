@@ -11,6 +11,7 @@ import type { Stage } from '../../replica/log/receipt.js';
 import { readWords, type ReadWords } from './key-words.js';
 import type { InspectedState } from './inspected-state.js';
 
+/** Everything that the inspector knows about one update. */
 export interface UpdateView {
   readonly id: UpdateId;
   readonly own: boolean;

@@ -18,6 +18,7 @@ import { styles } from './styles.js';
 import { pick, type Tab } from './tab.js';
 import { updatesTab } from './updates-tab.js';
 
+/** The options of {@link showInspector}. */
 export interface PanelOptions {
   /** The element that the panel fills. Default: the lower part of the page. */
   readonly into?: HTMLElement | undefined;
@@ -27,6 +28,7 @@ export interface PanelOptions {
   readonly onClose?: (() => void) | undefined;
 }
 
+/** The inspector panel that {@link showInspector} has put on the page. */
 export interface Panel {
   readonly element: HTMLElement;
   /** Removes the panel and stops recording rebase steps. */
@@ -34,12 +36,14 @@ export interface Panel {
 }
 
 /**
- * Shows the inspector of that replica. Escape or the close button removes it.
+ * Shows the inspector panel for a replica. The user can close it with Escape or the close button.
  *
  * @example
+ * ```ts
  * const { showInspector } = await import('@oxbow/sdk/inspector');
  * const panel = showInspector(replica, { space: 'team-42' });
  * panel.close();
+ * ```
  */
 export function showInspector(replica: Inspected, options: PanelOptions = {}): Panel {
   const inspector = inspect(replica);

@@ -16,37 +16,54 @@ type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
 type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
 
 /**
- * Declares an app. `name` and `version` (a whole number from 1) are sent to every peer. Errors:
- * `bad-app`, with a message that says what is wrong and where.
+ * Defines an app: its tables, and the mutations that change them. Your page and your server both
+ * load the result. See docs/app.md.
  *
- *     export const calendar = defineApp({
- *       name: 'calendar',
- *       version: 1,
- *       tables: {
- *         booking: table({ schema: Booking, key: 'id', indexes: { bySlot: ['room', 'start'] } }),
- *       },
- *       mutations: { book: mutation({ args: BookArgs, check: …, apply: … }) },
- *     });
+ * Errors: `bad-app`, with a message that says what is wrong and where.
+ *
+ * @example
+ * ```ts
+ * export const app = defineApp({
+ *   name: 'rooms',
+ *   version: 1,
+ *   tables: {
+ *     booking: table({ schema: Booking, key: 'id' }),
+ *   },
+ *   mutations: {
+ *     book: mutation({
+ *       args: Booking,
+ *       apply: (tx, booking) => tx.booking.put(booking),
+ *     }),
+ *   },
+ * });
+ * ```
  */
 export function defineApp<
   const T extends AnyTables, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
   Q = unknown,
 >(options: {
+  /** The name of the app, which is sent to every server and peer. */
   readonly name: string;
+  /** The version of the app, a whole number from 1. It is sent along with the name. */
   readonly version: number;
+  /** The app's tables by name, each created with {@link table}. */
   readonly tables: T;
-  /** Lets the server take files. `bytesMax` is the size of one file, by default 1 GiB. */
+  /** Lets the server accept files. `bytesMax` limits the size of one file (default: 1 GiB). */
   readonly files?: { readonly bytesMax?: number };
+  /** The app's mutations by name, each created with {@link mutation}. */
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N], NoInfer<Names>> }
     & { readonly [N in Names]?: unknown };
-  /** Takes rights from rows, for the spaces to which a token gives the right `ask`. */
+  /** Derives a user's rights from rows, in spaces where the token grants the right `ask`. */
   readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
-  /** The schema of the value that each tab shows to the others in `space.presence`. */
+  /** The schema of the value that each tab shares with the others in `space.presence`. */
   readonly presence?: P;
-  /** Queries over many spaces, for `runReport` and `liveReport`. */
+  /** Reports that aggregate many spaces. Run them with `runReport` or `liveReport`. */
   readonly reports?: Reports<T, R>;
-  /** Queries that also read spaces that are not open, for `openQuery` and `fetchQuery`. */
+  /**
+   * Named queries, which can also read spaces that are not open. Run them with `openQuery` or
+   * `fetchQuery`.
+   */
   readonly queries?: Queries<T, Q>;
 }): App<T, M> & {
   readonly presence: P; readonly reports: Reports<T, R>; readonly queries: Queries<T, Q>;

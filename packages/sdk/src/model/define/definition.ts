@@ -11,62 +11,68 @@ import type { TxClass, TxCore } from '../rows/tx.js';
 export type Verdict = boolean | Rejection;
 
 /**
- * What happens to an update when another update that it was built on is rejected (needs.ts).
- * `keep`: its check runs again, and the update stays if the check passes. `reject`: it is rejected
- * as well. `review`: it is rejected as well, and its author is asked what to do.
+ * What happens to an update when an update that it builds on is rejected.
+ *
+ * - `keep`: its check runs again, and it stays if the check passes.
+ * - `reject`: it is rejected too.
+ * - `review`: it is rejected too, and its author is asked what to do.
  */
 export type RefusalPolicy = 'keep' | Needs['policy'];
 
-/** The call of a mutation that undoes an update. */
+/** The mutation call that undoes an update. A mutation's `inverse` returns it. */
 export interface Inverse {
+  /** The name of the mutation to call. */
   readonly name: string;
+  /** The arguments to call it with. */
   readonly args?: Value;
 }
 
 /**
- * The last parameter of a mutation's functions. These values are not on `tx`, where their names
- * would collide with those of tables.
+ * The last parameter of a mutation's functions. These values are kept off `tx` so that their names
+ * cannot collide with the names of your tables.
  */
 export interface MutationContext {
-  /** The name of the update's home: the space in which the mutation was called. */
+  /** The name of the space in which the mutation was called (the update's home space). */
   readonly space: string;
 }
 
-/** The last parameter of the rules under `server`. */
+/** The last parameter of a mutation's server rules: what only the server knows. */
 export interface ServerContext extends MutationContext {
   /**
-   * The verified claims of the author's token except `spaces`, frozen. If a peer brings the update,
-   * they are those from which the author's certificate was made. Undefined if they are not known.
+   * The verified claims of the author's token, except `spaces`. The object is frozen. If a peer
+   * delivered the update, these are the claims from which the author's certificate was issued.
+   * Undefined if the claims are not known.
    */
   readonly claims: Readonly<Record<string, unknown>> | undefined;
-  /** The server's time in ms since 1970. `tx.now` is the author's. */
+  /** The server's time, in milliseconds since 1970. For the author's time, use `tx.now`. */
   readonly serverNow: number;
   /**
    * The id of the server's history. It changes whenever commits may have been lost, as after a
    * restore from a backup.
    */
   readonly history?: string | undefined;
-  /** True if the author's token has the right `all` to the home. */
+  /** True if the author's token has the right `all` to the update's home space. */
   readonly isBackend: boolean;
   /**
-   * The server's monotonic clock, which no change of the date moves. Compare two values of `ms`
-   * only if their `run` is the same: it differs between nodes, and after a restart.
+   * The server's monotonic clock, which is not affected when the system time changes. Only compare
+   * two values of `ms` if their `run` is the same, because `run` differs between nodes and after a
+   * restart.
    */
   readonly uptime?: { readonly run: string; readonly ms: number } | undefined;
 }
 
-/**
- * What an update did, as an `inverse` gets it. `before` and `after` give access to the rows as
- * they were just before and after it.
- */
+/** What an update did. A mutation's `inverse` receives this to work out how to undo the update. */
 export interface Deed<Tx = TxCore, Args = Value> extends MutationContext {
+  /** The rows as they were just before the update. */
   readonly before: Tx;
+  /** The rows as they were just after the update. */
   readonly after: Tx;
   /**
-   * The arguments that the author of the update gave. If an alternative was applied, its arguments
-   * are others.
+   * The arguments that the update's author passed. They differ from the applied arguments if an
+   * alternative was used.
    */
   readonly asked: Args;
+  /** Whether the update was applied as asked, applied with an alternative, or merged. */
   readonly outcome: Exclude<Outcome['kind'], 'rejected'>;
 }
 
@@ -101,19 +107,23 @@ export interface MutationDefinition {
   readonly server?: ServerRules;
 }
 
-/** How the server finds a user's right to a space in the rows of another, or of the same one. */
+/**
+ * Tells the server how to derive a user's right to a space from rows, such as a table of members.
+ * The rows can be in that space or in another one. See docs/rights.md.
+ */
 export interface AccessRule<Tx = TxCore> {
   /**
-   * Names the space whose rows decide about `space`. Both must be in one group, so give their
-   * names the same part in braces.
+   * Returns the name of the space whose rows control access to `space`. Both spaces must be in the
+   * same group, so their names need the same part in braces.
    */
   readonly from: (space: string) => string;
   /**
-   * A query on the space that `from` names. It must depend only on its arguments, because it runs
-   * again only when a row changes that it has read. Undefined: the user has no right.
+   * Returns the user's right, or undefined if they have none. This is a query on the space that
+   * `from` names. It must depend only on its arguments, because it runs again only when a row that
+   * it read changes.
    *
-   * If an update from another space uses `space` through `tx.in`, `mutation` is its name. So you
-   * can give a right for one mutation only.
+   * If an update from another space reaches `space` through `tx.in`, `mutation` is the name of its
+   * mutation, which lets you grant a right for one mutation only.
    */
   readonly right: (
     tx: Tx, user: string, space: string, mutation?: string,

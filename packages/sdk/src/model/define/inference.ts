@@ -34,12 +34,15 @@ export type IndexFields<R> = {
 };
 
 /**
- * A table as `table()` returns it. `R` is the row that reads return, `In` the row that `put` takes,
- * `K` the key field, `I` the indexes.
+ * A table definition, as {@link table} returns it. `R` is the type of the rows that you read, `In`
+ * is the type that `put` accepts, `K` is the key field, and `I` describes the indexes.
  */
 export interface TableOf<R, In, K, I> {
+  /** The field that holds the primary key. */
   readonly key: K & string;
+  /** The table's indexes by name. */
   readonly indexes: I;
+  /** The schema that validates rows, if the table has one. */
   readonly schema: StandardSchemaV1<In, R> | undefined;
 }
 
@@ -94,94 +97,118 @@ interface Search<P extends unknown[], S> {
 }
 
 /**
- * A range of an index, in index order. It is lazy: nothing is read before `all`, `first`, `none`,
- * `count` or a loop, and a loop that stops early has read only the rows up to there. It sees all
- * writes made before it is read. Each refinement returns a new scan.
+ * A range of rows in index order. Methods that narrow the range return a new scan.
  *
- * All ranges are half-open: the low bound is included, the high bound is not. A bound that is a
- * prefix stands just before all rows that begin with it. A row that has several entries in the
- * range is returned once, at the first entry that is read.
+ * A scan is lazy: it reads nothing until you call `all`, `first`, `none` or `count`, or loop over
+ * it, and a loop that stops early reads only as far as it got. It sees every write made before it
+ * is read.
+ *
+ * Ranges include their lower bound and exclude their upper bound. If a bound is only a prefix of
+ * the index key, it sorts just before all rows that begin with it. A row that has several entries
+ * in the range is returned once, at the first of them.
+ *
+ * A scan of an index that uses {@link words} also has `search(text)`, which finds the rows in which
+ * each word of `text` is the start of a word. Text without any words finds all rows. If the index
+ * has fields before `words()`, pass their values first.
  */
 export interface ScanOf<R, P extends readonly unknown[]> extends Iterable<Readonly<R>> {
-  /** Rows whose index key begins with these parts. */
+  /** Narrows the scan to the rows whose index key begins with these values. */
   get(...parts: Prefix<P>): ScanOf<R, P>;
-  /** Like `get`, but the last part is only the beginning of a string: `startsWith('bl')`. */
+  /** Like `get`, but the last value only has to match the start of a string: `startsWith('bl')`. */
   startsWith(...parts: TextPrefix<P>): ScanOf<R, P>;
   /**
-   * From `low` up to, not including, `high`: `between(['blue', 9], ['blue', 12])`, `between(['a'],
-   * ['c'])`.
+   * Narrows the scan to the rows from `low` up to, but not including, `high`. For example,
+   * `between(['blue', 9], ['blue', 12])` or `between(['a'], ['c'])`.
    */
   between(low: Prefix<P>, high: Prefix<P>): ScanOf<R, P>;
-  /** `low` and all rows after it. */
+  /** Narrows the scan to the rows at or after `low`. */
   from(low: Prefix<P>): ScanOf<R, P>;
-  /** All rows before `high`. */
+  /** Narrows the scan to the rows before `high`. */
   before(high: Prefix<P>): ScanOf<R, P>;
-  /** The same range in descending order. */
+  /** Returns the same range in descending order. */
   reverse(): ScanOf<R, P>;
   /**
-   * At most this many rows, counted from the end where reading begins. `limit` and `reverse` can be
-   * called in any order.
+   * Returns at most this many rows, counted from where reading starts. You can call `limit` and
+   * `reverse` in either order.
    */
   limit(rows: number): ScanOf<R, P>;
+  /** Returns the rows as an array. */
   all(): Readonly<R>[];
+  /** Returns the first row, or undefined if the range is empty. */
   first(): Readonly<R> | undefined;
-  /** Whether the range has no rows. */
+  /** Returns true if the range is empty. */
   none(): boolean;
+  /** Returns the number of rows in the range. */
   count(): number;
 }
 
 /**
- * `tx.<table>` where writing is not allowed. Rows are returned by reference: do not change them.
+ * A table that you can read but not write: `tx.<table>` in a query or a check. Rows are returned by
+ * reference, so don't modify them.
  */
 export interface TableReadTx<R, K, I> {
+  /** Returns the row with this primary key, or undefined if there is none. */
   get(key: Part<R, K>): Readonly<R> | undefined;
+  /** Returns true if a row with this primary key exists. */
   has(key: Part<R, K>): boolean;
-  /** All rows in key order. */
+  /** Returns all rows, ordered by primary key. */
   all(): Readonly<R>[];
-  /** All rows in key order, as a range that can be narrowed by key. */
+  /** Returns a scan of all rows, ordered by primary key, which you can narrow by key. */
   scan(): ScanOf<R, [Part<R, K>]>;
+  /** Returns a scan of all rows in the order of this index, which you can then narrow. */
   index<N extends keyof I & string>(name: N): Searchable<R, I[N], ScanOf<R, Parts<R, K, I[N]>>>;
 }
 
+/** A table that you can read and write: `tx.<table>` in a mutation. */
 export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
   /**
-   * Inserts a row, or replaces the one with the same key. The row is copied. `put` does not read
-   * the old row, so the update does not depend on it. Errors: `bad-row`, `bad-key`, `bad-value`.
+   * Inserts a copy of the row, replacing any row with the same key. Because `put` doesn't read the
+   * old row, the update doesn't depend on it.
+   *
+   * Errors: `bad-row`, `bad-key`, `bad-value`.
    */
   put(row: In): void;
   /**
-   * Replaces some fields of a row; undefined removes a field. Arguments of mutations cannot contain
-   * undefined, so a patch that comes with them cannot remove a field. Let the caller send null, or
-   * the names of the fields to remove. Errors: `row-missing`, and those of `put`.
+   * Changes some fields of a row. Set a field to undefined to remove it.
+   *
+   * A mutation's arguments cannot contain undefined, so a patch that arrives in the arguments
+   * cannot remove a field. Have the caller send null, or the names of the fields to remove.
+   *
+   * Errors: `row-missing`, and the errors of `put`.
    */
   update(key: Part<R, K>, patch: Patch<R, K>): void;
   /**
-   * Deletes the row if there is one. `delete` does not read the row, so the update does not depend
+   * Deletes the row if it exists. Because `delete` doesn't read the row, the update doesn't depend
    * on it.
    */
   delete(key: Part<R, K>): void;
 }
 
 /**
- * For a union of rows, the patches of all its members. `keyof` alone would allow only the fields
- * that all members have.
+ * The fields that `tx.<table>.update` can change: any field of the row except its key. If the row
+ * type is a union, you can patch the fields of any of its members.
  */
 export type Patch<R, K> = R extends unknown
   ? { readonly [F in Exclude<keyof R, K>]?: R[F] | undefined }
   : never;
 
-/** Values that are the same in every execution of an update, on every replica. */
+/**
+ * The members of `tx` that replace the clock and random numbers. They have the same values every
+ * time an update runs, on every replica.
+ */
 export interface UpdateFacts {
-  /** The author's clock when the update was made, in ms since 1970. */
+  /** The time on the author's clock when the update was made, in milliseconds since 1970. */
   readonly now: number;
-  /** The author's user id as the server verified it; null without a sign-in. */
+  /** The author's user ID as the server verified it, or null if nobody was signed in. */
   readonly user: string | null;
   /**
-   * A new id (the text of a UUID). It is derived from the update, so each execution gets the same
-   * ids. Updates of different spaces may get equal ids.
+   * Returns a new UUID string. IDs are derived from the update, so every run of it gets the same
+   * ones. Updates in different spaces may get the same ID.
    */
   id(): string;
-  /** A number from 0 up to, not including, 1. It is derived from the update like `id`. */
+  /**
+   * Returns a number from 0 up to, but not including, 1. Like `id`, it is derived from the update.
+   */
   random(): number;
 }
 
@@ -220,100 +247,118 @@ export type ArgsOut<S> = S extends StandardSchemaV1<unknown, infer Out> ? Out : 
 type InverseIn<Names, N> = Omit<Inverse, 'name'>
   & { readonly name: string extends N ? N : N extends NoInfer<Names> ? N : NoInfer<Names> };
 
-/** `Names` and `N`: see `InverseIn`. */
+/**
+ * The options of {@link mutation}. Only `apply` is required.
+ *
+ * An update first runs `check`, and then `apply` if the check passes. If it fails, each of the
+ * `alternatives` is checked in turn, and if none of them passes, `merge` runs. See docs/app.md.
+ */
 export interface MutationOptions<T, S, Names = string, N = string> {
   /**
-   * What the mutation does, for people and AI agents. A server with `--calls` offers the mutations
-   * that have a description over HTTP and MCP (docs/calls.md).
+   * Says what the mutation does, for people and AI agents. A server started with `--calls` offers
+   * every mutation that has a description over HTTP and MCP. See docs/calls.md.
    */
   readonly description?: string;
-  /** Any Standard Schema, or `unchecked<T>()`. Without it the mutation takes no arguments. */
+  /**
+   * Validates the arguments. Pass any Standard Schema, or `unchecked<T>()`. If you leave this out,
+   * the mutation takes no arguments.
+   */
   readonly args?: S;
-  /** The version of the arguments' format, from 1. */
+  /** The version of the arguments' format, starting at 1. */
   readonly version?: number;
   /**
-   * For each older version, a function that converts its arguments to the next version. If a
-   * version has no such function, its updates are rejected with `mutation-outdated`.
+   * For each older version, a function that converts its arguments to the next version. Updates
+   * from a version without such a function are rejected with `mutation-outdated`.
    */
   readonly upgrade?: Steps;
   /**
-   * The schemas of older versions, for calls over HTTP that still send one. They only tell the
-   * server which texts in the JSON are dates, so that `upgrade` gets what a device would send.
+   * The argument schemas of older versions, for HTTP callers that still use them. They only tell
+   * the server which strings in the JSON are dates, so that `upgrade` receives what a device would
+   * have sent.
    */
   readonly olderArgs?: Readonly<Record<number, StandardSchemaV1>>;
   /**
-   * What happens to this update if another update that it was built on is rejected in the end. An
-   * update is built on another one if it read or overwrote rows that the other one had written,
-   * while the other one was still tentative.
+   * What happens to this update if an update that it builds on is rejected. An update builds on
+   * another if it read or overwrote rows that the other one wrote while still pending.
    *
-   * - `keep` (default): its check runs again, as after every change, and the update stays if the
-   *   check passes.
-   * - `reject`: it is rejected with `dependency-refused`.
-   * - `review`: it is rejected with `dependency-review`, so that its author can look at it.
-   *   `retry()` makes the same update again.
+   * With `keep` (the default), the check runs again as it does after any change, and the update
+   * stays if the check passes. With `reject`, the update is rejected with `dependency-refused`.
+   * With `review`, it is rejected with `dependency-review`, so that its author can look at it and
+   * call `retry()` to make it again.
    *
-   * The choice is stored with the update when it is made, and holds for it on every replica.
+   * The choice is stored with each update when it is made, and applies on every replica.
    */
   readonly ifNeededIsRefused?: RefusalPolicy;
   /**
-   * Returns the mutation call that undoes this one, for `receipt.undo()`; undefined if there is
-   * nothing to undo. `args` are the arguments that were applied: for an alternative, its own ones.
-   * `before` and `after` have the rows as they were just before and after the update, except that
-   * `all()` and a scan without bounds list only the rows that it wrote. If `outcome` is `merged`,
-   * the function `merge` has run, so list these rows to see what was done. `before.in(space)` and
-   * `after.in(space)` have the rows of another space that `spaces` names.
+   * Makes `receipt.undo()` possible. Return the mutation call that undoes this update, or undefined
+   * if there is nothing to undo. `args` are the arguments that were actually applied, which may be
+   * an alternative.
    *
-   * The function is first called with the written rows alone. If it returns undefined then, there
-   * is nothing to undo.
+   * `before` and `after` hold the rows just before and after the update, except that `all()` and
+   * unbounded scans list only the rows that it wrote. If `outcome` is `merged`, list those rows to
+   * see what `merge` did. Use `before.in(space)` and `after.in(space)` to read another space that
+   * `spaces` names.
+   *
+   * The function is first called with only the written rows, and if it returns undefined then,
+   * there is nothing to undo.
    */
   readonly inverse?: (
     args: ArgsOut<S>, deed: Deed<WrittenOf<T>, ArgsOut<S>>,
   ) => InverseIn<Names, N> | undefined;
   /**
-   * The spaces that the mutation uses through `tx.in(space)`, besides the one in which it is
-   * called; at most 32. The update happens in all of them or in none. An alternative may name
-   * others.
+   * Returns the other spaces, at most 32, that the mutation uses through `tx.in(space)`. The update
+   * takes effect in all of its spaces or in none of them. An alternative may name different spaces.
    */
   readonly spaces?: (args: ArgsOut<S>, context: MutationContext) => readonly string[];
   /**
-   * Whether the update fits the state. `reject(…)` means `false` and adds a reason. Default: it
-   * always fits.
+   * Returns true if the update can be applied to the current rows, which it reads through a
+   * {@link CheckTx}. Return `reject(…)` instead of `false` to give a reason. Without a check, the
+   * update is always applied.
    */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: MutationContext,
   ) => boolean | Rejection;
+  /**
+   * Makes the change by writing rows through a {@link Tx}. It can still return `reject(…)`, in
+   * which case nothing is written.
+   */
   readonly apply: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
   /**
-   * Other arguments in order of preference, for when the given ones do not fit. Each of them is
-   * tried through `check`.
+   * Returns other arguments to try, in order of preference, if the original ones fail the check.
+   * Each alternative goes through `check` too.
    */
   readonly alternatives?: (args: ArgsOut<S>, context: MutationContext) => readonly ArgsOut<S>[];
   /**
-   * What to do when no arguments fit. Default: the update is rejected with the reason that `check`
-   * gave, or with `check-failed`.
+   * Runs if the original arguments and all alternatives fail the check. By default, the update is
+   * rejected with the reason that `check` gave, or with `check-failed`.
    */
   readonly merge?: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
   /**
-   * Rules that only the server runs: for what the client cannot know or must not decide. Their text
-   * is sent to every browser with the app. `withServerRules` keeps it on the server.
+   * Rules that only the server runs, for things that a client cannot know or must not decide. Code
+   * that you put here is still sent to browsers as part of the app. Use {@link withServerRules} to
+   * keep it on the server.
    */
   readonly server?: ServerRulesOf<T, S>;
 }
 
+/**
+ * The rules of a mutation that only the server runs. Pass them as the mutation's `server` option,
+ * or to {@link withServerRules}.
+ */
 export interface ServerRulesOf<T, S> {
   /**
-   * Whether the author is allowed to do this. Also asked for each alternative. `false`: the update
-   * is rejected with `forbidden`.
+   * Returns true if the author is allowed to make this update. It is also called for each
+   * alternative. If it returns `false`, the update is rejected with `forbidden`.
    */
   readonly authorize?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
   ) => boolean | Rejection;
-  /** A second check, which runs after `check` and has the same effect. */
+  /** A second check, which runs after the mutation's own `check` and has the same effect. */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
   ) => boolean | Rejection;
   /**
-   * Runs after `apply` or `merge`, on the written state and in the same transaction. It can still
+   * Runs after `apply` or `merge` in the same transaction, so it sees what they wrote. It can still
    * reject the update.
    */
   readonly after?: (tx: TxOf<T>, args: ArgsOut<S>, context: ServerContext) => void | Rejection;
@@ -335,44 +380,64 @@ export type ReportOf<T, X> = () => { readonly tables?: T; readonly types?: X };
 /** A named query as `query()` returns it. `X` has the schema and the type of the result. */
 export type QueryOf<T, X> = () => { readonly tables?: T; readonly queryTypes?: X };
 
-/** What `defineApp` returns. `T`: the tables. `M`: the schemas of the arguments, by mutation. */
+/**
+ * An app, as {@link defineApp} returns it. `T` is the type of its tables, and `M` holds the
+ * argument schema of each mutation.
+ */
 export interface App<T = unknown, M = unknown> extends AppDefinition {
+  /** The app's tables by name. */
   readonly tables: T;
+  /** The argument schema of each mutation. */
   readonly schemas: M;
 }
 
 /** The value that `space.presence.set` takes. */
 export type PresenceIn<A> =
   A extends { readonly presence: StandardSchemaV1<infer In, unknown> } ? In : never;
-/** The value of an entry of `space.presence.others`. */
+/** The type of the `value` in each entry of `space.presence.others`. */
 export type PresenceOf<A> =
   A extends { readonly presence: StandardSchemaV1<unknown, infer Out> } ? Out : unknown;
 
 type TablesIn<A> = A extends App<infer T> ? T : A;
 type SchemasIn<A> = A extends App<unknown, infer M> ? M : never;
 
-/** The `tx` of `apply`, `merge` and `server.after`. `A` is an app or a record of tables. */
+/**
+ * The `tx` that `apply`, `merge` and `server.after` receive. `A` is an app or a record of tables,
+ * so a function of your own can take a `Tx<typeof app>`. It has these members:
+ *
+ * - `tx.<table>` is a {@link TableTx}, with `get`, `has`, `all`, `scan`, `index`, `put`, `update`
+ *   and `delete`.
+ * - `tx.now`, `tx.user`, `tx.id()` and `tx.random()` are the {@link UpdateFacts}.
+ * - `tx.in(space)` returns the `tx` of another space, which the mutation's `spaces` option must
+ *   name.
+ */
 export type Tx<A> = TxOf<TablesIn<A>>;
 /**
- * The `tx` of queries. A function that takes it also takes the `tx` of checks and mutations. `A` is
- * an app or a record of tables.
+ * The `tx` that queries receive. It has a {@link TableReadTx} for each table, under the table's
+ * name. If a function of yours takes a `ReadTx`, you can also pass it the `tx` of a check or a
+ * mutation. `A` is an app or a record of tables.
  */
 export type ReadTx<A> = ReadsOf<TablesIn<A>>;
-/** The `tx` of queries over many spaces. `in` reads only one of them. */
+/** The `tx` of a query over many spaces. Use `tx.in(space)` to read just one of them. */
 export type AcrossTx<A> = ReadTx<A> & { in(space: string): ReadTx<A> };
-/** The `tx` of `check` and `server.authorize`. */
+/**
+ * The `tx` that `check` and `server.authorize` receive. It is like {@link Tx}, except that each
+ * table is a read-only {@link TableReadTx}.
+ */
 export type CheckTx<A> = CheckTxOf<TablesIn<A>>;
 
+/** The names of the mutations of the app `A`. */
 export type MutationName<A> = keyof SchemasIn<A> & string;
 /** The arguments that `mutate.<name>` takes. */
 export type ArgsOf<A, N extends MutationName<A>> = ArgsIn<SchemasIn<A>[N]>;
 /** The parameters of `mutate.<name>`. The argument is optional if the schema accepts undefined. */
 export type ArgsListOf<A, N extends MutationName<A>> =
   undefined extends ArgsOf<A, N> ? [args?: ArgsOf<A, N>] : [args: ArgsOf<A, N>];
+/** The names of the tables of the app `A`. */
 export type TableName<A> = keyof TablesIn<A> & string;
-/** The primary keys of the table. */
+/** The type of the primary key of the table `N`. */
 export type KeyOf<A, N extends keyof TablesIn<A>> =
   TablesIn<A>[N] extends TableOf<infer R, unknown, infer K, unknown> ? Part<R, K> : never;
-/** The rows that reads of the table return. */
+/** The type of a row that you read from the table `N`, as in `RowOf<typeof app, 'booking'>`. */
 export type RowOf<A, N extends keyof TablesIn<A>> =
   TablesIn<A>[N] extends TableOf<infer R, unknown, unknown, unknown> ? Readonly<R> : never;

@@ -12,21 +12,26 @@ import { planSearch } from '../words/plan-search.js';
 import { charsOf, COUNT_MAX, eachText, type WordFields, type WordShape } from '../words/texts.js';
 import { WordIndex } from '../words/word-index.js';
 
-/** What `each()` returns. */
+/** The part of an index that {@link each} returns. */
 export interface Each<F extends string> extends ListPart {
   readonly kind: 'each';
   readonly fields: readonly F[];
 }
 
-/** What `words()` returns. */
+/** The part of an index that {@link words} returns. */
 export interface Words<F extends string> extends ListPart {
   readonly kind: 'words';
   readonly fields: readonly F[];
 }
 
 /**
- * A part of an index that finds a row by each element of a list: `indexes: { byTag: [each('tags'),
- * 'due'] }`. A row whose list is empty or missing is found by null.
+ * Indexes a row under each element of an array field, such as a list of tags. To find the rows
+ * whose array is empty or missing, look up `null`.
+ *
+ * @example
+ * ```ts
+ * table({ schema: Task, key: 'id', indexes: { byTag: [each('tags'), 'due'] } });
+ * ```
  */
 export function each<const F extends string>(field: F): Each<F> {
   return {
@@ -40,14 +45,24 @@ export function each<const F extends string>(field: F): Each<F> {
 }
 
 /**
- * A part of an index that finds a row by each word in these fields, whatever its case and accents:
- * `indexes: { byWord: [words('title', 'notes')] }`, then `index('byWord').search('cafe lat')`. A
- * field holds a text or a list of texts.
+ * Indexes a row under each word in these fields, ignoring case and accents. Each field must hold a
+ * string or an array of strings. See docs/search.md.
+ *
+ * @example
+ * ```ts
+ * // In the table's options:
+ * const indexes = { byWord: [words('title', 'notes')] };
+ *
+ * // In a query:
+ * tx.note.index('byWord').search('cafe lat').all();
+ * ```
  */
 export function words<const F extends string>(...fields: readonly [F, ...F[]]): Words<F>;
 /**
- * The same with a weight from 1 to 255 for each field, which only `ranked` uses. With `words({
- * title: 10, body: 1 })`, a word in the title counts as much as ten in the body. Errors: `bad-app`.
+ * Indexes a row under each word, and gives each field a weight from 1 to 255 that `ranked` uses.
+ * With `words({ title: 10, body: 1 })`, a word in the title counts as much as ten in the body.
+ *
+ * Errors: `bad-app`.
  */
 export function words<const F extends string>(weights: Readonly<Record<F, number>>): Words<F>;
 export function words(...given: readonly (string | Weights)[]): Words<string> {

@@ -8,23 +8,35 @@ type Upgrade<U, S> = number extends keyof U ? unknown
   : { readonly upgrade?: StepsTo<U, ArgsIn<S>> };
 
 /**
- * Defines a mutation: what the user wants, and what to do if that conflicts with other updates.
- * Within `defineApp` all types are inferred:
- *
- *     book: mutation({
- *       args: BookArgs,
- *       check: (tx, a) => tx.booking.index('bySlot').get(a.room, a.start).none(),
- *       apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, start: a.start }),
- *       alternatives: (a) => a.orElse.map((start) => ({ ...a, start })),
- *       merge: (tx, a) => reject('room-full', { room: a.room }),
- *     })
- *
- * In a module of its own: `mutation<typeof tables>()({…})`. The functions must be synchronous,
- * depend on nothing but their parameters, and not keep `tx`.
+ * Defines a mutation outside `defineApp`, for example in a module of its own. Because TypeScript
+ * cannot infer the tables there, you pass their type first: `mutation<typeof tables>()({ … })`. The
+ * options are described in {@link MutationOptions}.
  */
 export function mutation<T>(): <S = undefined, U extends Steps = Steps>(
   options: MutationOptions<T, S> & Upgrade<U, S>,
 ) => MutationOf<T, S>;
+/**
+ * Defines a mutation: a change that a user can ask for, and what to do if it conflicts with other
+ * changes. {@link MutationOptions} describes each option. Inside `defineApp`, all types are
+ * inferred.
+ *
+ * A mutation runs on the device first and again on the server, so its functions must be synchronous
+ * and depend only on their parameters. Don't keep `tx` after they return. See docs/app.md.
+ *
+ * @example
+ * ```ts
+ * const mutations = {
+ *   book: mutation({
+ *     args: BookArgs,
+ *     check: (tx, { room, hour }) =>
+ *       tx.booking.index('bySlot').get(room, hour).none(),
+ *     apply: (tx, { id, room, hour }) => tx.booking.put({ id, room, hour }),
+ *     alternatives: (args) => args.orElse.map((room) => ({ ...args, room })),
+ *     merge: (tx, { room }) => reject('room-taken', { room }),
+ *   }),
+ * };
+ * ```
+ */
 export function mutation<
   T, S = undefined, U extends Steps = Steps, Names = string, N extends string = string,
 >(options: MutationOptions<T, S, Names, N> & Upgrade<U, S>): MutationOf<T, S, Names>;
@@ -33,7 +45,10 @@ export function mutation(options?: unknown): unknown {
   return () => options;
 }
 
-/** Gives arguments a type without checking them. The mutation gets whatever a client sends. */
+/**
+ * Gives a mutation's arguments a type without validating them. The mutation receives whatever a
+ * client sends, so prefer a real schema if you don't trust your clients.
+ */
 export function unchecked<T>(): StandardSchemaV1<T, T> {
   return {
     '~standard': {

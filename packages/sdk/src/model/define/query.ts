@@ -17,6 +17,7 @@ export interface QueryContext {
 /** The last parameter of a query's `server.authorize`. */
 export interface QueryServerContext extends QueryContext, Pick<ServerContext, 'claims'> {}
 
+/** The options of {@link query}. */
 export interface NamedQueryOptions<T, S, V> {
   /** What the query returns, for those who call it from other programs. */
   readonly description?: string;
@@ -29,6 +30,7 @@ export interface NamedQueryOptions<T, S, V> {
    * the order of the spaces.
    */
   readonly reduce?: (a: V, b: V) => V;
+  /** Rules that only the server runs. */
   readonly server?: {
     /**
      * If this returns true, the query also answers a user who has only the right `w` to the space.
@@ -52,26 +54,38 @@ export interface QueryDefinition {
 }
 
 type QueriesIn<A> = A extends { readonly queries: infer Q } ? Q : never;
+/** The names of the queries of the app `A`. */
 export type QueryName<A> = keyof QueriesIn<A> & string;
+/** The arguments that the query `N` takes. */
 export type QueryArgs<A, N extends QueryName<A>> =
   QueriesIn<A>[N] extends QueryOf<unknown, [infer S, unknown]> ? ArgsIn<S> : never;
+/** The type of the result of the query `N`. */
 export type QueryValue<A, N extends QueryName<A>> =
   QueriesIn<A>[N] extends QueryOf<unknown, [unknown, infer V]> ? V : never;
 
 /**
- * Defines a named query. Within `defineApp` all types are inferred:
- *
- *     thread: query({
- *       args: z.object({ id: z.string() }),
- *       run: (tx, { id }) => tx.comment.index('byIssue').get(id).all(),
- *     })
- *
- * In a module of its own: `query<typeof tables>()({…})`. Its functions must be synchronous, and
- * depend on nothing but their parameters. Errors: `bad-app`.
+ * Defines a named query outside `defineApp`, for example in a module of its own. Pass the type of
+ * the tables first: `query<typeof tables>()({ … })`.
  */
 export function query<T>(): <S = undefined, V = unknown>(
   options: NamedQueryOptions<T, S, V>,
 ) => QueryOf<T, [S, V]>;
+/**
+ * Defines a named query, which can run on the device or on the server. Its functions must be
+ * synchronous and depend only on their parameters. Inside `defineApp`, all types are inferred.
+ *
+ * Errors: `bad-app`.
+ *
+ * @example
+ * ```ts
+ * const queries = {
+ *   thread: query({
+ *     args: z.object({ id: z.string() }),
+ *     run: (tx, { id }) => tx.comment.index('byIssue').get(id).all(),
+ *   }),
+ * };
+ * ```
+ */
 export function query<T, S = undefined, V = unknown>(
   options: NamedQueryOptions<T, S, V>,
 ): QueryOf<T, [S, V]>;

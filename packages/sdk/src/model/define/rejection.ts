@@ -13,10 +13,12 @@ import type { Value } from '../../protocol/index.js';
  */
 export const MARK: unique symbol = Symbol.for('oxbow.rejection');
 
-/** What `reject` returns. */
+/** The reason why an update is rejected. Create one with {@link reject}. */
 export class Rejection {
   readonly [MARK] = true;
+  /** The code that you passed to `reject`. */
   readonly code: string;
+  /** Extra information for the update's author. */
   readonly detail: Value;
 
   constructor(code: string, detail: Value) {
@@ -38,13 +40,20 @@ export class Rejection {
 export const ear = globalThis as { [MARK]?: ((code: string) => void) | undefined };
 
 /**
- * Makes a rejection of the update that is being executed. It counts only if `check`, `apply`,
- * `merge`, `authorize` or `after` returns it. Without the `return` the mutation goes on. `detail`
- * is sent to the author with the outcome. Choose any code that is not in docs/errors.md, where
- * codes have a fixed meaning. Errors: `bad-rejection` for a code that is empty or longer than 64
- * chars.
+ * Rejects the update that is running. You must return the result from `check`, `apply`, `merge`,
+ * `authorize` or `after`; without the `return`, the mutation carries on.
  *
- *     if (!tx.room.has(a.room)) return reject('no-such-room', { room: a.room });
+ * The update's author receives `code` and `detail` as part of the outcome. You can choose any code
+ * except those in docs/errors.md, which have a fixed meaning.
+ *
+ * Errors: `bad-rejection` if the code is empty or longer than 64 characters.
+ *
+ * @example
+ * ```ts
+ * if (!tx.room.has(args.room)) {
+ *   return reject('no-such-room', { room: args.room });
+ * }
+ * ```
  */
 export function reject(code: string, detail?: Value): Rejection {
   if (typeof code !== 'string' || code === '' || code.length > limits.codeCharsMax) {

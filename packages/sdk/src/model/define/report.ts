@@ -12,6 +12,7 @@ export interface ReportContext {
   readonly space: string;
 }
 
+/** The options of {@link report}. */
 export interface ReportOptions<T, S, V> {
   /** Any Standard Schema, or `unchecked<T>()`. Without it the report takes no arguments. */
   readonly args?: S;
@@ -37,29 +38,44 @@ export interface ReportDefinition {
 }
 
 type ReportsIn<A> = A extends { readonly reports: infer R } ? R : never;
+/** The names of the reports of the app `A`. */
 export type ReportName<A> = keyof ReportsIn<A> & string;
+/** The arguments that the report `N` takes. */
 export type ReportArgs<A, N extends ReportName<A>> =
   ReportsIn<A>[N] extends ReportOf<unknown, [infer S, unknown]> ? ArgsIn<S> : never;
+/** The type of the values that the report `N` computes. */
 export type ReportValue<A, N extends ReportName<A>> =
   ReportsIn<A>[N] extends ReportOf<unknown, [unknown, infer V]> ? V : never;
 
 /**
- * Defines a report. Within `defineApp` all types are inferred:
- *
- *     hoursByRoom: report({
- *       args: z.object({ from: z.number() }),
- *       map: (tx, { from }, emit) => {
- *         for (const b of tx.booking.index('byStart').from([from])) emit(b.room, b.hours);
- *       },
- *       reduce: (a, b) => a + b,
- *     })
- *
- * In a module of its own: `report<typeof tables>()({…})`. Both functions must be synchronous, and
- * depend on nothing but their parameters. Errors: `bad-app`.
+ * Defines a report outside `defineApp`, for example in a module of its own. Pass the type of the
+ * tables first: `report<typeof tables>()({ … })`.
  */
 export function report<T>(): <S = undefined, V = number>(
   options: ReportOptions<T, S, V>,
 ) => ReportOf<T, [S, V]>;
+/**
+ * Defines a report, which computes totals over many spaces with a map and a reduce function. Both
+ * must be synchronous and depend only on their parameters. Inside `defineApp`, all types are
+ * inferred.
+ *
+ * Errors: `bad-app`.
+ *
+ * @example
+ * ```ts
+ * const reports = {
+ *   hoursByRoom: report({
+ *     args: z.object({ from: z.number() }),
+ *     map: (tx, { from }, emit) => {
+ *       for (const booking of tx.booking.index('byStart').from([from])) {
+ *         emit(booking.room, booking.hours);
+ *       }
+ *     },
+ *     reduce: (a, b) => a + b,
+ *   }),
+ * };
+ * ```
+ */
 export function report<T, S = undefined, V = number>(
   options: ReportOptions<T, S, V>,
 ): ReportOf<T, [S, V]>;

@@ -10,13 +10,21 @@ import { mustBeApp } from './is-app.js';
 const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyof ServerRules)[];
 
 /**
- * Returns the app with these rules added, for `oxbow serve --app` and `createServer`. Clients keep
- * loading `app`, which is not changed. Errors: `bad-app`, for an unknown mutation or part, and for
- * a part that the mutation has already.
+ * Adds rules that only the server runs, and keeps their code out of the browser. Pass the returned
+ * app to `oxbow serve --app` or `createServer`. Clients keep loading the original `app`, which is
+ * not changed. See docs/rights.md.
  *
- *     export default withServerRules(calendar, {
- *       book: { authorize: (tx, args, { claims }) => claims?.['role'] === 'staff' },
- *     });
+ * Errors: `bad-app` if you name an unknown mutation or rule, or a rule that the mutation already
+ * has.
+ *
+ * @example
+ * ```ts
+ * export default withServerRules(app, {
+ *   book: {
+ *     authorize: (tx, args, { claims }) => claims?.['role'] === 'staff',
+ *   },
+ * });
+ * ```
  */
 export function withServerRules<T, M, A = App<T, M>>(
   app: A & App<T, M>, rules: NoInfer<{ readonly [N in keyof M]?: ServerRulesOf<T, M[N]> }>,

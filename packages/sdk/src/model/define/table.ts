@@ -80,11 +80,20 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
 }) => TableOf<R, R, K, Named<I>>);
 
 /**
- * Defines a table whose rows and indexes get their types from the schema: `table({ schema: Booking,
- * key: 'id', indexes: { bySlot: ['room', 'start'] } })`. The schema must leave its own output
- * unchanged, because it runs again over rows that an update has changed. Committed rows of other
- * versions of the app are taken as they are. An indexed value that cannot be a key counts as null
- * there.
+ * Defines a table. The types of its rows and indexes are inferred from the schema.
+ *
+ * The schema must leave its own output unchanged, because it runs again whenever an update changes
+ * a row. Rows that other versions of your app have committed are accepted as they are, and if such
+ * a row has an indexed value that cannot be a key, it is indexed under `null`.
+ *
+ * @example
+ * ```ts
+ * const booking = table({
+ *   schema: Booking,
+ *   key: 'id',
+ *   indexes: { bySlot: ['room', 'hour'] },
+ * });
+ * ```
  */
 export function table<
   S extends StandardSchemaV1<unknown, object>,
@@ -92,21 +101,42 @@ export function table<
   const I extends IndexFields<RowOut<S>> = NoIndexes,
   M extends Steps = Steps,
 >(options: RewindOption & {
+  /** Validates each row that is written. Any Standard Schema works, such as one from Zod. */
   readonly schema: S;
+  /** The field that holds the primary key. */
   readonly key: K;
+  /** The table's indexes by name. Each one lists the fields that it sorts by. */
   readonly indexes?: I;
+  /**
+   * Migrations by app version. Each function converts a row from the previous version to that
+   * version. See docs/upgrades.md.
+   */
   readonly migrate?: StepsTo<M, RowIn<S>>;
 }): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
-/** Without a schema: `table<Booking>()({ key: 'id', indexes: { bySlot: ['room', 'start'] } })`. */
+/**
+ * Defines a table from a TypeScript type, without a schema.
+ *
+ * @example
+ * ```ts
+ * const booking = table<Booking>()({
+ *   key: 'id',
+ *   indexes: { bySlot: ['room', 'hour'] },
+ * });
+ * ```
+ */
 export function table<R extends object>(): CurriedTable<R>;
 /**
- * The short form `table<Booking>({…})`. If one type is given by hand, TypeScript infers no others.
- * So the names and parts of indexes are checked when they are used (`bad-query`), not at compile
- * time, and the results of `migrate` are not checked.
+ * Defines a table without a schema, in the short form `table<Booking>({ … })`. Once you give one
+ * type argument, TypeScript infers no others. Index names and their parts are therefore checked
+ * when you use them (`bad-query`) rather than at compile time, and the results of `migrate` are not
+ * checked.
  */
 export function table<R extends object>(options: RewindOption & {
+  /** The field that holds the primary key. */
   readonly key: KeyField<R>;
+  /** The table's indexes by name. Each one lists the fields that it sorts by. */
   readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
+  /** Migrations by app version. See docs/upgrades.md. */
   readonly migrate?: Steps;
 }): TableOf<R, R, KeyField<R>, AnyIndexes>;
 export function table(options?: LooseOptions): unknown {

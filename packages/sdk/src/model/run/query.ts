@@ -33,13 +33,14 @@ export function runQuery<R>(
   throw observed.error;
 }
 
-/** The `tx` of a query over several spaces. */
+/** The `tx` that `replica.read` and `replica.transact` pass to your function. */
 export interface SpacesTx<Tx = TxCore> {
-  /** The tables of one of these spaces. Errors: `space-not-named`. */
+  /** Returns the tables of one of the spaces that you named. Errors: `space-not-named`. */
   in(space: string): Tx;
   /**
-   * In `replica.read`: the moment of the rows, as a value for `at`. Without `at`, this is the
-   * timestamp of the latest commit in these spaces, if the replica has received that commit itself.
+   * In `replica.read`, the moment that the rows are from, which you can pass as `at` later. If you
+   * didn't pass `at`, this is the timestamp of the latest commit in these spaces, provided that the
+   * replica received that commit itself.
    */
   readonly timestamp?: number | undefined;
 }

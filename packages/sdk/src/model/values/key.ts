@@ -20,7 +20,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import * as modelLimits from './limits.js';
 
-/** A value that can be a key or stand in an indexed field. */
+/** A value that you can use as a primary key or in an indexed field. */
 export type Key = null | boolean | number | bigint | Date | string;
 
 const SEPARATOR = '\u0000';

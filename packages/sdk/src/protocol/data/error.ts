@@ -9,9 +9,10 @@
  */
 const MARK: unique symbol = Symbol.for('oxbow.error');
 
-/** An error with a stable `code`, which docs/errors.md explains. */
+/** The error that Oxbow throws or reports. Check its `code` rather than its message. */
 export class OxbowError extends Error {
   readonly [MARK] = true;
+  /** Identifies the kind of error, and stays the same in later versions. See docs/errors.md. */
   readonly code: string;
   constructor(code: string, message: string, options?: { cause?: unknown }) {
     super(message, options);

@@ -5,15 +5,16 @@
  */
 
 declare const brand: unique symbol;
+/** The ID under which a replica writes its updates. */
 export type ReplicaId = string & { readonly [brand]: 'ReplicaId' };
+/** The name of a space, after it has been validated. */
 export type SpaceId = string & { readonly [brand]: 'SpaceId' };
 
-/**
- * Names an update by its replica and its number. `seq` counts the updates of a replica in a space
- * from 1, without gaps. The space is always clear from where the id is used.
- */
+/** Identifies an update within its space. */
 export interface UpdateId {
+  /** The replica that made the update. */
   readonly replica: ReplicaId;
+  /** Counts that replica's updates in the space, starting at 1 and without gaps. */
   readonly seq: number;
 }
 
@@ -35,15 +36,16 @@ export const byReplica = <V>(record: Readonly<Record<ReplicaId, V>>): [ReplicaId
 export const highest = (reached: Iterable<readonly [ReplicaId, number]>): VersionVector =>
   Object.fromEntries([...reached].sort(([, a], [, b]) => a - b));
 
-/**
- * What somebody has of a space. `csn` is the number of the last commit. `history` names the
- * sequence of commits that `csn` counts in: a server that was restored from a backup starts another
- * history. It is empty if nothing was ever received (then csn = 0). `vector` covers only tentative
- * updates, which are not among these commits.
- */
+/** Describes how much of a space a replica has, so that two replicas can be compared. */
 export interface Summary {
+  /**
+   * Identifies the sequence of commits that `csn` counts in. A server that is restored from a
+   * backup starts a new history. If nothing has been received yet, this is empty and `csn` is 0.
+   */
   readonly history: string;
+  /** The sequence number of the last commit. */
   readonly csn: number;
+  /** Which pending updates the replica has in addition to those commits. */
   readonly vector: VersionVector;
 }
 

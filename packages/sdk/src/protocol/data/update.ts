@@ -6,8 +6,12 @@
  */
 import type { ReplicaId, SpaceId, UpdateId, VersionVector } from './ids.js';
 
-/** A value that can be sent (rich-value.ts lists the types). Plain JSON values are the fastest. */
+/**
+ * A value that Oxbow can store and send: JSON data, `Date`, `Map`, `Set` or `BigInt`. Plain JSON
+ * values are the fastest.
+ */
 export type Value = unknown;
+/** A row of any table. For the rows of a particular table, use {@link RowOf}. */
 export type Row = Readonly<Record<string, Value>>;
 
 /**
@@ -115,7 +119,14 @@ export interface Update {
   readonly order?: Order | undefined;
 }
 
-/** What became of an update. */
+/**
+ * What happened to an update.
+ *
+ * - `applied`: it was applied with the original arguments.
+ * - `alternative`: it was applied with the alternative at `index`.
+ * - `merged`: no arguments passed the check, so the mutation's `merge` ran.
+ * - `rejected`: it changed nothing, for the reason in `code` and `detail`.
+ */
 export type Outcome =
   | { readonly kind: 'applied' }
   /** `index` counts from 0 in the list that `alternatives` returned. */
@@ -123,42 +134,49 @@ export type Outcome =
   | { readonly kind: 'merged' }
   | { readonly kind: 'rejected'; readonly code: string; readonly detail?: Value };
 
-/** A row that an update wrote, as it is after the commit; `row: null` if the row was deleted. */
+/** A row that an update wrote or deleted. */
 export interface Effect {
+  /** The name of the table. */
   readonly table: string;
+  /** The row's primary key, encoded as a string. */
   readonly key: KeyText;
+  /** The row after the update, or null if it was deleted. */
   readonly row: Row | null;
 }
 
+/** One entry in a space's history: an update that the server committed, and the rows it changed. */
 export interface CommitEntry {
+  /** The commit's sequence number, which is its position in the space's history. */
   readonly csn: number;
-  /** The date of the commit, in ms since 1970. It never decreases within a space. */
+  /** When it was committed, in milliseconds since 1970. This never decreases within a space. */
   readonly at: number;
   /**
-   * The moment from which reads of the past show the commit, in microseconds since 1970. All
-   * commits of one update have the same. Undefined: an older server has made the commit.
+   * The moment from which reads of the past include this commit, in microseconds since 1970. All
+   * commits of one update share it. Undefined if an older server made the commit.
    */
   readonly timestampUs?: number | undefined;
+  /** The ID of the update. */
   readonly id: UpdateId;
+  /** The update's Lamport timestamp. */
   readonly lamport: number;
-  /** The author as the server verified it. */
+  /** The update's author, as the server verified them. */
   readonly user: string | null;
+  /** What the app's rules decided. */
   readonly outcome: Outcome;
+  /** The rows that the update wrote. */
   readonly effects: readonly Effect[];
-  /**
-   * The update itself, without its id. It is left out for a receiver that has the update already.
-   */
+  /** The update itself, without its ID. It is left out if the receiver already has it. */
   readonly body?: UpdateBody;
   /**
-   * The time of the update (`at`), if the body was left out. It distinguishes the update from
-   * another one with the same id.
+   * When the update was made (its `at`), if the body was left out. This distinguishes it from
+   * another update with the same ID.
    */
   readonly madeAt?: number;
-  /** Set if the update also wrote to other spaces: the csn of its commit in each of them. */
+  /** If the update also wrote to other spaces, the `csn` of its commit in each of them. */
   readonly parts?: Parts | undefined;
   /**
-   * Set if the update was made in another space, and this commit contains only what it wrote to
-   * this one: the place of the update in its own space.
+   * If the update was made in another space, its position there. This commit then contains only
+   * what the update wrote to this space.
    */
   readonly of?: PlaceOfUpdate | undefined;
 }

@@ -23,11 +23,13 @@ import { withWholeTimes } from '../data/whole-time.js';
 const BUNDLE_VERSION = 1;
 const NOTHING: Summary = { history: '', csn: 0, vector: {} };
 
+/** Describes a bundle, which is a space's data in a file. `space.importBundle` returns it. */
 export interface BundleHeader {
+  /** The space that the bundle is from. */
   readonly space: SpaceId;
-  /** What a reader must have at least. */
+  /** What a replica must already have before it can import the bundle. */
   readonly base: Summary;
-  /** What a reader has at least after reading the bundle. */
+  /** What a replica is sure to have after it has imported the bundle. */
   readonly summary: Summary;
 }
 

@@ -14,7 +14,9 @@ export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
 /** A replica that is connected with this one. */
 export interface PeerStatus {
   readonly replica: ReplicaId;
-  /** As its certificate names the user. Undefined: we have checked none in a common space. */
+  /**
+   * The user that its certificate names. Undefined if none has been checked in a shared space yet.
+   */
   readonly user: string | undefined;
   /** The spaces that both have. */
   readonly spaces: readonly SpaceId[];
@@ -36,11 +38,14 @@ export interface PeerStatus {
  */
 export type HandOverStage = 'asked' | 'sending' | 'done' | 'partly-done';
 
-/** A peer without a certificate wants to hand over its updates. */
+/** A request from a peer that has no certificate and wants to hand over its updates. */
 export interface VouchRequest {
-  /** As the peer's app names its user. Only the person who holds that device can confirm it. */
+  /**
+   * The user that the peer's app claims to have. Only the person holding that device can confirm
+   * it.
+   */
   readonly user: string;
   readonly spaces: readonly SpaceId[];
-  /** False: `vouch` would fail, because the operator does not let our user vouch for others. */
+  /** False if `vouch` would fail because the operator doesn't let your user vouch for others. */
   readonly isAllowed: boolean;
 }

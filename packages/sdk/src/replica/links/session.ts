@@ -48,31 +48,33 @@ type State =
    */
   | { readonly kind: 'refused'; readonly deadlineMs: number };
 
-/** The state of a transport, as `health` shows it. */
+/** The state of one connection, as `health.links` shows it. */
 export interface LinkHealth {
+  /** The name of the transport. */
   readonly transport: string;
   /**
-   * `resuming`: a link was lost a moment ago and is being replaced, for example when one server
-   * hands over to another. `waiting`: the next attempt follows after a pause. `refused`: the server
-   * refuses this client, and the next attempt follows much later.
+   * `live` means connected. `resuming` means that the connection was just lost and is being
+   * replaced, for example while one server hands over to another. `waiting` means that the replica
+   * will try again after a pause. `refused` means that the server turned this client away, so the
+   * next attempt comes much later.
    */
   readonly state: 'offline' | 'waiting' | 'connecting' | 'resuming' | 'live' | 'refused';
-  /** Which of the transport's addresses, if it has several. */
+  /** The address in use, if the transport has several. */
   readonly address?: string;
-  /** Why the link is not live, as far as known. */
+  /** Why the connection is not live, if that is known. */
   readonly reason?: string;
-  /** The documented code of a refusal. */
+  /** The error code, if the server refused the connection. */
   readonly code?: string;
   /**
-   * Set from the end of a token until the next link is live. The server has ended the link, so the
-   * network was not at fault.
+   * Set from when a token expires until the next connection is live. In this case the server ended
+   * the connection, so the network is not at fault.
    */
   readonly renewing?: true;
-  /** The version of the app that the server runs, while the link is live. */
+  /** The version of the app that the server runs. It is set while the connection is live. */
   readonly appVersion?: number | undefined;
   /**
-   * Set if the server answers, but cannot commit in these spaces: it reaches no leader of their
-   * partitions. The health of a space has this field only if that space is among them.
+   * The spaces in which the server cannot commit, because it cannot reach the leader of their
+   * partition. A space's own health has this field only if that space is affected.
    */
   readonly leaderless?: readonly string[] | undefined;
 }

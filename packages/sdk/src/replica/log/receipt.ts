@@ -7,19 +7,23 @@ import { newListeners } from '../primitives/listeners.js';
 import type { Listeners } from '../primitives/listeners.js';
 
 /**
- * How far an update has come. `local`: it is only in the memory of this program. `saved`: it is on
- * our disk. `shared`: another replica or a server has it. `committed`: the server has given it its
- * final place in the order. An update returns to `local` only if it has to be sent again under a
- * new id.
+ * How far an update has got.
+ *
+ * - `local`: it is only in this program's memory.
+ * - `saved`: it is on this device's disk.
+ * - `shared`: another replica or a server has it.
+ * - `committed`: the server has given it its final place in the order.
+ *
+ * An update goes back to `local` only if it has to be sent again under a new ID.
  */
 export type Stage = 'local' | 'saved' | 'shared' | 'committed';
 
 /**
- * The outcome of a settled update, which has two more kinds than `Outcome`.
+ * The outcome of an update. In addition to the kinds of {@link Outcome}, there are two rare ones:
  *
- * `unknown`: the server has decided about the update while this replica was offline, and the record
- * of the decision was deleted before we could read it. Only the rows show the result.
- * `rolled-back`: the update was applied, but then the server was restored to an older state.
+ * - `unknown`: the server decided while this replica was offline, and deleted its record of the
+ *   decision before the replica could read it. Only the rows show the result.
+ * - `rolled-back`: the update was applied, but the server was later restored to an older state.
  */
 export type FinalOutcome =
   | Outcome

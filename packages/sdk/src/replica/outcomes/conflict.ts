@@ -13,13 +13,15 @@ import type { FinalOutcome } from '../log/receipt.js';
 export type { FinalOutcome };
 
 /**
- * An update that caused a conflict: somebody else made it, the server committed it first, and it
- * changed something that our update had read or wanted to write.
+ * Someone else's update that caused a conflict. The server committed it first, and it changed
+ * something that your update read or wanted to write.
  */
 export interface Obstacle {
+  /** The ID of the update. */
   readonly id: UpdateId;
-  /** The number of its commit. */
+  /** The sequence number of its commit. */
   readonly csn: number;
+  /** The user who made it, or null if nobody was signed in. */
   readonly user: string | null;
   /** The name of the mutation. */
   readonly name: string | undefined;

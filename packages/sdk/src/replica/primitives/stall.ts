@@ -1,8 +1,8 @@
-/**
- * Why data that should be saved, sent or received is stuck. docs/errors.md explains each `code`.
- */
+/** The reason why data cannot be saved, sent or received. */
 export interface Stall {
+  /** One of the codes in docs/errors.md. */
   readonly code: string;
+  /** A description of the problem. */
   readonly message: string;
 }
 

@@ -7,7 +7,7 @@ import type { Open, SpaceId } from '../../protocol/index.js';
 import { rightKey, type Records } from '../disk/store-keys.js';
 import type { PersistOp } from '../primitives/outputs.js';
 
-/** `r`: the user may read the space. `rw`: the user may also write to it. */
+/** What a user may do in a space: read it (`r`), or read and write it (`rw`). */
 export type SpaceRight = NonNullable<Open['right']>;
 
 export class KnownRight {

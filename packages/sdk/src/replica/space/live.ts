@@ -24,27 +24,30 @@ import { COMMITTED, TENTATIVE } from '../log/touch.js';
 const PROMPT_RUNS = 3;
 
 /**
- * Which rows a query sees. `committed`: only those that the server has committed. `tentative`: also
- * the changes that still wait for the server.
+ * Which rows a query sees. With `committed`, it sees only what the server has committed. With
+ * `tentative`, it also sees the changes of pending updates.
  */
 export type View = 'tentative' | 'committed';
 
-/** What `space.live` returns. */
+/** A query whose result stays up to date. `space.live` returns it. */
 export interface LiveQuery<R> {
   /**
-   * The current result. It is the same reference while the result is structurally equal. Do not
-   * change it: it is shared, and frozen with `dev`. Throws what the query throws. Errors:
-   * `live-closed`, `query-in-query`.
+   * Returns the current result, which is the same object for as long as its contents are equal.
+   * Don't modify it, because it is shared (and frozen in `dev` mode).
+   *
+   * Errors: `live-closed`, `query-in-query`, and whatever the query throws.
    */
   get(): R;
   /**
-   * Calls `fn` once per turn in which the result changed. Returns a function that stops it.
-   * `isPrompt`: the first write in this program that changes the result calls all listeners before
-   * the write returns. React needs that for typed text, because it restores the old text if no
-   * update comes at once.
+   * Calls `fn` when the result changes, at most once per turn of the event loop. Returns a function
+   * that unsubscribes.
+   *
+   * With `isPrompt`, the first local write that changes the result calls all listeners before that
+   * write returns. React needs this for text inputs, because it restores the old text unless the
+   * new value arrives synchronously.
    */
   subscribe(fn: () => void, options?: { readonly isPrompt?: boolean }): () => void;
-  /** Closes the query; `get` then throws `live-closed`. */
+  /** Stops the query. After that, `get` throws `live-closed`. */
   close(): void;
 }
 

@@ -47,35 +47,42 @@ export interface SpaceConfig<A extends AppDefinition> extends StateConfig<A> {
   readonly owner: SpaceOwner;
 }
 
-/** A tentative update, as the app sees it. */
+/** A pending update, as the app sees it. */
 export interface PendingUpdate {
+  /** The ID of the update. */
   readonly id: UpdateId;
+  /** True if the update was made on this replica. */
   readonly own: boolean;
+  /** The name of the mutation. */
   readonly name: string;
-  /** Migrated to the app's present version, if possible. */
+  /** The arguments, upgraded to the app's current version if possible. */
   readonly args: Value;
-  /** When the author made it, in ms since 1970. */
+  /** When the author made the update, in milliseconds since 1970. */
   readonly at: number;
   /**
-   * This version of the app does not know the mutation. The update is kept and passed on, and
-   * changes nothing here.
+   * True if this version of the app doesn't know the mutation. The update is kept and passed on,
+   * but changes nothing here.
    */
   readonly opaque: boolean;
+  /** The outcome on this device so far. */
   readonly outcome: Outcome;
+  /** The rows that the update currently writes. */
   readonly effects: readonly Effect[];
   /** Only own updates have one. */
   readonly receipt: Receipt | undefined;
 }
 
+/** The options of `space.live`. */
 export interface ViewOptions {
-  /** Default: `tentative`. */
+  /** Which rows the query sees. The default, `tentative`, includes pending updates. */
   readonly view?: View | undefined;
 }
 
+/** The options of `space.query`. */
 export interface QueryOptions extends ViewOptions {
   /**
-   * True if the result is kept and given to several callers. With `dev` it is frozen, like the
-   * results of `live`.
+   * Set this if you keep the result and hand it to several callers. In `dev` mode it is then
+   * frozen, like the results of `live`.
    */
   readonly isShared?: boolean | undefined;
 }

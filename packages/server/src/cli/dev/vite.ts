@@ -26,27 +26,33 @@ export interface OxbowPluginOptions extends DevServerOptions {
   /** The module that exports the app, with its server rules. Relative to Vite's root. */
   readonly app: string;
   /**
-   * A module whose default export is a `Backend`, relative to Vite's root. It runs beside the
-   * server, and starts again when it or the app changes.
+   * A module whose default export is a `Backend`, relative to Vite's root. It runs alongside the
+   * server, and restarts when it or the app changes.
    */
   readonly backend?: string;
   /** The folder for the server's data, relative to Vite's root. Default: `.oxbow`. */
   readonly data?: string;
 }
 
-/** The Vite plugin, with a way to the server for your own routes. */
+/** The Vite plugin. Its `api.server` gives your own routes access to the sync server. */
 export interface OxbowPlugin extends Plugin {
   readonly api: {
-    /** The present server. Undefined while it starts again, and while the app has a mistake. */
+    /** The current server. It is undefined during a restart, and while the app has an error. */
     readonly server: OxbowServer | undefined;
   };
 }
 
 /**
- * Serves `/sync` and the files below it from Vite's dev server, and starts the sync server again
- * when the app changes. It has no effect on `vite build`, `vite preview` and Vitest.
+ * A Vite plugin that runs the sync server inside Vite's dev server, at `/sync` and the file routes
+ * below it, and restarts it when your app changes. It has no effect on `vite build`, `vite preview`
+ * or Vitest.
  *
- *     export default defineConfig({ plugins: [oxbow({ app: './src/app.ts' })] });
+ * @example
+ * ```ts
+ * export default defineConfig({
+ *   plugins: [oxbow({ app: './src/app.ts' })],
+ * });
+ * ```
  */
 export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions): OxbowPlugin {
   // When Vite restarts, it configures the new server, closes the old one, and starts the new one.

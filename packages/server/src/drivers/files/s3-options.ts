@@ -1,14 +1,26 @@
 /** Where an S3 store is, and how the server reaches it. */
 import { OxbowError } from '@oxbow/sdk/protocol';
 
+/** The S3 bucket in which the server stores attached files. */
 export interface S3Options {
-  /** `s3://bucket/prefix`. The bucket must exist. Each cluster needs a prefix of its own. */
+  /**
+   * The location, as `s3://bucket/prefix`. The bucket must exist, and each cluster needs its own
+   * prefix.
+   */
   readonly url: string;
-  /** The address of a store other than Amazon's, such as `https://s3.internal:8333`. */
+  /**
+   * The address of an S3-compatible store other than Amazon's, such as `https://s3.internal:8333`.
+   */
   readonly endpoint?: string;
-  /** Default: `AWS_REGION`, or the files of the AWS tools. With `endpoint`, `us-east-1`. */
+  /**
+   * Defaults to `AWS_REGION` or the AWS configuration files, or to `us-east-1` if you set
+   * `endpoint`.
+   */
   readonly region?: string;
-  /** Default: as the AWS tools find them, in variables, in files or as the role of the machine. */
+  /**
+   * By default, credentials are found the way the AWS tools find them: in environment variables, in
+   * files, or through the machine's role.
+   */
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string };
 }
 

@@ -7,18 +7,24 @@ import { pino, type DestinationStream } from 'pino';
 import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';
 
-/** What the server writes its log to. `event` is a stable name, `fields` are its facts. */
+/**
+ * Receives the server's log. `event` is a stable name from docs/log-events.md, and `fields` holds
+ * the details.
+ */
 export interface Logger {
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
 }
 
+/** A logger that discards everything. */
 export const silentLogger: Logger = { log: () => undefined };
 
 const SECRETS = ['token', 'secret', 'authorization', 'jwt', 'password', 'key'];
 
+/** The options of {@link createLogger}. */
 export interface LoggerOptions {
+  /** The lowest level that is written. */
   readonly level: LogLevel | 'silent';
-  /** Default: standard output. */
+  /** Receives each line. By default, lines go to standard output. */
   readonly write?: (line: string) => void;
 }
 

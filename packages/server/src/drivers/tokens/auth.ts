@@ -33,30 +33,33 @@ export interface Verifier {
 
 /** What a token must contain, besides a valid signature. */
 export interface TokenRules {
-  /** The token's `iss` must be this text. */
+  /** The value that the token's `iss` claim must have. */
   readonly issuer?: string;
-  /** The token's `aud` must contain this text. */
+  /** A value that the token's `aud` claim must contain. */
   readonly audience?: string;
-  /** How many seconds the clocks of issuer and server may differ. Default: 5. */
+  /** By how many seconds the issuer's clock and the server's may differ. Default: 5. */
   readonly clockToleranceS?: number;
 }
 
 /**
- * How users prove who they are. Give exactly one of these:
+ * How users prove who they are. Pass exactly one of these:
+ *
  * - `secret`: a shared secret (HS256, at least 32 bytes)
  * - `publicKey`: a public key (PEM; RSA, EC or Ed25519)
- * - `jwks`: a key set, by file path or URL
+ * - `jwks`: the file path or URL of a key set
  * - `authorize`: a function of your own
- * - `devAuth`: development mode, in which the token `dev:ann` is the user ann with every right
+ * - `devAuth`: development mode, in which the token `dev:ann` signs in the user ann with all rights
  *
- * The server reads these claims of a token: `sub` is the user; `spaces` are the rights, as in
- * `["team-42", "cal/*"]` or `{"team-42": "r", "cal/*": "rw"}`; `exp` is its end.
+ * The server reads three claims from a token. `sub` is the user, `exp` is when the token expires,
+ * and `spaces` lists the rights, as in `["team-42", "cal/*"]` or `{"team-42": "r", "cal/*": "rw"}`.
+ * See docs/tokens.md.
  */
 export type AuthOptions =
   | KeyOptions
   | { readonly authorize: Authorize }
   | { readonly devAuth: true };
 
+/** The key with which the server verifies JWTs, along with any further rules for them. */
 export type KeyOptions = TokenRules &
   (
     | { readonly secret: string | Uint8Array }

@@ -8,17 +8,21 @@ import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { invalid, isUser, rightsOf } from './claims.js';
 
-/** The user that the function has accepted, with the user's rights. */
+/** What an {@link Authorize} function returns to accept a user. */
 export interface Authorized {
+  /** The user's ID, or null for an anonymous user. */
   readonly user: string | null;
-  /** The same forms as in a token: `["team-42", "cal/*"]` or `{"team-42": "r", "cal/*": "rw"}`. */
+  /**
+   * The user's rights, written as in a token: `["team-42", "cal/*"]` or `{"team-42": "r", "cal/*":
+   * "rw"}`.
+   */
   readonly spaces: Claims['spaces'] | readonly string[];
   /**
-   * When the answer expires, in ms since 1970. The client then connects again, and the function is
-   * called again. Default: within an hour.
+   * When this answer expires, in milliseconds since 1970. The client then reconnects, and your
+   * function is called again. Default: within an hour.
    */
   readonly expiresAtMs?: number;
-  /** What the app's `server` rules get as `claims`. At most 64 Ki characters as JSON. */
+  /** What your app's `server` rules receive as `claims`. The limit is 64 Ki characters of JSON. */
   readonly claims?: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -29,10 +33,11 @@ export interface Authorized {
 const ANSWER_MS_MAX = 3_600_000;
 
 /**
- * Decides about a user in place of a JWT. To refuse the user, return undefined (`token-invalid`),
- * or throw an `OxbowError` with the code `token-invalid` or `token-expired`. Errors that `jose`
- * throws for a bad token refuse the user, too. Any other error counts as a failure: it is logged,
- * and clients try again (`auth-unavailable`).
+ * A function that checks a token itself, in place of JWT verification.
+ *
+ * To refuse the user, return undefined (`token-invalid`), or throw an `OxbowError` with the code
+ * `token-invalid` or `token-expired`. The errors that `jose` throws for a bad token also refuse the
+ * user. Any other error is logged as a failure, and the client tries again (`auth-unavailable`).
  */
 export type Authorize = (
   token: string | undefined,

@@ -8,14 +8,17 @@ import type { Verifier } from './auth.js';
 
 /** What a backend needs to reach the server. */
 export interface BackendContext {
+  /** The server's URL. */
   readonly url: string;
   /** The token of the user `backend`, with the right `all` to every space. */
   readonly token: string;
-  /** Aborts when the backend must end. */
+  /** Aborted when the backend has to stop. */
   readonly signal: AbortSignal;
 }
 
-/** The default export of a backend's module. It closes what it has opened before it resolves. */
+/**
+ * The default export of a backend module. It should close whatever it opened before it resolves.
+ */
 export type Backend = (context: BackendContext) => Promise<void>;
 
 const TOKEN_CHARS_MIN = 32;

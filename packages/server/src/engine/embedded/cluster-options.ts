@@ -10,6 +10,7 @@ import type { MemberNote } from '../../drivers/disk/member-note.js';
 import type { NodeTrust } from '../../drivers/node-links/node-links.js';
 import { isLoopback } from '../../drivers/node-links/own-address.js';
 
+/** The addresses and labels of one node in `cluster.nodes`. */
 export interface ClusterNodeOptions {
   /** The address at which other servers reach this one, as `host:port`. */
   readonly peer: string;
@@ -19,6 +20,7 @@ export interface ClusterNodeOptions {
   readonly labels?: NodeLabels;
 }
 
+/** The cluster that a server belongs to. See docs/cluster.md. */
 export interface ClusterOptions {
   /** The name of this server. */
   readonly node: string;
@@ -49,38 +51,37 @@ export interface ClusterOptions {
   readonly peerHost?: string;
   /**
    * If true, the leader asks a majority of the servers before it answers a read that must be up to
-   * date. Default: false. Then it answers alone for a quarter of a second after it last heard from
-   * a majority. That is correct if the clocks of all servers run equally fast, to a thousandth. Set
-   * this option if a machine can be frozen together with its clock, such as a virtual machine that
-   * is moved.
+   * date. By default, it answers alone for a quarter of a second after it last heard from a
+   * majority, which is correct as long as all servers' clocks run at the same speed to within a
+   * thousandth. Set this if a machine can be frozen together with its clock, such as a virtual
+   * machine that is being moved.
    */
   readonly quorumReads?: boolean;
   /**
-   * If true, this server refuses updates while it cannot tell their order in time, because the
-   * clocks of the voters cannot be read or differ too much. Clients keep these updates and send
-   * them again. Default: false. Then commits go on. In both cases the server reports
-   * `clock-unbound`.
+   * If true, this server refuses updates while it cannot order them in time, because the voters'
+   * clocks cannot be read or differ too much. Clients keep those updates and send them again. By
+   * default, commits continue. Either way, the server reports `clock-unbound`.
    */
   readonly strictTime?: boolean;
   /**
-   * Where this server stands. The copies of a partition are kept on different machines, and in
-   * different zones as far as there are any. Default: the server's entry in `nodes`, or else a
-   * machine of its own.
+   * Where this server is located. The copies of a partition are kept on different machines, and in
+   * different zones where possible. Default: the server's entry in `nodes`, or else a machine of
+   * its own.
    */
   readonly labels?: NodeLabels;
   /**
-   * The zone in which the leaders should be, near the users. Give it on all nodes, together with
-   * their `labels`. While no node of this zone runs, others lead. Default: any zone.
+   * The zone where the leaders should be, near your users. Set it on all nodes, along with their
+   * `labels`. If no node in this zone is running, others lead. Default: any zone.
    */
   readonly preferZone?: string;
   /**
-   * Spreads the spaces over all nodes, so that they share the work. Give it on all nodes of the
-   * cluster. Default: one node leads, and the others have copies.
+   * Spreads the spaces over all nodes so that they share the work. Set it on every node. By
+   * default, one node leads and the others hold copies.
    */
   readonly partitions?: {
     /**
-     * Spaces that stay together on one node, because mutations write to several of them: their
-     * names, or `prefix*`.
+     * Spaces that must stay on one node because mutations write to several of them, by name or as
+     * `prefix*`.
      */
     readonly together?: readonly string[];
   };

@@ -1,7 +1,7 @@
 /** Does from code what `oxbow space delete` and `oxbow space forget-history` do. */
 import { errorMessage, isSpaceId, OxbowError } from '../../../protocol/index.js';
 
-/** How a backend reaches the routes for operators. A `BackendContext` fits. */
+/** How a backend reaches the server's routes for operators. You can pass a `BackendContext`. */
 export interface ServerAccess {
   /** The address of any node on its own port, as `listen()` returns it. */
   readonly url: string;
@@ -11,22 +11,26 @@ export interface ServerAccess {
 }
 
 /**
- * Deletes a space for good, with its history and its files, also on the devices that hold it. When
- * this resolves, nobody can read the data any more, and the nodes are clearing their disks of it.
- * After a failure you can call it again. Errors: `admin-unauthorized`, `admin-disabled`,
- * `node-unreachable`, `not-leader`, `server-outdated`, `bad-space`, `bad-argument`, and the reason
- * of the signal.
+ * Permanently deletes a space with its history and files, including the copies on devices. Once
+ * this resolves, nobody can read the data any more, and the nodes are clearing it from their disks.
+ * If it fails, you can call it again.
+ *
+ * Errors: `admin-unauthorized`, `admin-disabled`, `node-unreachable`, `not-leader`,
+ * `server-outdated`, `bad-space`, `bad-argument`, or the signal's reason.
  *
  * @example
+ * ```ts
  * await deleteSpace({ url, token }, 'home/u7');
+ * ```
  */
 export function deleteSpace(server: ServerAccess, space: string): Promise<void> {
   return erase(server, space, '');
 }
 
 /**
- * Keeps the rows of a space, and erases all that was deleted or overwritten in it. Errors: those of
- * `deleteSpace`.
+ * Erases everything that was deleted or overwritten in a space, and keeps its current rows.
+ *
+ * Errors: the same as for `deleteSpace`.
  */
 export function forgetHistory(server: ServerAccess, space: string): Promise<void> {
   return erase(server, space, '&history');

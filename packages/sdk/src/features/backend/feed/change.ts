@@ -34,7 +34,7 @@ export interface FeedCommit<Write> {
   readonly writes: readonly Write[];
 }
 
-/** Brings a copy of `space` up to the commit `csn` of `history`. */
+/** A change that brings your copy of `space` up to the commit `csn` of `history`. */
 export type FeedChange<Row, Write> =
   { readonly space: string; readonly history: string; readonly csn: number } & (
     /** The commits since the last change, in order. */

@@ -26,19 +26,25 @@ export interface FeedCall {
 
 /** Options of `feed`. */
 export interface FeedOptions {
-  /** The cursors and the lock are in the space `feeds/NAME`, where the token needs `all`. */
+  /**
+   * The feed's name. Its cursors and lock are kept in the space `feeds/NAME`, to which the token
+   * needs the right `all`.
+   */
   readonly name: string;
-  /** As in a token: a name, or its start and `*`. */
+  /** The spaces to follow. As in a token, this is a name or a prefix followed by `*`. */
   readonly spaces: string;
   /**
-   * Called with the names of all spaces before the feed gives all rows again: at its first start,
-   * after a restore, and when `spaces`, the app's version or its set of tables has changed. Remove
-   * all other spaces from the copy.
+   * Called with the names of all spaces before the feed delivers all rows again. That happens on
+   * its first start, after a restore, and when `spaces`, the app's version or its set of tables
+   * changes. Remove any other spaces from your copy.
    */
   readonly onRestore?: (spaces: readonly string[], call: FeedCall) => unknown;
-  /** Another text than last time begins a new round. Change it to rebuild the copy. */
+  /**
+   * Change this string to make the feed deliver everything again, so that you can rebuild your
+   * copy.
+   */
   readonly revision?: string;
-  /** For how many spaces the handler runs at the same time, up to 256. Default: 8. */
+  /** How many spaces the handler runs for at the same time, up to 256. Default: 8. */
   readonly atOnce?: number;
   /** A call that takes longer is aborted and repeated. Default: 60,000. */
   readonly timeoutMs?: number;
@@ -46,24 +52,34 @@ export interface FeedOptions {
   readonly leaseMs?: number;
   /** As for `lead`. */
   readonly label?: string;
-  /** Stops the feed: running handlers may end, and then another backend takes over at once. */
+  /**
+   * Stops the feed. Running handlers may finish, and then another backend takes over immediately.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 const USAGE = "feed(replica, { name: 'search', spaces: 'team/*' }, async (change) => …)";
 
 /**
- * Calls `handler` with every change of the spaces that the token may read, until `signal` aborts.
- * Call it in any number of processes: one of them works, and the others stand by. The changes of a
- * space come in order, and at least once. Failed calls are repeated, go to `onReport` as
- * `feed-failed` or `feed-timeout`, and stop no other space. Errors: `backends-only`,
- * `coordination-missing`, `bad-argument`, `replica-closed`.
+ * Calls `handler` with every change to the spaces that the token may read, until `signal` is
+ * aborted. You can call it in any number of processes: one does the work while the others stand by.
+ * Each space's changes are delivered in order, at least once.
+ *
+ * A failed call is retried without holding up other spaces, and goes to `onReport` as `feed-failed`
+ * or `feed-timeout`.
+ *
+ * Errors: `backends-only`, `coordination-missing`, `bad-argument`, `replica-closed`.
  *
  * @example
+ * ```ts
  * await feed(replica, { name: 'search', spaces: 'team/*' }, async (change) => {
- *   if (change.kind === 'rows') await index.replace(change.space, change.rows);
- *   else await index.apply(change.space, change.commits);
+ *   if (change.kind === 'rows') {
+ *     await index.replace(change.space, change.rows);
+ *   } else {
+ *     await index.apply(change.space, change.commits);
+ *   }
  * });
+ * ```
  */
 export function feed<A extends AppDefinition>(
   replica: Replica<A>, options: FeedOptions,

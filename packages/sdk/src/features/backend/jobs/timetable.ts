@@ -7,7 +7,7 @@ import { Cron } from 'croner';
 import { errorMessage, OxbowError } from '../../../protocol/index.js';
 import { isKind, type ScheduleRow } from '../rows/jobs.js';
 
-/** When a job runs again and again. */
+/** When a recurring job runs. */
 export interface Schedule {
   /** Five fields from the minute to the day of the week, or six with the second first. */
   readonly cron: string;

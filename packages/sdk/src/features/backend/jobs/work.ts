@@ -14,7 +14,7 @@ import { Worker, type BegunJob } from './worker.js';
 export interface Job {
   /** A UUID that is the same in each attempt. Give it to other services as an idempotency key. */
   readonly key: string;
-  /** From 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
   /** Aborts with `job-timeout`, with `lock-lost`, and when the space or the replica is closed. */
   readonly signal: AbortSignal;
@@ -34,32 +34,47 @@ export interface WorkOptions {
   readonly atOnce?: number;
   /** A handler that takes longer is aborted, and its attempt has failed. Default: 60,000. */
   readonly timeoutMs?: number;
-  /** After so many attempts a job stays in `failedJobs`. Default: 20, which take about 6 hours. */
+  /**
+   * After this many attempts, a job is given up and stays in `failedJobs`. The default of 20 takes
+   * about 6 hours.
+   */
   readonly attempts?: number;
   /** The longest pause after the first attempt. It doubles, up to an hour. Default: 1,000. */
   readonly pauseMs?: number;
-  /** Jobs that repeat, by the name of their handler. Give all backends the same. */
+  /** Recurring jobs, by the name of their handler. Use the same schedules in all backends. */
   readonly schedules?: Readonly<Record<string, Schedule>>;
   /** As for `lead`. Default: 10,000. */
   readonly leaseMs?: number;
   /** As for `lead`. */
   readonly label?: string;
-  /** Stops the work: running handlers may end, and then another backend takes over at once. */
+  /**
+   * Stops the work. Running handlers may finish, and then another backend takes over immediately.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Runs the jobs of a space until `signal` aborts. Call it in any number of processes: one of them
- * works, and the others stand by. A job runs at least once, and the longest due begins first.
- * Failed attempts go to `onReport` as `job-failed`, `job-timeout`, `job-unknown` or
- * `job-interrupted`, and stop nothing else. Errors: `backends-only`, `coordination-missing`,
- * `bad-argument`, `bad-schedule`, `space-not-open`, `replica-closed`.
+ * Runs the jobs of a space until `signal` is aborted. You can call it in any number of processes:
+ * one does the work while the others stand by. Each job runs at least once, and the most overdue
+ * job starts first.
+ *
+ * A failed attempt doesn't stop other jobs. It goes to `onReport` as `job-failed`, `job-timeout`,
+ * `job-unknown` or `job-interrupted`.
+ *
+ * Errors: `backends-only`, `coordination-missing`, `bad-argument`, `bad-schedule`,
+ * `space-not-open`, `replica-closed`.
  *
  * @example
- * await work(await replica.open('jobs/mail'), {
- *   confirm: ({ to }: { to: string }, { key, signal }) => mail.send(to, { key, signal }),
+ * ```ts
+ * const handlers = {
+ *   confirm: ({ to }: { to: string }, { key, signal }: Job) =>
+ *     mail.send(to, { key, signal }),
  *   summary: ({ since, at }: ScheduledRun) => mail.sendSummary(since, at),
- * }, { schedules: { summary: { cron: '0 6 * * *', timeZone: 'Europe/Berlin' } } });
+ * };
+ * await work(await replica.open('jobs/mail'), handlers, {
+ *   schedules: { summary: { cron: '0 6 * * *', timeZone: 'Europe/Berlin' } },
+ * });
+ * ```
  */
 export async function work<A extends AppDefinition>(
   space: Space<A>, handlers: Readonly<Record<string, Handler>>, options: WorkOptions = {},
@@ -116,13 +131,15 @@ function run(
 }
 
 /**
- * Gives a failed job all its attempts again, under the same key. Resolves when that is committed,
- * with false if the space has no such failed job. Errors: those of `work`.
+ * Gives a failed job a fresh set of attempts under the same key. It resolves once that is
+ * committed, to false if the space has no such failed job.
+ *
+ * Errors: the same as for `work`.
  */
 export const retry = <A extends AppDefinition>(space: Space<A>, key: string): Promise<boolean> =>
   settle(space, 'oxbowRetryJob', key);
 
-/** Like `retry`, but deletes the failed job. */
+/** Deletes a failed job. It resolves and fails in the same way as {@link retry}. */
 export const discard = <A extends AppDefinition>(space: Space<A>, key: string): Promise<boolean> =>
   settle(space, 'oxbowDiscardJob', key);
 

@@ -10,33 +10,43 @@ import { Candidate, LEASE_MS, type Lease } from './candidate.js';
 /** Options of `lead`. */
 export interface LeadOptions {
   /**
-   * A holder that has crashed or is cut off is replaced after this time. It should be much longer
-   * than a commit and than any pause of the process. From 100. Default: 10,000.
+   * How long it takes to replace a holder that has crashed or been cut off. Make it much longer
+   * than a commit and than any pause of the process. The minimum is 100, and the default is 10,000.
    */
   readonly leaseMs?: number;
   /** Tells processes apart in `holderOf`, for example by the name of their machine. */
   readonly label?: string;
-  /** Ends the wait. A holder gets the abort in `lock.signal`, and has one lease to return. */
+  /**
+   * Stops waiting for the lock. If the process already holds it, `lock.signal` is aborted, and `fn`
+   * has the length of one lease to return.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A lock that this process has got. */
+/** A lock that this process holds. */
 export interface Lock extends Lease {
   /** Aborts when the lock ends, with `lock-lost` if the lease has run out. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Waits for the lock `name` of this space, runs `fn`, and releases the lock. Waiters get it in the
- * order of their calls. Returns or throws what `fn` does. If the lease ends first, it rejects with
- * `lock-lost` at once. A frozen process learns of that too late, so guard writes with `holds` or
- * `lock.token`. Other errors: `backends-only`, `coordination-missing`, `bad-argument`,
- * `space-not-open`, `replica-closed`, and the reason of the signal.
+ * Waits for the lock `name` in this space, runs `fn`, and releases the lock. It returns what `fn`
+ * returns, or throws what it throws. Waiting processes get the lock in the order in which they
+ * asked.
+ *
+ * If the lease runs out before `fn` finishes, the call rejects immediately with `lock-lost`. A
+ * frozen process finds that out too late, so guard your writes with `holds` or `lock.token`.
+ *
+ * Other errors: `backends-only`, `coordination-missing`, `bad-argument`, `space-not-open`,
+ * `replica-closed`, or the signal's reason.
  *
  * @example
- * await lead(await replica.open('locks'), 'billing', { leaseMs: 10_000 }, async (lock) => {
+ * ```ts
+ * const locks = await replica.open('locks');
+ * await lead(locks, 'billing', { leaseMs: 10_000 }, async (lock) => {
  *   await bank.collect({ fence: lock.token, signal: lock.signal });
  * });
+ * ```
  */
 export async function lead<A extends AppDefinition, R>(
   space: Space<A>, name: string, options: LeadOptions, fn: (lock: Lock) => R | Promise<R>,

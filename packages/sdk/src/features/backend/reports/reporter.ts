@@ -41,9 +41,11 @@ export interface ReportCall {
   readonly args: Value;
 }
 
+/** How far a running report has got. */
 export interface ReportProgress {
   /** How many spaces have their result. */
   readonly done: number;
+  /** How many spaces the report covers. */
   readonly total: number;
 }
 

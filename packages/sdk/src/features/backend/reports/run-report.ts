@@ -23,45 +23,56 @@ export interface ReportCallOptions extends Waiting {
   readonly timeoutMs?: number;
 }
 
+/** The options of {@link runReport}. */
 export interface RunReportOptions extends ReportCallOptions {
   /**
-   * The moment: `at` of an earlier result, the `timestamp` of a receipt, a date, or ms since 1970.
-   * Default: the present by the server's time.
+   * The moment to report on: the `at` of an earlier result, a receipt's `timestamp`, a date, or
+   * milliseconds since 1970. Default: the server's current time.
    */
   readonly at?: Date | number | 'now';
 }
 
+/** The options of {@link liveReport}. */
 export interface LiveReportOptions extends ReportCallOptions {
   /** The shortest pause between two rounds. Default: 1,000. */
   readonly everyMs?: number;
 }
 
-/** `args` is optional if the schema accepts undefined. */
+/** The `args` option of a report call, which is optional if the schema accepts undefined. */
 export type WithReportArgs<Args> =
   undefined extends Args ? { readonly args?: Args } : { readonly args: Args };
 
+/** The result of a report. */
 export interface ReportResult<V> {
-  /** The moment of all rows, as a value for `at` here and in `replica.read`. */
+  /**
+   * The moment that the rows are from. You can pass it as `at` to `runReport` or `replica.read`.
+   */
   readonly at: number;
-  /** In the order of the keys. */
+  /** The value for each key, ordered by key. */
   readonly values: ReadonlyMap<string, V>;
   /** How many spaces had rows at that moment. */
   readonly spaces: number;
-  /** On how many of them `map` has run for this result. */
+  /** How many of those spaces `map` had to run on for this result. */
   readonly mapped: number;
 }
 
 type AnyOptions = ReportCallOptions & { readonly args?: Value };
 
 /**
- * Runs a report of the app over many spaces, as they were at one moment. The servers run `map`, so
- * no rows travel. They must keep the past (`oxbow serve --history 1h`). Errors: `report-failed`,
- * `report-too-large`, `report-too-slow`, `report-unavailable`, `report-unknown`, `args-invalid`,
- * `history-off`, `history-missing`, `app-outdated`, `server-outdated`, `replica-closed`, and the
- * reason of the signal.
+ * Runs one of the app's reports over many spaces as they all were at one moment. The servers run
+ * `map`, so no rows are downloaded. They must keep history (`oxbow serve --history 1h`).
+ *
+ * Errors: `report-failed`, `report-too-large`, `report-too-slow`, `report-unavailable`,
+ * `report-unknown`, `args-invalid`, `history-off`, `history-missing`, `app-outdated`,
+ * `server-outdated`, `replica-closed`, or the signal's reason.
  *
  * @example
- * const { values } = await runReport(replica, 'hoursByRoom', { spaces: 'team/*', args: { from } });
+ * ```ts
+ * const { values } = await runReport(replica, 'hoursByRoom', {
+ *   spaces: 'team/*',
+ *   args: { from },
+ * });
+ * ```
  */
 export async function runReport<A extends AppDefinition, N extends ReportName<A>>(
   replica: Replica<A>, name: N, options: RunReportOptions & WithReportArgs<ReportArgs<A, N>>,
@@ -78,14 +89,19 @@ export async function runReport<A extends AppDefinition, N extends ReportName<A>
 }
 
 /**
- * Yields the result of a report, and a new one whenever spaces have changed. Each result is exact
- * at its own moment, but only changed spaces are mapped again. The next round begins when the loop
- * asks for it. `break` ends it. Errors: those of `runReport`.
+ * Yields the result of a report, and a new result whenever spaces have changed. Each result is
+ * exact as of its own moment, although only the changed spaces are mapped again. The next round
+ * starts when your loop asks for it, and `break` stops the report.
+ *
+ * Errors: the same as for `runReport`.
  *
  * @example
- * for await (const { values } of liveReport(replica, 'failures', { spaces: 'site/*', signal })) {
+ * ```ts
+ * const results = liveReport(replica, 'failures', { spaces: 'site/*', signal });
+ * for await (const { values } of results) {
  *   draw(values);
  * }
+ * ```
  */
 export async function* liveReport<A extends AppDefinition, N extends ReportName<A>>(
   replica: Replica<A>, name: N, options: LiveReportOptions & WithReportArgs<ReportArgs<A, N>>,

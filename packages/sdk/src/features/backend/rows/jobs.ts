@@ -12,6 +12,7 @@ import { OxbowError, type ReplicaId, type Value } from '../../../protocol/index.
 import { backendMutation } from './backend-mutation.js';
 import { holds, LOCK_LOST, type TicketTables } from './tickets.js';
 
+/** The error with which an attempt at a job failed. */
 export interface JobError {
   readonly code: string;
   readonly message: string;
@@ -120,17 +121,25 @@ export const jobMutations = {
 
 /** Options of `enqueue`. */
 export interface EnqueueOptions {
-  /** The job does not run before this date, or these ms since 1970. Default: at once. */
+  /** The earliest time to run the job, as a date or in milliseconds since 1970. Default: now. */
   readonly at?: Date | number | undefined;
 }
 
 /**
- * Adds a job to the space of `tx`, in a mutation or in `transact`. The job runs at least once if
- * the update is applied, and never otherwise. `kind` names its handler, which gets `args`. Errors:
- * `bad-job`, and those of `put`.
+ * Adds a job to the space of `tx`. Call it in a mutation or in `transact`. The job runs at least
+ * once if the update is applied, and never otherwise. `kind` names the handler, which receives
+ * `args`.
+ *
+ * Errors: `bad-job`, and the errors of `put`.
  *
  * @example
- * server: { after: (tx, { id }) => enqueue(tx.in('jobs/mail'), 'confirm', { booking: id }) }
+ * ```ts
+ * const rules = {
+ *   after: (tx, { id }) => {
+ *     enqueue(tx.in('jobs/mail'), 'confirm', { booking: id });
+ *   },
+ * };
+ * ```
  */
 export function enqueue(
   tx: JobsTx & { id(): string }, kind: string, args?: Value, { at }: EnqueueOptions = {},
@@ -160,7 +169,7 @@ export interface FailedJob {
   readonly error: JobError | null;
 }
 
-/** For queries. The failed jobs of a space, the oldest first, at most `limit`. */
+/** Returns up to `limit` of a space's failed jobs, oldest first. Call it in a query. */
 export function failedJobs(
   tx: Pick<ReadTx<JobTables>, 'oxbowJob' | 'oxbowJobArgs'>, limit = 1_000,
 ): FailedJob[] {

@@ -88,9 +88,9 @@ const firstOf = (tx: TicketsTx, name: string): TicketRow | undefined =>
   tx.oxbowTicket.index('queue').get(name).first();
 
 /**
- * Whether the author of this update holds the lock. Call it in `transact` or in a `server` rule,
- * with the `tx` of the lock's space. The server then refuses the write of a process that has lost
- * the lock. A mutation needs only `{ ticket: lock.ticket }` in its arguments.
+ * Returns true if the author of this update holds the lock. Call it in `transact` or in a `server`
+ * rule, with the `tx` of the lock's space, so that the server refuses writes from a process that
+ * has lost the lock. A mutation needs only `{ ticket: lock.ticket }` in its arguments.
  */
 export function holds(
   tx: TicketsTx & { readonly user: string | null }, lock: { readonly ticket: string },
@@ -101,7 +101,7 @@ export function holds(
   return firstOf(tx, ticket.name)?.id === ticket.id;
 }
 
-/** The process that holds a lock, or has held it last and is not replaced yet. */
+/** The process that holds a lock, or that held it last and has not been replaced yet. */
 export interface Holder {
   readonly user: string | null;
   /** The `label` that the process gave. */
@@ -109,7 +109,10 @@ export interface Holder {
   readonly token: number;
 }
 
-/** For queries. Undefined if the lock is free. `work` takes the lock `jobs`. */
+/**
+ * Returns the process that holds a lock, or undefined if the lock is free. Call it in a query. The
+ * lock that `work` takes is named `jobs`.
+ */
 export function holderOf(tx: TicketsTx, name: string): Holder | undefined {
   const first = firstOf(tx, name);
   return first && { user: first.user, label: first.label, token: first.token };

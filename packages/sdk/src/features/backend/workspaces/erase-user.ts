@@ -18,15 +18,18 @@ export interface EraseUserOptions extends ServerAccess {
 }
 
 /**
- * Takes a user out of all workspaces, erases their name from the history of the member lists, and
- * deletes their home and each workspace of which they are the only member. What they have written
- * in shared workspaces stays. The replica needs the right `all` to every space.
+ * Erases a user. It removes them from all workspaces, erases their name from the history of the
+ * member lists, and deletes their home space and every workspace in which they are the only member.
+ * What they wrote in shared workspaces stays. The replica needs the right `all` to every space.
  *
- * If other members would be left without a manager, it changes nothing and rejects with
- * `last-manager`. After any other failure, call it again. More errors: those of `deleteSpace`.
+ * If this would leave other members without a manager, it changes nothing and rejects with
+ * `last-manager`. After any other failure, call it again. It can also fail with the errors of
+ * `deleteSpace`.
  *
  * @example
+ * ```ts
  * await eraseUser(replica, 'u7', { url, token, roles });
+ * ```
  */
 export async function eraseUser<A extends AppDefinition>(
   replica: Replica<A>, user: string, options: EraseUserOptions,

@@ -12,7 +12,7 @@ import type { ServerAccess } from '../erasing/erase.js';
 import { observedFeed, type Change } from '../feed/feed.js';
 import { WorkspaceBackend, type WorkspacesApp } from './workspace-backend.js';
 
-/** Options of `maintainWorkspaces`. A `BackendContext` fits. */
+/** The options of {@link maintainWorkspaces}. You can pass a `BackendContext`. */
 export type MaintainOptions = ServerAccess;
 
 /** Erasing a workspace with many spaces takes long. After this time it begins again. */
@@ -25,7 +25,9 @@ const TIMEOUT_MS = 3_600_000;
  * Failed steps are repeated, and go to `onReport` as `feed-failed`. Errors: those of `feed`.
  *
  * @example
+ * ```ts
  * await maintainWorkspaces(replica, { url, token, signal });
+ * ```
  */
 export async function maintainWorkspaces<A extends AppDefinition>(
   replica: Replica<A>, options: MaintainOptions,

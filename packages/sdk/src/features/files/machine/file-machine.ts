@@ -24,18 +24,18 @@ import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
 import { Uploads } from './uploads.js';
 
-/** Where a file is. */
+/** Where a file is, and how far its upload or download has got. */
 export interface FileState extends Progress {
   /**
-   * As this device has heard last. `coming`: an upload has begun. `stored`: a majority of the
-   * servers has all bytes on disk.
+   * What this device last heard from the server. `coming` means that an upload has started, and
+   * `stored` means that a majority of the servers have the whole file on disk.
    */
   readonly server: 'missing' | 'coming' | 'stored';
   /** The size of the file. */
   readonly bytes: number;
   /** How much of it this device has. */
   readonly hereBytes: number;
-  /** How much of it the server has. Only a device that sends the file knows the steps between. */
+  /** How much of it the server has. Only the uploading device sees values in between. */
   readonly sentBytes: number;
 }
 

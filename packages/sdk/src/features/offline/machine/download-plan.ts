@@ -46,9 +46,12 @@ export interface StepResult {
 }
 
 /**
- * `missing`: the space would not open with its data offline. `stored`: it would, but the server may
- * have newer data. `current`: the device has all that it has heard of. `refused`: the user may not
- * read the space.
+ * Whether a space is available offline.
+ *
+ * - `missing`: it would open without its data.
+ * - `stored`: its data is here, but the server may have newer data.
+ * - `current`: the device has every change that it has heard of.
+ * - `refused`: the user may not read it.
  */
 export type OfflineState = 'missing' | 'stored' | 'current' | 'refused';
 

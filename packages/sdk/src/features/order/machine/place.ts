@@ -13,7 +13,7 @@ import { OxbowError } from '../../../protocol/index.js';
 import type { Row, Value } from '../../../protocol/index.js';
 import { isRank } from './rank.js';
 
-/** The keys of the rows between which a row stands. Null: the list ends there. */
+/** The keys of the rows on either side of a row, or null where the list ends. */
 export interface Neighbours<K = Key> {
   readonly after: K | null;
   readonly before: K | null;
@@ -22,9 +22,9 @@ export interface Neighbours<K = Key> {
 /** Where the row `id` should go. */
 export interface Placement {
   readonly id: Key;
-  /** The row that it should follow. Null: it comes first. */
+  /** The row that it should follow, or null to put it first. */
   readonly after?: Key | undefined;
-  /** The row that should follow it. It decides if `after` is missing, or has left the list. */
+  /** The row that should follow it. This is used if `after` is missing or has left the list. */
   readonly before?: Key | undefined;
 }
 
@@ -37,14 +37,20 @@ const TIE_ROWS_MIN = 256;
 const SHARE_OF_LIMITS = 0.9;
 
 /**
- * Returns the rank for a row in a list. Call it in a mutation, and write the rank into the row. The
- * last field of `index` holds the rank, and `list` has the values of the fields before it. If both
- * neighbours have left the list, the row goes to its end. Where ranks have become long or equal,
- * some other rows get new ones. Errors: `bad-query`.
+ * Returns the rank that puts a row at a position in a list. Call it in a mutation, and write the
+ * rank into the row.
+ *
+ * The last field of `index` must hold the rank, and `list` gives the values of the fields before
+ * it. If both neighbours have left the list, the row goes to the end. When ranks have become long
+ * or equal, some other rows get new ones.
+ *
+ * Errors: `bad-query`.
  *
  * @example
+ * ```ts
  * const rank = place(tx.card, 'byColumn', [column], { id, after, before });
  * tx.card.update(id, { column, rank });
+ * ```
  */
 export function place<R, In, K, I>(
   table: TableTx<R, In, K, I>, index: keyof I & string, list: readonly Key[], at: Placement,
@@ -62,8 +68,10 @@ export function place(
 }
 
 /**
- * The present neighbours of a row, such as an `inverse` needs to move it back. Undefined if there
- * is no such row. Errors: `bad-query`.
+ * Returns the current neighbours of a row, which an `inverse` needs to move it back. Returns
+ * undefined if the row doesn't exist.
+ *
+ * Errors: `bad-query`.
  */
 export function neighboursOf<R, K extends keyof R, I>(
   table: TableReadTx<R, K, I>, index: keyof I & string, id: R[K],

@@ -14,11 +14,17 @@ export function isRank(value: unknown): value is string {
 }
 
 /**
- * A rank that sorts like the number or the date, for a `migrate` step that gives existing rows
- * their first rank. Errors: `bad-key` for NaN and invalid dates.
+ * Returns a rank that sorts like the number or date. Use it in a `migrate` step to give existing
+ * rows their first rank.
+ *
+ * Errors: `bad-key` for NaN and invalid dates.
  *
  * @example
- * migrate: { 2: (card) => ({ ...card, rank: firstRank(card.createdAt) }) }
+ * ```ts
+ * const migrate = {
+ *   2: (card) => ({ ...card, rank: firstRank(card.createdAt) }),
+ * };
+ * ```
  */
 export function firstRank(value: number | Date): string {
   const number = typeof value === 'number' ? value : Object(value).getTime?.();

@@ -12,11 +12,16 @@ interface StoredKey {
 }
 
 /**
- * Keeps the keys for `peers()` in this file. Whoever has the file can write in the name of this
- * replica, so do not copy it with the data.
+ * Stores the keys for `peers()` in this file. Anyone who has the file can write in this replica's
+ * name, so don't copy it along with the data.
  *
  * @example
- * peers({ keys: keysFile('box.keys'), connection: () => new RTCPeerConnection() })
+ * ```ts
+ * peers({
+ *   keys: keysFile('box.keys'),
+ *   connection: () => new RTCPeerConnection(),
+ * });
+ * ```
  */
 export function keysFile(path: string): KeyStore {
   const stored = async (): Promise<readonly StoredKey[]> => {

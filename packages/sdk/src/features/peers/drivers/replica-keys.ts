@@ -13,18 +13,19 @@ export const ED25519 = 'Ed25519';
 /** The same as `CryptoKey`, of which Node's types have no global name. */
 type PrivateKey = Parameters<typeof crypto.subtle.sign>[1];
 
+/** The key pair with which one replica signs its updates. */
 export interface ReplicaKey {
   readonly replica: ReplicaId;
-  /** base64url of the raw bytes. */
+  /** The raw public key, encoded as base64url. */
   readonly publicKey: string;
   readonly privateKey: PrivateKey;
 }
 
-/** Where the keys lie between two runs of the program. */
+/** Stores a replica's signing keys between runs of the program. */
 export interface KeyStore {
   read(): Promise<readonly ReplicaKey[]>;
   add(key: ReplicaKey): Promise<void>;
-  /** True: `add` needs the private key in a form that can be written to a file. */
+  /** True if `add` needs the private key in a form that can be written to a file. */
   readonly isFile: boolean;
 }
 

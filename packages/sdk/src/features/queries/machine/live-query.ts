@@ -14,7 +14,9 @@ import { spacesNamed } from './space-names.js';
 
 /** What a live query shows at one moment. */
 export interface QueryState<V> {
-  /** The results of all spaces that have one, combined. Undefined until the first has. */
+  /**
+   * The combined results of all spaces that have answered, or undefined until the first one has.
+   */
   readonly value: V | undefined;
   /** The result of each of these spaces, in the order of the list. */
   readonly parts: ReadonlyMap<string, V>;

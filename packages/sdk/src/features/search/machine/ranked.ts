@@ -16,6 +16,7 @@ import type { UnorderedRange } from '../../../model/words/word-index.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
 
+/** The options of {@link ranked}. */
 export interface RankedOptions<R> {
   /** How many of the best rows to return. Default: 20. */
   readonly limit?: number | undefined;
@@ -23,6 +24,7 @@ export interface RankedOptions<R> {
   readonly where?: ((row: Readonly<R>) => boolean) | undefined;
 }
 
+/** A row that {@link ranked} found, with its score. */
 export interface RankedRow<R> {
   readonly row: Readonly<R>;
   /** The higher the score, the better the row matches. It is 0 if no word was typed. */
@@ -38,12 +40,19 @@ const PREFIX_SHARE = 0.25;
 
 /**
  * Returns the rows of a search with the best matches first. It works in every kind of query, but
- * not in a mutation, because scores can differ slightly between JavaScript engines. Errors:
- * `bad-query`, `limit-exceeded`.
+ * not in a mutation, because scores can differ slightly between JavaScript engines.
+ *
+ * Errors: `bad-query`, `limit-exceeded`.
  *
  * @example
- * const hits = wiki.live((tx) => ranked(tx.page.index('byWord').search(text), { limit: 20 }));
- * for (const { row, score } of hits.get()) console.log(row.title, score);
+ * ```ts
+ * const hits = wiki.live((tx) =>
+ *   ranked(tx.page.index('byWord').search(text), { limit: 20 }),
+ * );
+ * for (const { row, score } of hits.get()) {
+ *   console.log(row.title, score);
+ * }
+ * ```
  */
 export function ranked<R, P extends readonly unknown[]>(
   search: ScanOf<R, P>, options?: RankedOptions<NoInfer<R>>,

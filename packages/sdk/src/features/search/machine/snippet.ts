@@ -6,10 +6,11 @@
 import { eachWord, wordsOf } from '../../../model/values/words.js';
 import { OxbowError } from '../../../protocol/index.js';
 
+/** The options of {@link snippet}. */
 export interface SnippetOptions {
   /** The most characters to take from the text. Default: 160. `Infinity` takes all of it. */
   readonly chars?: number | undefined;
-  /** Stands at each end where the text was cut. Default: `…`. */
+  /** Marks each end where the text was cut. Default: `…`. */
   readonly ellipsis?: string | undefined;
 }
 
@@ -30,13 +31,17 @@ interface Span {
 const LEAD_SHARE = 0.2;
 
 /**
- * Returns the passage of `text` that has the most different words of `typed`, in parts that you can
- * highlight. If it has none of them, you get the beginning of the text. A list of texts is joined
- * with commas. Errors: `bad-argument`.
+ * Returns the passage of `text` that matches the most distinct words of `typed`, split into parts
+ * that you can highlight. If nothing matches, you get the beginning of the text. An array of
+ * strings is joined with commas.
+ *
+ * Errors: `bad-argument`.
  *
  * @example
+ * ```ts
  * snippet('Crème brûlée for two', 'brul');
  * // [{ text: 'Crème ', isMatch: false }, { text: 'brûlée', isMatch: true }, …]
+ * ```
  */
 export function snippet(
   text: string | readonly string[] | null | undefined, typed: string, options?: SnippetOptions,

@@ -12,6 +12,7 @@ import { editSchema, type EditSchema, type TextEdit } from './edit.js';
 import { bunchOf, HEAD, idAt, isMarker, offsetOf, plainOf, prefixOf, sizeOf } from './rows.js';
 import type { Piece, Run, TextContent, TextRow, TextRows } from './rows.js';
 
+/** The type of a table that {@link textTable} defines. */
 export type TextTable = TableOf<TextRow, TextRow, 'id', NoIndexes>;
 type Reading = TableReadTx<TextRow, 'id', NoIndexes>;
 type Writing = TableTx<TextRow, TextRow, 'id', NoIndexes>;
@@ -19,7 +20,7 @@ type Writing = TableTx<TextRow, TextRow, 'id', NoIndexes>;
 /** A table for any number of texts. Only `textMutation` and `deleteText` may write its rows. */
 export const textTable = (): TextTable => table<TextRow>()({ key: 'id' });
 
-/** `T` is the type of the app's tables. */
+/** The options of {@link textMutation}. `T` is the type of the app's tables. */
 export interface TextOptions<T> {
   /** The name of a `textTable`. */
   readonly table: { [N in keyof T]: T[N] extends TextTable ? N : never }[keyof T] & string;
@@ -45,15 +46,19 @@ export interface TextDefinition extends MutationDefinition {
 }
 
 /**
- * The mutation that edits the texts of a table. Call it through `openText`. If the author has typed
- * into a passage that somebody else has deleted, the words stay, and the outcome is `merged`.
+ * Defines the mutation that edits the texts in a table. You call it through `openText`. If the
+ * author typed into a passage that someone else has deleted, their words are kept and the outcome
+ * is `merged`.
  *
  * @example
+ * ```ts
  * const tables = { note: table({ schema: Note, key: 'id' }), body: textTable() };
+ *
  * const write = textMutation<typeof tables>()({
  *   table: 'body',
  *   allow: (tx, id) => tx.note.get(id)?.isSigned === false || reject('signed'),
  * });
+ * ```
  */
 export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, EditSchema> {
   return (text) => {
@@ -115,9 +120,9 @@ function rowsIn(rows: Writing, text: string): TextRows {
 }
 
 /**
- * The content of a text with its blocks and marks, in a query or a mutation. It reads all rows of
- * the text. Give it to `docOf` to render it, or keep it as a version for `SharedText.restore`.
- * Undefined if the text was never edited, or is deleted.
+ * Returns the content of a text with its blocks and marks, or undefined if the text was never
+ * edited or is deleted. Call it in a query or a mutation, and note that it reads all of the text's
+ * rows. Pass the result to `docOf` to render it, or keep it as a version for `SharedText.restore`.
  */
 export function contentOf(rows: Reading, id: string): TextContent | undefined {
   const prefix = prefixOf(id);
@@ -139,8 +144,9 @@ export function contentOf(rows: Reading, id: string): TextContent | undefined {
 }
 
 /**
- * The plain content of a text, in a query or a mutation. It reads all rows of the text. In a rich
- * text, each block is a line. Undefined if the text was never edited, or is deleted.
+ * Returns a text as a plain string, with one line for each block of rich text, or undefined if the
+ * text was never edited or is deleted. Call it in a query or a mutation, and note that it reads all
+ * of the text's rows.
  */
 export function textOf(rows: Reading, id: string): string | undefined {
   return contentOf(rows, id)?.map(({ piece }, at) => {
@@ -154,8 +160,9 @@ export function textOf(rows: Reading, id: string): string | undefined {
 const DELETED_ROWS_MAX = 5_000;
 
 /**
- * Deletes a text in a mutation. Returns false if rows are left, because one update can write only
- * so many. Then the text shows as empty and takes no edits. Call it again in further updates.
+ * Deletes a text. Call it in a mutation. Because one update can only write so many rows, it returns
+ * false if some are left. The text then appears empty and accepts no edits, and you should call
+ * this again in further updates.
  */
 export function deleteText(rows: Writing, id: string): boolean {
   const prefix = prefixOf(id);

@@ -195,6 +195,7 @@ export function mistakeInEdit(value: unknown): (string | number)[] {
 
 export const isEdit = (value: unknown): value is TextEdit => mistakeInEdit(value).length === 0;
 
+/** The schema of the arguments of a {@link textMutation}. */
 export type EditSchema = StandardSchemaV1<TextEdit, TextEdit>;
 
 export const editSchema = (): EditSchema => ({

@@ -53,11 +53,15 @@ interface Typed<C> {
 }
 
 /**
- * Joins the conflicts of edits to passages, oldest first. Conflicts of other mutations are left
- * out.
+ * Groups the conflicts of text edits into passages, oldest first. Conflicts of other mutations are
+ * left out.
  *
  * @example
- * for (const { kind, text, accept } of passagesOf(space.conflicts)) showNotice(kind, text, accept);
+ * ```ts
+ * for (const { kind, text, accept } of passagesOf(space.conflicts)) {
+ *   showNotice(kind, text, accept);
+ * }
+ * ```
  */
 export function passagesOf<C extends EditConflict>(conflicts: readonly C[]): Passage<C>[] {
   const all: Typed<C>[] = [];

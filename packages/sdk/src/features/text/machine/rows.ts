@@ -14,6 +14,7 @@ import type { Value } from '../../../protocol/index.js';
 /** The empty text is the id of the head. */
 export type CharId = string;
 
+/** The attributes of a block, an inline node or a mark. */
 export type Attrs = Readonly<Record<string, Value>>;
 
 /** The attributes of each mark, such as `{ strong: {}, link: { href } }`. */
@@ -39,7 +40,10 @@ export interface InlineNode {
   readonly inline: NodeSpec & { readonly content?: Value };
 }
 
-/** Counts as one character, and has a row of its own. */
+/**
+ * A block marker or an inline node, such as an image. It counts as one character, and is stored in
+ * a row of its own.
+ */
 export type Atom = BlockMarker | InlineNode;
 
 /** Visible content of a text. */

@@ -19,12 +19,14 @@ export type LabelOf = (
 const LABELS = ['label', 'name', 'alt', 'title', 'latex'];
 
 /**
- * Like `textOf`, but mentions, images, footnotes and other nodes of a rich text appear with their
- * words. By default these are the node's content, and its attributes `label`, `name`, `alt`,
- * `title` and `latex`. A mention that has none of them appears with its `id`.
+ * Like `textOf`, but also includes the words of mentions, images, footnotes and other nodes in rich
+ * text. By default, a node's words are its content and its attributes `label`, `name`, `alt`,
+ * `title` and `latex`. A mention that has none of them appears as its `id`.
  *
  * @example
+ * ```ts
  * tx.note.update(id, { plain: searchableTextOf(tx.body, id) ?? '' });
+ * ```
  */
 export function searchableTextOf(
   rows: TableReadTx<TextRow, 'id', NoIndexes>, id: string, labelOf?: LabelOf,

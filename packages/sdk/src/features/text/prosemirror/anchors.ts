@@ -8,12 +8,19 @@ import { BEFORE } from '../machine/passages.js';
 import { placesIn } from './plugin.js';
 
 /**
- * An anchor for a position of ProseMirror or Tiptap. It sticks to the character on its left, or
- * with `side` to the one on its right. Errors: `bad-argument`.
+ * Returns an anchor for a ProseMirror or Tiptap position. It sticks to the character on its left,
+ * unless `side` says otherwise.
+ *
+ * Errors: `bad-argument`.
  *
  * @example
+ * ```ts
  * const { from, to } = state.selection;
- * const comment = { from: anchorAtPos(state, from, 'right'), to: anchorAtPos(state, to) };
+ * const comment = {
+ *   from: anchorAtPos(state, from, 'right'),
+ *   to: anchorAtPos(state, to),
+ * };
+ * ```
  */
 export function anchorAtPos(state: EditorState, pos: number, side?: 'left' | 'right'): string {
   const places = placesIn(state);

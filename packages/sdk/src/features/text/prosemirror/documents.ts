@@ -11,11 +11,16 @@ import { tokensOf } from './tokens.js';
 import { writeChange, writeRepairs } from './write.js';
 
 /**
- * An open text, or what `contentOf` has read, as a document of this schema. Undefined gives the
- * empty document. Errors: `bad-argument`.
+ * Converts an open text, or the result of `contentOf`, to a document of this schema. If you pass
+ * undefined, you get an empty document.
+ *
+ * Errors: `bad-argument`.
  *
  * @example
- * const doc = docOf(space.query((tx) => contentOf(tx.body, id)), schema);
+ * ```ts
+ * const content = space.query((tx) => contentOf(tx.body, id));
+ * const doc = docOf(content, schema);
+ * ```
  */
 export function docOf(text: SharedText | TextContent | undefined, schema: Schema): Node {
   const content: unknown = 'editor' in Object(text) ? Object(text).content() : text ?? [];
@@ -46,6 +51,7 @@ export function contentOfDoc(doc: Node): TextContent {
   return runs;
 }
 
+/** The options of {@link setDoc}. */
 export interface SetDocOptions {
   /**
    * The content from which the document was made, as `text.content()` or `contentOf` gave it. What
@@ -55,13 +61,18 @@ export interface SetDocOptions {
 }
 
 /**
- * Gives the text this document, by writing only the difference. Blocks and words that stay keep
- * their anchors, and what others type in them meanwhile stays in its place. `text.flush()` gives
- * the receipt. Errors: `bad-argument`, `bad-value`, `value-too-large`, `live-closed`.
+ * Changes the text to match this document, writing only the difference. Blocks and words that
+ * remain keep their anchors, and whatever others type into them in the meantime stays in place.
+ * Call `text.flush()` to get the receipt.
+ *
+ * Errors: `bad-argument`, `bad-value`, `value-too-large`, `live-closed`.
  *
  * @example
+ * ```ts
  * const base = body.content();
- * setDoc(body, await improve(docOf(base, schema)), { base });
+ * const improved = await improve(docOf(base, schema));
+ * setDoc(body, improved, { base });
+ * ```
  */
 export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {}): void {
   mustBeDoc(doc, 'setDoc');

@@ -17,10 +17,11 @@ import { countOf, indexAt, posAt } from './tokens.js';
 import { misleadsHistory, noteTurn, spareOthersInUndo, undoneBy } from './undo.js';
 import { writeChange, writeExchange, writeRepairs } from './write.js';
 
+/** The options of {@link proseMirrorText}. */
 export interface RichTextOptions {
   /**
-   * `files(space)`. An `image` may then have the id of a file as its `src`, and pictures that the
-   * user pastes or drops become files of this space.
+   * Pass `files(space)` to store the pictures that the user pastes or drops as files of this space.
+   * An `image` can then have a file ID as its `src`.
    */
   readonly files?: ImageFiles | undefined;
   /**
@@ -31,11 +32,16 @@ export interface RichTextOptions {
 }
 
 /**
- * A plugin that shows the text in the editor, and writes what the user does there. The editor's own
- * `history()` undoes only this user's edits. The plugin replaces the document that the editor has.
+ * Returns a ProseMirror plugin that shows the text and saves the user's edits. It replaces the
+ * editor's current document. The editor's own `history()` undoes only this user's edits.
  *
  * @example
- * const state = EditorState.create({ schema, plugins: [history(), proseMirrorText(body)] });
+ * ```ts
+ * const state = EditorState.create({
+ *   schema,
+ *   plugins: [history(), proseMirrorText(body)],
+ * });
+ * ```
  */
 export function proseMirrorText(text: SharedText, options: RichTextOptions = {}): Plugin {
   const key = new PluginKey<DecorationSet>('oxbow-text');

@@ -25,23 +25,33 @@ const ofWorkspace = fields<{ workspace: string }>({ workspace: isJoinableId });
 const areHomes = (homes: unknown): boolean =>
   Array.isArray(homes) && homes.length <= HOMES_PER_UPDATE_MAX && homes.every(isHomeSpace);
 
+/** The options of {@link defineWorkspaces}. */
 export interface WorkspacesOptions<Role extends string> {
-  /** A founder gets the first role that has `manage`. */
+  /** The roles that members can have. A founder gets the first role that has `manage`. */
   readonly roles: Roles<Role>;
   /** How long an invitation can be accepted. Default: 7. */
   readonly invitationDays?: number;
 }
 
 /**
- * Returns the tables, mutations and `access` that give an app workspaces. Errors: `bad-app`.
+ * Returns the tables, mutations and `access` rule that add workspaces to an app.
+ *
+ * Errors: `bad-app`.
  *
  * @example
- * const workspaces = defineWorkspaces({ roles: { admin: 'manage', member: 'rw', viewer: 'r' } });
+ * ```ts
+ * const workspaces = defineWorkspaces({
+ *   roles: { admin: 'manage', member: 'rw', viewer: 'r' },
+ * });
+ *
  * defineApp({
- *   name: 'notes', version: 1, access: workspaces.access,
+ *   name: 'notes',
+ *   version: 1,
+ *   access: workspaces.access,
  *   tables: { ...workspaces.tables, note },
  *   mutations: { ...workspaces.mutations, write },
  * });
+ * ```
  */
 export function defineWorkspaces<Role extends string>(options: WorkspacesOptions<Role>) {
   const { roles } = options;

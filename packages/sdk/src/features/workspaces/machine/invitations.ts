@@ -10,27 +10,29 @@ import {
   homeSpace, invitationId, isJoinableId, membersSpaceOf, workspaceSpace,
 } from './spaces.js';
 
+/** An open invitation, as a row of the `invitation` table. */
 export interface InvitationRow<Role> {
   readonly id: string;
   readonly role: Role;
-  /** The manager who has made it. */
+  /** The manager who created it. */
   readonly by: string | null;
-  /** In ms since 1970, by the server's clock. */
+  /** When it expires, in milliseconds since 1970 on the server's clock. */
   readonly endsAt: number;
   /** The server's history in which it was made. Invitations of Oxbow 0.4 have none. */
   readonly history?: string;
 }
 
-/** Somebody who has accepted a valid invitation, and is no member yet. */
+/** Someone who has accepted a valid invitation but is not a member yet. */
 export interface Guest<Role> {
   /** The id of the workspace. */
   readonly workspace: string;
   readonly user: string;
-  /** The guest has chosen it. */
+  /** The display name that the guest chose. */
   readonly name: string;
   readonly role: Role;
 }
 
+/** The options of {@link defineInvitations}. */
 export interface InvitationsOptions<Role extends string, AppTx> {
   readonly roles: Roles<Role>;
   /** How long an invitation can be accepted. Default: 7. */
@@ -49,8 +51,8 @@ const INVITATIONS_MAX = 100;
 const DAY_MS = 86_400_000;
 
 /**
- * The app must call this table `invitation`. A rewind leaves it as it is, because used and revoked
- * links must not work again.
+ * Defines the table of invitations, which your app must name `invitation`. A rewind leaves it as it
+ * is, because used and revoked links must not work again.
  */
 export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id', rewind: false });
 

@@ -2,7 +2,10 @@
 import { reject, type Rejection } from '../../../model/index.js';
 import { OxbowError } from '../../../protocol/index.js';
 
-/** For each role: `r` reads, `rw` also writes, and `manage` also changes the members. */
+/**
+ * What each role may do: `r` can read, `rw` can also write, and `manage` can also change the
+ * members.
+ */
 export type Roles<Role extends string = string> = Readonly<Record<Role, 'r' | 'rw' | 'manage'>>;
 
 /** The `tx` of a space with members. */
@@ -26,13 +29,16 @@ function allowed(roles: Roles, tx: MembersTx, user: string | null): Roles[string
   return role !== undefined && Object.hasOwn(roles, role) ? roles[role] : undefined;
 }
 
-/** The answer for `access.right`. Undefined if the user is no member, or the role is unknown. */
+/**
+ * Returns a member's right, for use in `access.right`. Returns undefined if the user is not a
+ * member or their role is unknown.
+ */
 export function memberRight(roles: Roles, tx: MembersTx, user: string): 'r' | 'rw' | undefined {
   const right = allowed(roles, tx, user);
   return right === 'manage' ? 'rw' : right;
 }
 
-/** For `check` and `authorize`. Rejects with `managers-only` unless the user manages. */
+/** Rejects with `managers-only` unless the user is a manager. Use it in `check` or `authorize`. */
 export function mustManage(roles: Roles, tx: MembersTx, user: string | null): true | Rejection {
   return allowed(roles, tx, user) === 'manage' || reject('managers-only');
 }

@@ -11,8 +11,9 @@ import { isSpaceId } from '../../../protocol/index.js';
 import { sha256 } from '../../../protocol/data/sha256.js';
 
 /**
- * The space that only this user reads. If the id cannot be part of a space's name, because it is
- * long or has blanks or letters outside ASCII, the name contains its hash.
+ * Returns the name of the space that only this user can read. If the user's ID cannot be part of a
+ * space name, because it is long or contains spaces or non-ASCII characters, the name contains its
+ * hash instead.
  */
 export function homeSpace(user: string): string {
   const plain = `home/${user}`;
@@ -24,8 +25,9 @@ export const isHomeSpace = (space: unknown): boolean =>
   isSpaceId(space) && space.startsWith('home/');
 
 /**
- * The space with the members of a workspace, or with `part` a space for its content. The braces
- * keep all of them in one partition, which rights from rows need.
+ * Returns the name of the space that holds a workspace's members or, if you pass `part`, of a space
+ * for its content. The braces in these names keep them all in one partition, which is required for
+ * rights that come from rows.
  */
 export const workspaceSpace = (id: string, part?: string): string =>
   (part === undefined ? `{${id}}` : `{${id}}/${part}`);

@@ -2,7 +2,7 @@
 import { table } from '../../../model/index.js';
 import { invitationTable } from './invitations.js';
 
-/** Stands in the members' space, and in the home of each member. */
+/** A workspace, as a row in its members' space and in each member's home space. */
 export interface WorkspaceRow {
   readonly id: string;
   readonly name: string;
@@ -10,16 +10,17 @@ export interface WorkspaceRow {
   readonly isDeleted?: true;
 }
 
+/** One member of a workspace, as a row of the `member` table. */
 export interface MemberRow<Role> {
   readonly user: string;
-  /** Only for display: users choose it, and two may choose the same. */
+  /** A display name only. Users choose it themselves, so two of them may have the same one. */
   readonly name: string;
   readonly role: Role;
 }
 
 /**
- * Stands in the home of a former member. It lets the app tell the user what has happened, and it
- * lets `eraseUser` find the histories that still have the user's name.
+ * The row that a workspace leaves behind in a former member's home space. It lets your app tell the
+ * user what happened, and lets `eraseUser` find the histories that still contain their name.
  */
 export interface FormerWorkspaceRow {
   readonly id: string;

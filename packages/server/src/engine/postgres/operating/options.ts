@@ -8,31 +8,38 @@ import { NodeKeys } from '../../../drivers/node-links/node-keys.js';
 import type { NodeTrust } from '../../../drivers/node-links/node-links.js';
 import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from '../sql/url.js';
 
+/** The PostgreSQL database in which the server stores its data. See docs/postgres.md. */
 export interface EngineOptions extends DatabasePlace {
   /**
-   * Your promise that a failover of the database loses no commit. Clients then go on after a
-   * failover without loading their spaces again. Default: false.
+   * Set this if a failover of your database can never lose a commit. Clients then continue after a
+   * failover without downloading their spaces again. Default: false.
    */
   readonly synchronous?: boolean;
-  /** Spaces that stay together on one node: their names, or `prefix*`. */
+  /** Spaces that must stay together on one node, by name or as `prefix*`. */
   readonly together?: readonly string[];
-  /** The name of this node. Default: the name of the machine with a random ending. */
+  /** The name of this node. Default: the machine's name with a random suffix. */
   readonly node?: string;
   /**
    * The address at which other nodes reach this one: `host:port`, `host:0` for any free port, or
    * `:port`. Default: the address from which this machine reaches the database, and a free port.
    */
   readonly peer?: string;
-  /** The network interface on which this node listens for others. Default: see docs/postgres.md. */
+  /**
+   * The network interface on which this node listens for other nodes. For the default, see
+   * docs/postgres.md.
+   */
   readonly peerHost?: string;
-  /** The URL of this node for the status page. Default: the address on which it listens. */
+  /** The URL that the status page shows for this node. Default: the address that it listens on. */
   readonly clientUrl?: string;
   /**
-   * A secret with which the nodes prove who they are, as in a cluster. Default: each node publishes
-   * a public key in the database.
+   * A secret with which the nodes authenticate each other, as in a cluster. By default, each node
+   * publishes a public key in the database instead.
    */
   readonly secret?: string;
-  /** Certificates instead, as PEM files. They encrypt the links between the nodes. Needs `node`. */
+  /**
+   * PEM certificate files to use instead of `secret`, which also encrypt the connections between
+   * nodes. This requires `node`.
+   */
   readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
 }
 

@@ -7,19 +7,19 @@ import { Connection } from './connection.js';
 import { databaseError } from './failures.js';
 import { readDatabaseUrl } from './url.js';
 
-/** A client of `pg`, of which this type names what Kysely needs. */
+/** A connection from a {@link DatabasePool}: the part of a `pg` client that Kysely needs. */
 export interface DatabaseClient {
   query<Row>(text: string, values?: readonly unknown[]): Promise<{
     command: 'SELECT' | 'INSERT' | 'UPDATE' | 'DELETE' | 'MERGE'; rowCount: number; rows: Row[];
   }>;
   query<Cursor extends object>(cursor: Cursor): Cursor;
-  /** Gives the connection back to the pool. */
+  /** Returns the connection to the pool. */
   release(): void;
 }
 
-/** It fits the option `pool` of Kysely's `PostgresDialect`. */
+/** A connection pool that you can pass as `pool` to Kysely's `PostgresDialect`. */
 export interface DatabasePool {
-  /** Waits while all connections are in use. Errors: `database-…`. */
+  /** Takes a connection from the pool, waiting if all are in use. Errors: `database-…`. */
   connect(): Promise<DatabaseClient>;
   /** Closes the idle connections, and the others when they are released. */
   end(): Promise<void>;
@@ -29,11 +29,16 @@ const CONNECTIONS_MAX = 4;
 const WAITING_MAX = 1_000;
 
 /**
- * Makes a pool of up to four connections, which reach the database in the same way as `engine` of
- * `createServer` does. It connects when it is first used. Errors: `database-url`.
+ * Creates a pool of up to four PostgreSQL connections, which reach the database in the same way as
+ * the `engine` option of `createServer`. It connects on first use.
+ *
+ * Errors: `database-url`.
  *
  * @example
- * const dialect = new PostgresDialect({ pool: createDatabasePool(process.env.ENGINE) });
+ * ```ts
+ * const pool = createDatabasePool(process.env.ENGINE);
+ * const dialect = new PostgresDialect({ pool });
+ * ```
  */
 export function createDatabasePool(text: string): DatabasePool {
   const url = readDatabaseUrl(text);
