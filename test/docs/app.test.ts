@@ -1,60 +1,67 @@
 /**
- * Runs the examples of docs/app.md as they are printed there, and checks that the first one prints
- * what the page says.
+ * Runs the examples of docs/app.md, and of the guides that build on it, as they are printed there.
  */
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { transformSync } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-
-const root = fileURLToPath(new URL('../../', import.meta.url));
-const run = promisify(execFile);
-const guide = readFileSync(join(root, 'docs/app.md'), 'utf8');
+import { appGuideFiles, writeExamples } from './app-guides.js';
 
 let folder: string;
 
 beforeAll(() => {
-  const scratch = join(root, '.tmp');
-  mkdirSync(scratch, { recursive: true });
-  folder = mkdtempSync(join(scratch, 'app-'));
-  writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-  for (const [, code = ''] of guide.matchAll(/```ts\n([\s\S]*?)```/g)) {
-    const name = /^\/\/ (\w+)\.ts/.exec(code)?.[1] ?? '';
-    const { code: plain } = transformSync(code, { loader: 'ts', format: 'esm' });
-    writeFileSync(join(folder, `${name}.js`), plain);
-  }
+  folder = writeExamples(appGuideFiles);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const runs = (file: string): Promise<{ stdout: string; stderr: string }> =>
-  run(process.execPath, ['--conditions=oxbow-source', '--import', 'tsx', file], { cwd: folder });
+/** In development, a mutation that is not deterministic is reported on stderr. */
+const run = (file: string): Promise<{ stdout: string; stderr: string }> =>
+  promisify(execFile)(process.execPath, ['--conditions=oxbow-source', '--import', 'tsx', file], {
+    cwd: folder, env: { ...process.env, NODE_ENV: 'development' },
+  });
 
-test('the example app of docs/app.md prints what the page says', async () => {
-  const { stdout, stderr } = await runs('try.js');
-  const [, shown] = /```\n(\{ kind[\s\S]*?)```/.exec(guide) ?? [];
-  expect(stdout).toBe(shown);
-  // The client runs in development mode, which reports mutations that are not deterministic. The
-  // example must have none.
-  expect(stderr).not.toContain('mutation-not-deterministic');
+test('each example of the guides to writing an app prints what its page says', async () => {
+  const printing = appGuideFiles.filter(({ output }) => output !== '');
+  expect(printing.map(({ name }) => name)).toEqual([
+    'try.ts', 'filter.ts', 'pages.ts', 'count.ts', 'tags.ts', 'changes.ts', 'move.ts', 'rooms.ts', 'undo.ts',
+  ]);
+  // One process runs them all, because loading the SDK takes longer than an example.
+  writeFileSync(join(folder, 'all.mjs'), printing.map(({ name }) => `await import('./${name}');`).join('\n'));
+  expect(await run('all.mjs')).toEqual({ stdout: printing.map(({ output }) => output).join(''), stderr: '' });
 });
 
 test('the example in docs/app.md that splits an app over several files works', async () => {
-  writeFileSync(join(folder, 'fill-shelves.js'), `
+  writeFileSync(join(folder, 'split.mjs'), `
     import { memory, openReplica } from '@oxbow/sdk';
-    import { shelves } from './shelves.js';
-    import { fullest } from './tables.js';
-    const replica = await openReplica({ app: shelves, storage: memory(), dev: true });
-    const room = await replica.open('room');
-    for (const id of ['a', 'b']) room.mutate.build({ id, books: 1 });
-    room.mutate.fill({ shelf: 'a', books: 2 });
-    console.log(JSON.stringify(room.query(fullest)), room.mutate.fill({ shelf: 'c', books: 2 }).outcome.code);
+    import app from './jobs.ts';
+    import { freeJobs } from './tables.ts';
+    const replica = await openReplica({ app, user: 'ann', storage: memory() });
+    const team = await replica.open('team');
+    for (const id of ['a', 'b']) team.mutate.add({ id, title: id, owner: null });
+    team.mutate.take({ id: 'a' });
+    console.log(JSON.stringify(team.query(freeJobs)), team.mutate.take({ id: 'a' }).outcome.code);
   `);
-  expect(await runs('fill-shelves.js')).toEqual({ stdout: '{"id":"a","books":3} check-failed\n', stderr: '' });
+  expect(await run('split.mjs')).toEqual({ stdout: '[{"id":"b","title":"b","owner":null}] check-failed\n', stderr: '' });
 });
 
-test('the example of tags and search in docs/app.md finds what its comments say', async () => {
-  expect((await runs('recipes.js')).stdout).toBe("[ 1, 2, 2, 'a' ]\n");
+test('the recipes write an audit line, and keep a secret from the server', async () => {
+  writeFileSync(join(folder, 'audit.mjs'), `
+    import { memory, openReplica, server } from '@oxbow/sdk/node';
+    import { createServer, silentLogger } from '@oxbow/server';
+    import { clinic } from './clinic.ts';
+    import { seal, unseal } from './sealing.ts';
+    const node = createServer({ app: clinic, data: 'data', port: 0, auth: { devAuth: true }, logger: silentLogger });
+    const { url } = await node.listen();
+    const replica = await openReplica({ app: clinic, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
+    const team = await replica.open('team');
+    const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
+    for (const id of ['a', 'b']) await team.mutate.plan({ id, hour: 9, sealed: await seal(key, id, 'Heuschnupfen ü') }).until('committed');
+    const [lines, { sealed }] = team.query((tx) => [tx.audit.all(), tx.visit.get('a')]);
+    console.log(JSON.stringify([lines.map(({ visit, by }) => visit + by), atob(sealed).includes('Heu'),
+      await unseal(key, 'a', sealed), await unseal(key, 'b', sealed).catch(({ name }) => name)]));
+    await replica.close();
+    await node.close();
+  `);
+  expect(JSON.parse((await run('audit.mjs')).stdout)).toEqual([['aann'], false, 'Heuschnupfen ü', 'OperationError']);
 });

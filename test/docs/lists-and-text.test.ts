@@ -1,5 +1,5 @@
 /**
- * Runs the files of the pages about lists, search, text and recipes as they are printed there. A
+ * Runs the files of the pages about search, text and documents as they are printed there. A
  * comment behind `console.log` is what that prints.
  */
 import { execFile } from 'node:child_process';
@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = new Map(['lists', 'search', 'text', 'data-recipes', 'document-recipes'].flatMap((page) =>
+const files = new Map(['search', 'text', 'document-recipes'].flatMap((page) =>
   [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```tsx?\n(\/\/ (\w+\.tsx?)\n[\s\S]*?)```/g)]
     .map(([, code = '', name = '']) => [name, code] as const)));
 let folder: string;
@@ -28,31 +28,10 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder });
 const run = (file: string) => node('--conditions=oxbow-source', '--import', 'tsx', file);
 
-test.each(isAtLength ? ['lists.ts', 'move.ts', 'changes.ts', 'write.ts', 'ranking.ts'] : ['lists.ts', 'ranking.ts'])('%s prints what its comments say', async (name) => {
+test.each(isAtLength ? ['write.ts', 'ranking.ts'] : ['ranking.ts'])('%s prints what its comments say', async (name) => {
   const said = [...files.get(name)?.matchAll(/console\.log\(.*; +\/\/ (.*)/g) ?? []].map(([, line]) => `${line}\n`);
   expect(said.length).toBeGreaterThan(1);
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });
-});
-
-test('the recipes write an audit line, and keep a secret from the server', async () => {
-  writeFileSync(join(folder, 'recipes.mjs'), `
-    import { memory, openReplica, server } from '@oxbow/sdk/node';
-    import { createServer, silentLogger } from '@oxbow/server';
-    import { clinic } from './clinic.ts';
-    import { seal, unseal } from './sealing.ts';
-    const node = createServer({ app: clinic, data: 'data', port: 0, auth: { devAuth: true }, logger: silentLogger });
-    const { url } = await node.listen();
-    const replica = await openReplica({ app: clinic, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
-    const team = await replica.open('team');
-    const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
-    for (const id of ['a', 'b']) await team.mutate.plan({ id, hour: 9, sealed: await seal(key, id, 'Heuschnupfen ü') }).until('committed');
-    const [lines, { sealed }] = team.query((tx) => [tx.audit.all(), tx.visit.get('a')]);
-    console.log(JSON.stringify([lines.map(({ visit, by }) => visit + by), atob(sealed).includes('Heu'),
-      await unseal(key, 'a', sealed), await unseal(key, 'b', sealed).catch(({ name }) => name)]));
-    await replica.close();
-    await node.close();
-  `);
-  expect(JSON.parse((await run('recipes.mjs')).stdout)).toEqual([['aann'], false, 'Heuschnupfen ü', 'OperationError']);
 });
 
 test('the recipes for documents import Markdown, keep a comment through a restored version, and export', async () => {

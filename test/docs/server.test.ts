@@ -2,11 +2,9 @@
  * Runs the examples of docs/server.md as they are printed there: one makes a token, and one starts
  * a server inside a program.
  */
-import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
 import type { Receipt, Space } from '@oxbow/sdk';
@@ -16,7 +14,6 @@ import { startServer } from '../../packages/server/src/cli/testing/server-proces
 import { app as testApp } from '../../packages/server/src/drivers/testing/test-app.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const run = promisify(execFile);
 let folder: string;
 
 beforeAll(() => {
@@ -27,10 +24,10 @@ beforeAll(() => {
   // The secret ends with a newline, as in the output of `openssl rand -base64 48`.
   writeFileSync(join(folder, 'jwt-secret'), `${Buffer.alloc(48, 7).toString('base64')}\n`);
   writeFileSync(join(folder, 'sessions.js'), "export const sessions = new Map([['s1', 'ann']]);");
-  for (const page of ['app', 'rights', 'several-spaces', 'server', 'tokens']) {
+  for (const page of ['app', 'rights', 'several-spaces', 'server', 'sign-in']) {
     const guide = readFileSync(join(root, `docs/${page}.md`), 'utf8');
     for (const [, code = ''] of guide.matchAll(/```ts\n([\s\S]*?)```/g)) {
-      const name = /^\/\/ (\w+)\.ts/.exec(code)?.[1] ?? '';
+      const name = /^\/\/ ([\w-]+)\.ts/.exec(code)?.[1] ?? '';
       const { code: plain } = transformSync(code, { loader: 'ts', format: 'esm' });
       const quiet = plain.replace('port: 8787', 'port: 0')
         .replace('"./data"', JSON.stringify(join(folder, 'embedded')));
@@ -43,10 +40,12 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const imported = (name: string): Promise<unknown> =>
   import(/* @vite-ignore */ pathToFileURL(join(folder, `${name}.js`)).href);
 
-test('a token made as docs/tokens.md says gives the rights that it names', async () => {
-  const { stdout } = await run(process.execPath, ['token.js'], { cwd: folder });
+test('a token made as docs/sign-in.md says gives the rights that it names', async () => {
+  // reason: the example on the page exports this function.
+  const { tokenRoute } = (await imported('token-route')) as { tokenRoute(user: string, secret: string): Promise<Response> };
+  const answer = await tokenRoute('ann', readFileSync(join(folder, 'jwt-secret'), 'utf8').trim());
   const server = await startServer(join(folder, 'data'), ['--jwt-secret-file', join(folder, 'jwt-secret')]);
-  const replica = await opened(testApp, server.url, stdout.trim());
+  const replica = await opened(testApp, server.url, await answer.text());
   const become: string[] = [];
   for (const name of ['team-42', 'news/today']) {
     const space = await replica.open(name);
@@ -61,11 +60,11 @@ test('a token made as docs/tokens.md says gives the rights that it names', async
 test('a server inside a program asks its authorize function for the rights of each client', async () => {
   // reason: the example on the page exports a server under this name.
   const { server } = (await imported('embedded')) as { server: OxbowServer };
-  const { library } = (await imported('library')) as { library: typeof testApp };
+  const { default: app } = (await imported('app')) as { default: typeof testApp };
   const { url } = await server.listen();
   const become: string[] = [];
   for (const [token, name] of [['s1', 'home/ann'], ['s1', 'home/bob'], ['s2', 'home/ann']] as const) {
-    const replica = await opened(library, url, token);
+    const replica = await opened(app, url, token);
     const space = await replica.open(name);
     // reason: the app on the page has a mutation `add`. The types here are those of another app.
     const { add } = space.mutate as unknown as { add(args: unknown): Receipt };
@@ -76,17 +75,17 @@ test('a server inside a program asks its authorize function for the rights of ea
   expect(become).toEqual(['applied', 'forbidden', 'token-invalid']);
 });
 
-test('the secret rules of docs/app.md let only a librarian add books', async () => {
+test('the secret rules of docs/rights.md let only a manager add jobs', async () => {
   // reason: the examples on the page export these apps. The types here are those of another app.
   const { default: served } = (await imported('secret')) as { default: typeof testApp };
-  const { library: app } = (await imported('library')) as { library: typeof testApp };
+  const { default: app } = (await imported('app')) as { default: typeof testApp };
   const node = createServer({
     app: served, data: join(folder, 'secret'), port: 0, logger: silentLogger,
     auth: { authorize: (role = '') => ({ user: role, spaces: ['branch'], claims: { role } }) },
   });
   const { url } = await node.listen();
   const become: string[] = [];
-  for (const role of ['librarian', 'reader']) {
+  for (const role of ['manager', 'member']) {
     const replica = await opened(app, url, role);
     const space = await replica.open('branch');
     // reason: the app on the page has a mutation `add`.
@@ -96,7 +95,7 @@ test('the secret rules of docs/app.md let only a librarian add books', async () 
     await replica.close();
   }
   await node.close();
-  expect(become).toEqual(['applied', 'staff-only']);
+  expect(become).toEqual(['applied', 'managers-only']);
 });
 
 const opened = (app: typeof testApp, url: string, token: string) =>

@@ -40,8 +40,8 @@ test('in docs/upgrades.md, version 2 reads what version 1 wrote, also on the ser
     const app = async (version: number) => {
       const { href } = pathToFileURL(join(folder, `version${version}.js`));
       // reason: this module is the app of the page, which is exported like this.
-      const module = (await import(/* @vite-ignore */ href)) as { tasks: App<never, never> };
-      return module.tasks;
+      const module = (await import(/* @vite-ignore */ href)) as { default: App<never, never> };
+      return module.default;
     };
     await goesToTheServer(folder, await app(1), await app(2));
   } finally {
@@ -70,8 +70,8 @@ async function goesToTheServer(
     >;
     void add({ id: 'a', title: 'Water the plants' });
     expect(await finish({ id: 'a', done: true }).until('committed')).toEqual({ kind: 'applied' });
-    // reason: the app of the page has a table of tasks, but the types of this test do not know it.
-    const rows = home.query((tx) => (tx as unknown as { task: { all(): unknown[] } }).task.all());
+    // reason: the app of the page has a table of jobs, but the types of this test do not know it.
+    const rows = home.query((tx) => (tx as unknown as { job: { all(): unknown[] } }).job.all());
     expect(rows).toEqual([{ id: 'a', title: 'Water the plants', state: 'done' }]);
     expect(reports).toEqual(['app-outdated']);
     expect(home.conflicts).toEqual([]);

@@ -1,4 +1,4 @@
-/** Builds the files of docs/recipes.md with Vite and with Next.js, and uses them in Chromium. */
+/** Builds the files of docs/sign-in.md and docs/recipes.md, and uses them in Chromium. */
 import { execFile, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -33,10 +33,10 @@ async function project(name: string, recipes: string[], more: Record<string, str
   }
   const cwd = join(tools, name);
   rmSync(cwd, { recursive: true, force: true });
-  const all = filesOf('docs/recipes.md');
+  const all = { ...filesOf('docs/sign-in.md'), ...filesOf('docs/recipes.md') };
   const files = {
-    ...Object.fromEntries(['token-route.ts', 'open.ts', ...recipes].map((file) => [file, all[file]])),
-    'app.ts': filesOf('docs/quick-start.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
+    ...Object.fromEntries(['token-route.ts', 'session.ts', ...recipes].map((file) => [file, all[file]])),
+    'app.ts': filesOf('docs/app.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
   };
   for (const [file, code] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, file)), { recursive: true });
@@ -65,9 +65,9 @@ async function project(name: string, recipes: string[], more: Record<string, str
   return { cwd, tools, server, port, url, signedIn };
 }
 
-test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker sees its booking, and others get it later', async () => {
+test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker sees its job, and others get it later', async () => {
   const { cwd, server, port, url, signedIn } = await project('vite', ['main.ts', 'vite.config.ts', 'worker.ts', 'summary.ts'], {
-    'index.html': `<!doctype html><html><head></head><body><output></output><button>Book</button>
+    'index.html': `<!doctype html><html><head></head><body><output></output><button>Add</button>
       <script type="module" src="/main.ts"></script><script type="module" src="/summary.ts"></script></body></html>`,
   });
   await run(process.execPath, [join(root, 'node_modules/vite/bin/vite.js'), 'build'], { cwd, env: { ...process.env, NODE_ENV: 'production' } });
@@ -90,18 +90,18 @@ test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker
   await ann.page.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
   await ann.context.setOffline(true);
   await ann.page.reload();
-  await expect.poll(() => ann.page.title()).toBe('0 h booked');
+  await expect.poll(() => ann.page.title()).toBe('Jobs: 0');
   await expect.poll(() => ann.page.evaluate(() => document.querySelector('button')?.onclick !== null)).toBe(true);
   await ann.page.getByRole('button').click();
-  await expect.poll(() => ann.page.title()).toBe('1 h booked');
+  await expect.poll(() => ann.page.title()).toBe('Jobs: 1');
   await ann.page.reload();
-  await expect.poll(ann.titles).toBe('Planning');
+  await expect.poll(ann.titles).toBe('Buy milk');
   await ann.context.setOffline(false);
-  await expect.poll(ben.titles).toBe('Planning');
+  await expect.poll(ben.titles).toBe('Buy milk');
 }, 600_000);
 
-test.runIf(chromium !== undefined)('two people see one booking in a page of Next.js', async () => {
-  const { cwd, tools, server, port, url, signedIn } = await project('next', ['app/page.tsx', 'rooms.tsx', 'next.config.js'], {
+test.runIf(chromium !== undefined)('two people see one job in a page of Next.js', async () => {
+  const { cwd, tools, server, port, url, signedIn } = await project('next', ['app/page.tsx', 'jobs.tsx', 'next.config.js'], {
     'app/layout.tsx': 'export default ({ children }: { children: React.ReactNode }) => <html><body>{children}</body></html>;',
     'app/token/route.ts': `import { cookies } from 'next/headers';
       import { tokenRoute } from '../../token-route';
@@ -115,6 +115,6 @@ test.runIf(chromium !== undefined)('two people see one booking in a page of Next
   await expect.poll(() => fetch(url).then((answer) => answer.text())).toContain('Opening…');
 
   const [ann, ben] = [await signedIn('ann'), await signedIn('ben')];
-  await ann.page.getByRole('button', { name: 'Book' }).click();
-  await expect.poll(ben.titles).toBe('Review');
+  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await expect.poll(ben.titles).toBe('Buy milk');
 }, 600_000);
