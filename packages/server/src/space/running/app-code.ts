@@ -123,8 +123,8 @@ export class AppCode {
   }
 
   /**
-   * The checks of development can make a run ten times as slow, and must not get it stopped. So
-   * most of the time is kept for a run without them.
+   * The checks of development can make a run fifteen times as slow, and must not get it stopped.
+   * So most of the time is kept for a run without them.
    */
   #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>, guard: Guard): Ran<T> {
     const { asApp = plainly } = this.#parts;
