@@ -92,7 +92,7 @@ function groupsOf(status: ClusterStatus): readonly Finding[] {
 function fullSpaceOf({ spaceFullest = 0 }: Checkup): Finding[] {
   if (spaceFullest < FILLING) return [];
   const message = `An open space is ${Math.floor(spaceFullest * 100)} % full: the log names it (\`space-nearly-full\`). ` +
-    'Have its users delete what they do not need, or give Node more memory. See docs/server.md, "How much data".';
+    'Have its users delete what they do not need, or give Node more memory. See docs/capacity.md, "How much data".';
   return [{ level: 'warning', code: 'space-nearly-full', message }];
 }
 
