@@ -23,7 +23,9 @@ const last = [
   'test/**/*.{netns,containers}.long.test.ts',
   'test/cluster/{busy,released,throttled}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
 ];
-const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating*.test.ts'];
+const inBrowsers = [
+  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating*.test.ts', 'test/docs/frameworks.long.test.ts',
+];
 const simulated = ['test/sim/**/*.test.ts'];
 /**
  * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:

@@ -1,0 +1,100 @@
+/**
+ * Turns a recipe of docs/frameworks.md into a project on disk, and bundles it with the framework's own
+ * compiler. A project has the starter's app, the module that all recipes share, and the files of one section.
+ */
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { build, type BuildOptions, type Loader, type Plugin } from 'esbuild';
+import { compile } from 'svelte/compiler';
+import { onTestFinished } from 'vitest';
+import { compileScript, parse } from 'vue/compiler-sfc';
+
+export type Recipe = 'React' | 'Vue' | 'Svelte' | 'Solid' | 'Angular' | 'TanStack DB';
+
+const root = process.cwd();
+const sections = readFileSync(join(root, 'docs/frameworks.md'), 'utf8').split(/^## /m);
+/** An example whose first line is a comment with the name of its file. */
+const FILE = /^```\w+\n((?:\/\/|<!--) (\w+\.\w+)\b[\s\S]*?)^```/gm;
+const STARTER = join(root, 'packages/create-oxbow/template/src');
+
+/** The folder is removed when the test ends. It is inside the repository, so that its files find our packages. */
+export function temporaryFolder(): string {
+  mkdirSync(join(root, '.tmp'), { recursive: true });
+  const folder = mkdtempSync(join(root, '.tmp/frameworks-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** Returns the project's folder. */
+export function projectOf(recipe: Recipe): string {
+  const folder = temporaryFolder();
+  for (const name of ['app.ts', 'base.ts']) copyFileSync(join(STARTER, name), join(folder, name));
+  for (const heading of ['Open a replica', recipe]) {
+    const section = sections.find((text) => text.startsWith(`${heading}\n`));
+    if (section === undefined) throw new Error(`docs/frameworks.md has no section "${heading}".`);
+    for (const [, code = '', name = ''] of section.matchAll(FILE)) writeFileSync(join(folder, name), code);
+  }
+  return folder;
+}
+
+function compiling(filter: RegExp, loader: Loader, compiled: (source: string, path: string) => string): Plugin {
+  return {
+    name: filter.source,
+    setup: (bundler) => bundler.onLoad({ filter }, ({ path }) =>
+      ({ contents: compiled(readFileSync(path, 'utf8'), path), loader })),
+  };
+}
+
+function compiledVue(source: string, filename: string): string {
+  const { descriptor, errors } = parse(source, { filename });
+  if (errors.length > 0) throw new AggregateError(errors, `${filename} is not a valid component.`);
+  return compileScript(descriptor, { id: filename, inlineTemplate: true }).content;
+}
+
+function compiledSvelte(source: string, filename: string): string {
+  const { js, warnings } = compile(source, { filename });
+  if (warnings.length > 0) throw new Error(warnings.map(({ message }) => message).join('\n'));
+  return js.code;
+}
+
+function compiledSolid(source: string, filename: string): string {
+  // reason: Babel ships no types, and this is the only function that we call.
+  const babel = createRequire(join(root, 'package.json'))('@babel/core') as {
+    transformSync(source: string, options: object): { code: string };
+  };
+  // Babel compiles only the JSX, and leaves the types for esbuild to remove.
+  return babel.transformSync(source, { filename, presets: ['solid'], parserOpts: { plugins: ['typescript'] } }).code;
+}
+
+const COMPILERS: Partial<Record<Recipe, BuildOptions>> = {
+  React: { jsx: 'automatic' },
+  Vue: { plugins: [compiling(/\.vue$/, 'ts', compiledVue)] },
+  Svelte: { plugins: [compiling(/\.svelte$/, 'js', compiledSvelte)] },
+  Solid: { plugins: [compiling(/\.tsx$/, 'ts', compiledSolid)] },
+  Angular: { tsconfigRaw: { compilerOptions: { experimentalDecorators: true } } },
+};
+
+/** Bundles `entry`, which is the text of a module in the project's folder, for a browser. */
+export async function bundled(recipe: Recipe, folder: string, entry: string, options: BuildOptions = {}): Promise<string> {
+  const { outputFiles = [] } = await build({
+    stdin: { contents: entry, resolveDir: folder },
+    bundle: true, write: false, format: 'esm', platform: 'browser', target: 'es2022', logLevel: 'error',
+    conditions: ['oxbow-source', 'browser', 'development'],
+    define: {
+      'process.env.NODE_ENV': '"development"',
+      __VUE_OPTIONS_API__: 'true', __VUE_PROD_DEVTOOLS__: 'false', __VUE_PROD_HYDRATION_MISMATCH_DETAILS__: 'false',
+    },
+    ...COMPILERS[recipe], ...options,
+  });
+  return outputFiles.map(({ text }) => text).join('');
+}
+
+/** Bundles `entry`, and loads it into this process. The caller says what it exports. */
+export async function loaded<T>(recipe: Recipe, entry: string, options?: BuildOptions): Promise<T> {
+  const folder = projectOf(recipe);
+  const file = join(folder, 'bundle.mjs');
+  writeFileSync(file, await bundled(recipe, folder, entry, options));
+  // reason: the caller has written the exports in `entry`.
+  return await import(/* @vite-ignore */ file) as T;
+}
