@@ -34,6 +34,28 @@ test.each(isAtLength ? ['write.ts', 'ranking.ts'] : ['ranking.ts'])('%s prints w
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });
 });
 
+test('the first example of the page on text shares a textarea with another user', async () => {
+  const page = readFileSync(join(root, 'docs/text.md'), 'utf8');
+  const [app = '', editor = ''] = [...page.matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
+  writeFileSync(join(folder, 'description.js'), app);
+  writeFileSync(join(folder, 'first.mjs'), `
+    import '../../test/text/dom.ts';
+    import { testServer } from '@oxbow/server/testing';
+    import app from './description.js';
+    const server = await testServer({ app, rights: () => ['team'] });
+    const team = await (await server.device('ann')).open('team');
+    const area = document.body.appendChild(document.createElement('textarea'));
+    ${editor}
+    const bobs = openText(await (await server.device('bob')).open('team'), 'describe', 'job-1');
+    bobs.splice(0, 0, 'Bring a ladder');
+    bobs.flush();
+    await server.settle();
+    console.log(area.value);
+    await server.close();
+  `);
+  expect(await run('first.mjs')).toEqual({ stdout: 'Bring a ladder\n', stderr: '' });
+});
+
 test('the recipes for documents import Markdown, keep a comment through a restored version, and export', async () => {
   writeFileSync(join(folder, 'documents.mjs'), `
     import '../../test/text/dom.ts';
