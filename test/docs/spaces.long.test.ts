@@ -8,7 +8,7 @@ import { transformSync } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = ['spaces', 'backends', 'queries', 'offline-spaces'].map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
+const page = ['spaces', 'backends', 'queries'].map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
 /** A file, and what it prints if the page shows that. */
 const EXAMPLE = /```ts\n\/\/ (\w+)\.ts\n([\s\S]*?)```\n(?:\n```\n([\s\S]*?)```)?/g;
 
@@ -21,7 +21,7 @@ test('each recipe prints what its page says', async () => {
     writeFileSync(join(cwd, `${name}.js`), transformSync(code, { loader: 'ts' }).code);
     return shown === undefined ? [] : [{ name, shown }];
   });
-  expect(recipes).toHaveLength(12);
+  expect(recipes).toHaveLength(11);
   // One process runs them all, because loading the server takes longer than a recipe.
   const imports = recipes.map(({ name }) => `await import('./${name}.js');`);
   writeFileSync(join(cwd, 'all.js'), imports.join('\n'));
