@@ -1,6 +1,7 @@
 /**
- * Turns a recipe of docs/frameworks.md into a project on disk, and bundles it with the framework's own
- * compiler. A project has the starter's app, the module that all recipes share, and the files of one section.
+ * Turns a recipe of docs/frameworks.md into a project on disk, and bundles it with the framework's
+ * own compiler. A project has the starter's app, the module that all recipes share, and the files
+ * of one section.
  */
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -18,7 +19,7 @@ const sections = readFileSync(join(root, 'docs/frameworks.md'), 'utf8').split(/^
 const FILE = /^```\w+\n((?:\/\/|<!--) (\w+\.\w+)\b[\s\S]*?)^```/gm;
 const STARTER = join(root, 'packages/create-oxbow/template/src');
 
-/** The folder is removed when the test ends. It is inside the repository, so that its files find our packages. */
+/** The folder is inside the repository, so that its files find our packages. */
 export function temporaryFolder(): string {
   mkdirSync(join(root, '.tmp'), { recursive: true });
   const folder = mkdtempSync(join(root, '.tmp/frameworks-'));
