@@ -40,8 +40,8 @@ export async function initText(names: readonly string[], flags: InitFlags): Prom
   const read = Object.fromEntries(tables.map(({ id, options }) => [id, options]));
   const files = {
     tables: `// mirrored-tables.ts
+import { table } from '@oxbow/sdk';
 import { mirrored } from '@oxbow/sdk/mirror';
-import { table } from '@oxbow/sdk/model';
 import { z } from 'zod';
 
 export const outside = mirrored({
