@@ -19,6 +19,7 @@ function written(name: string, code = files.get(name) ?? ''): string {
 }
 
 written('jobs.ts');
+await import(/* @vite-ignore */ written('unit.test.ts'));
 await import(/* @vite-ignore */ written('devices.test.ts'));
 await import(/* @vite-ignore */ written('fuzz.test.ts'));
 
