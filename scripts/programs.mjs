@@ -27,6 +27,7 @@ const NEEDS = {
   postgres: ['postgres'],
   patroni: ['postgres', 'patroni', 'etcd'],
   promtool: ['promtool'],
+  actionlint: ['actionlint'],
   prometheus: ['prometheus', 'promtool', 'postgres', 'weed'],
   s3: ['weed', 'postgres'],
   deploy: ['docker-compose', 'helm', 'shellcheck', 'systemd-analyze', USER_NAMESPACES],

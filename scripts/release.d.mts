@@ -1,0 +1,1 @@
+export function withVersion(folder: string, version: string): Map<string, string>;

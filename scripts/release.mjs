@@ -1,0 +1,88 @@
+// npm run release -- VERSION: sets the version and commits it, writes the fixtures with which later
+// builds prove that they can open this version's data, and packs the packages. It publishes nothing.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const PUBLISHED = ['packages/sdk', 'packages/server', 'packages/create-oxbow'];
+const PACKED = '.tmp/release';
+
+/** @type {(...args: string[]) => string} */
+const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
+
+/** @type {(...args: string[]) => void} */
+const npm = (...args) => {
+  execFileSync(process.execPath, [process.env.npm_execpath ?? '', ...args], { cwd: root, stdio: 'inherit' });
+};
+
+/**
+ * Returns the new text of each file that names the version.
+ * @param {string} folder the root of a clone
+ * @param {string} version
+ * @returns {Map<string, string>}
+ */
+export function withVersion(folder, version) {
+  /** @type {(file: string) => string} */
+  const read = (file) => readFileSync(join(folder, file), 'utf8');
+  const { version: former, workspaces } = JSON.parse(read('package.json'));
+  const texts = new Map();
+
+  /** @param {{ version: string, dependencies?: object, devDependencies?: object }} manifest */
+  const raise = (manifest) => {
+    manifest.version = version;
+    for (const needs of [manifest.dependencies ?? {}, manifest.devDependencies ?? {}]) {
+      for (const [name, range] of Object.entries(needs)) {
+        if (name.startsWith('@oxbow/') && range === `^${former}`) needs[name] = `^${version}`;
+      }
+    }
+    return manifest;
+  };
+  /** @type {(value: object) => string} */
+  const json = (value) => `${JSON.stringify(value, undefined, 2)}\n`;
+
+  const lock = raise(JSON.parse(read('package-lock.json')));
+  for (const place of ['', ...workspaces]) {
+    const file = join(place, 'package.json');
+    texts.set(file, json(raise(JSON.parse(read(file)))));
+    raise(lock.packages[place]);
+  }
+  texts.set('package-lock.json', json(lock));
+  for (const file of ['deploy/helm/oxbow/Chart.yaml', 'docs/installing.md']) {
+    texts.set(file, read(file).replaceAll(former, version));
+  }
+  return texts;
+}
+
+/** @param {string} version */
+function release(version) {
+  if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version) || process.env.npm_execpath === undefined) {
+    throw new Error('Usage: npm run release -- VERSION, with a version such as 1.2.0');
+  }
+  if (git('status', '--porcelain') !== '') {
+    throw new Error('The clone has uncommitted changes, but the fixtures are named after a commit. Commit them first.');
+  }
+  for (const [file, text] of withVersion(root, version)) writeFileSync(join(root, file), text);
+  // If a later step has failed, a second run finds the version set already.
+  if (git('status', '--porcelain') !== '') git('commit', '--all', '--message', `Set the version to ${version}`);
+
+  npm('run', 'build');
+  npm('run', 'fixtures');
+  rmSync(join(root, PACKED), { recursive: true, force: true });
+  mkdirSync(join(root, PACKED), { recursive: true });
+  npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));
+
+  const commit = git('rev-parse', '--short=8', 'HEAD');
+  console.log(`The packages are in ${PACKED}, and the fixtures in test/released/${commit}.`);
+  console.log('Nothing was published. CONTRIBUTING.md lists the remaining steps under "Make a release".');
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  try {
+    release(process.argv[2] ?? '');
+  } catch (error) {
+    console.error(error instanceof Error ? error.message : error);
+    process.exitCode = 1;
+  }
+}
