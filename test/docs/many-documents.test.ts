@@ -22,7 +22,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder, timeout: 100_000 });
 
-/** Ann writes the wiki, Bob takes it on a trip, and Ann deletes a page in which he types meanwhile. */
+/** Ann writes the wiki, Bob takes it on a trip, and Ann deletes a page that he is editing. */
 const STORY = `
   import { setTimeout as sleep } from 'node:timers/promises';
   import { contentOf, passagesOf } from '@oxbow/sdk/text';
