@@ -9,7 +9,7 @@ import {
 } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { SpaceReplica } from '../replica/space/space.js';
-import { reissuedUpTo } from '../replica/identity/reissue.js';
+import { reissuedUpTo } from '../replica/identity/reissued-up-to.js';
 import type { Waiting } from '../host/closing.js';
 import { withSpace, type LendingParts } from './lending.js';
 

@@ -6,3 +6,5 @@ export * from './index.js';
 export { isNewer } from './define/is-newer.js';
 export { droppedStep, stepsRunAfter } from './define/steps-run.js';
 export { FILE_TABLE, fileKey, fileOfRow } from './rows/file-row.js';
+export { refusalByPredecessors } from './run/predecessors.js';
+export { queryAcross } from './run/query-across.js';

@@ -37,7 +37,7 @@ export { modelLimits };
 export { each, words } from './define/list-parts.js';
 export type { Each, Words } from './define/list-parts.js';
 export { mutation, unchecked } from './define/mutation.js';
-export { neededBy, Refusals, refusalByNeeds, refusalByPredecessors } from './run/needs.js';
+export { neededBy, Refusals, refusalByNeeds } from './run/needs.js';
 export type { Standing } from './run/needs.js';
 export {
   OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
@@ -45,8 +45,9 @@ export {
 export type { SettledOutcome } from './rows/outcome-row.js';
 export { liftArgs, parseArgs, TRANSACT } from './run/parse-args.js';
 export type { ParsedArgs } from './run/parse-args.js';
-export { observe, queryAcross, runQuery } from './run/query.js';
-export type { Observed, QueryRun, SpacesTx } from './run/query.js';
+export { observe, runQuery } from './run/query.js';
+export type { SpacesTx } from './run/query-across.js';
+export type { Observed, QueryRun } from './run/query.js';
 export * from './rows/reader.js';
 export { reject, Rejection } from './define/rejection.js';
 export { sameResult, sameValue } from './values/same.js';

@@ -5,9 +5,8 @@
  * time, and the newest commits are taken back until the spaces fit together (cut.ts).
  */
 import type { Clock } from '../../drivers/clock.js';
-import {
-  queryAcross, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
-} from '../../model/index.js';
+import type { AppDefinition, Reader, ReadTx, SpacesTx } from '../../model/index.js';
+import { queryAcross } from '../../model/run/query-across.js';
 import { invariant, type SpaceId } from '../../protocol/index.js';
 import type { OnCurrent } from '../../replica/links/reads.js';
 import type { SpaceReplica } from '../../replica/space/space.js';

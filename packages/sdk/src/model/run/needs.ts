@@ -11,7 +11,7 @@
 import { byReplica, updateKey } from '../../protocol/index.js';
 import { refusalsMax } from '../../protocol/data/limits.js';
 import type {
-  CommitEntry, LedgerLine, Needs, Outcome, Predecessor, ReplicaId, Update, UpdateId,
+  CommitEntry, LedgerLine, Needs, Outcome, ReplicaId, UpdateId,
 } from '../../protocol/index.js';
 
 /**
@@ -37,21 +37,10 @@ export function refusalByNeeds(
   return undefined;
 }
 
-/** The same for needed updates of other spaces. An update that was overtaken is rejected, too. */
-export function refusalByPredecessors(
-  { order, needs }: Pick<Update, 'order' | 'needs'>, standingOf: (one: Predecessor) => Standing,
-): Outcome | undefined {
-  if (order?.isOvertaken === true) return { kind: 'rejected', code: 'overtaken' };
-  if (order === undefined || needs === undefined) return undefined;
-  for (const one of order.follows) {
-    const standing = one.isNeeded === true ? one.standing ?? standingOf(one) : 'stands';
-    if (standing !== 'stands') return refusal(needs, standing, one);
-  }
-  return undefined;
-}
-
 /** The detail leaves out the space of a predecessor, whose name not all readers may know. */
-function refusal({ policy }: Needs, standing: Standing, { replica, seq }: UpdateId): Outcome {
+export function refusal(
+  { policy }: Needs, standing: Standing, { replica, seq }: UpdateId,
+): Outcome {
   const code = standing === 'unknown' ? 'dependency-unknown' : CODES[policy];
   return { kind: 'rejected', code, detail: { replica, seq } };
 }

@@ -22,7 +22,7 @@ import type { Tx } from '../define/inference.js';
 import { keyValue } from '../values/key.js';
 import type { Part } from './execution.js';
 import { OtherSpaces } from './other-spaces.js';
-import type { SpacesTx } from './query.js';
+import type { SpacesTx } from './query-across.js';
 import { inFormerWords, WORDS_VERSION } from './former-words.js';
 import type { Reader, RangeRead } from '../rows/reader.js';
 import { TRANSACT } from './parse-args.js';

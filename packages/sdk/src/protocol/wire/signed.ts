@@ -26,6 +26,7 @@ import {
 import type { ReplicaId, SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import { parsed } from './record-codec.js';
+import { signable } from './signable.js';
 
 export interface Signed {
   readonly text: string;
@@ -49,14 +50,6 @@ export interface SignedPlace {
   readonly history: string;
 }
 
-/**
- * The text to sign. It begins with its kind and with the place that it is for, so that a signature
- * is never valid for another kind or another place.
- */
-function signable(kind: string, about: readonly (string | null)[], content = ''): string {
-  return JSON.stringify([kind, ...about]) + content;
-}
-
 /** `afterAt`: see `SignedUpdate`. */
 export const signableUpdate = (
   { app, space, history: of, afterAt }: SignedPlace & { readonly afterAt?: number | undefined },
@@ -67,9 +60,6 @@ export const signableUpdate = (
 export const signableCommit = (
   { app, space, history: of }: SignedPlace, content: string,
 ): string => signable('commit', [app, space, of], content);
-
-export const signablePresence = (app: string, space: SpaceId, content: string): string =>
-  signable('presence', [app, space], content);
 
 export const signableNote = (app: string, space: SpaceId, id: string, content: string): string =>
   signable('note', [app, space, id], content);

@@ -4,13 +4,10 @@
  * `formerly`. By that id the server recognises it, and does not apply it twice.
  */
 import { neededBy } from '../../model/index.js';
-import { byReplica, highest, isSeatOf, updateKey } from '../../protocol/index.js';
-import type {
-  Context, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
-} from '../../protocol/index.js';
+import { byReplica, isSeatOf, updateKey } from '../../protocol/index.js';
+import type { Context, Needs, ReplicaId, SpaceId, Update, UpdateId } from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
 import type { ChangeLog, Ground } from '../log/ground.js';
-import type { RecentLog } from '../log/recent-log.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
 import type { OwnIds } from './own-ids.js';
@@ -20,7 +17,6 @@ interface Issuer {
   readonly space: SpaceId;
   readonly ids: OwnIds;
   readonly ground: Ground;
-  readonly kept: RecentLog;
   readonly conflicts: Conflicts;
   readonly head: SpaceHead;
   readonly user: string | null;
@@ -184,18 +180,4 @@ export function voidWithout(
     firstGone.set(id.replica, id.seq);
     return true;
   });
-}
-
-/**
- * For each former replica id, the number up to which its updates were reissued. No other tab may
- * reissue them again. The profile's present ids are left out, because their numbers may belong to
- * other updates.
- */
-export function reissuedUpTo({ ground, kept, ids }: Issuer): VersionVector {
-  const held = ground.log.entries.map(({ update }) => update.formerly);
-  const settled = kept.entries().map(({ body }) => body?.formerly);
-  const reached = [...held, ...settled].filter((id) => id !== undefined)
-    .map(({ replica, seq }) => [replica, seq] as const)
-    .filter(([replica]) => !ids.isOurs(replica));
-  return highest([...byReplica(ids.anew), ...reached]);
 }

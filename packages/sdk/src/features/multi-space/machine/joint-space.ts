@@ -3,7 +3,7 @@
  * committed such an update, it waits in the log of the space in which it was made, and the logs of
  * the other spaces have a *part* of it (joint-log.ts).
  */
-import { refusalByPredecessors } from '../../../model/index.js';
+import { refusalByPredecessors } from '../../../model/run/predecessors.js';
 import type { AppDefinition, Done, DoneThere, Execution, Reader } from '../../../model/index.js';
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import { OxbowError } from '../../../protocol/index.js';

@@ -16,7 +16,7 @@ import {
 import {
   authorsMax, graceMs, repeatMs, signedEveryMs, signedLifeMs, signedMax,
 } from '../../../protocol/presence/limits.js';
-import { signablePresence } from '../../../protocol/wire/signed.js';
+import { signablePresence } from '../../../protocol/wire/signable.js';
 import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';

@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/index.js';
 import { settledEntry } from '../../../replica/identity/parted-receipts.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
-import { reissuedUpTo } from '../../../replica/identity/reissue.js';
+import { reissuedUpTo } from '../../../replica/identity/reissued-up-to.js';
 import { isSameWish, type LogEntry } from '../../../replica/log/log.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import type { UndoRecord } from '../../../replica/outcomes/undo.js';
