@@ -11,7 +11,8 @@ A server has these metrics at \`/metrics\`. Their names and meanings stay the sa
 
 Each process counts for itself, over all its partitions. With \`--processes\`, each value also has the
 label \`process\`. Besides these, there are the usual metrics of Node, such as
-\`process_resident_memory_bytes\` and \`nodejs_eventloop_lag_p99_seconds\`.
+\`process_resident_memory_bytes\` and \`nodejs_eventloop_lag_p99_seconds\`. The delay of the event loop is
+sampled ten times a second, so a pause of less than 100 ms may go unnoticed.
 
 ${Object.entries(METRIC_TOPICS).map(([title, metrics]) => section(title, metrics)).join('\n\n')}
 

@@ -418,11 +418,13 @@ export class NodeServer implements OxbowServer {
     const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
     const keep = this.#keep;
-    const place = { data, name: `${app.name} ${prepared.node}`, closing: this.#abort.signal };
-    const asApp = this.#asApp ??= await watchAppCalls(place, logger);
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });
+    const asApp = this.#asApp ??= await watchAppCalls({
+      data, name: `${app.name} ${prepared.node}`, closing: this.#abort.signal,
+      isAlone: prepared.links === undefined,
+    }, logger);
     if (this.#files === undefined) await this.#openFiles(prepared);
     const startedMs = performance.now();
     this.#node = new Node({

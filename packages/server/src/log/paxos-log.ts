@@ -390,11 +390,20 @@ export class PaxosLog implements CommitLog {
     this.#input((member, now) => member.tick(now));
     if (this.#watch.tick()) this.#giveWay();
     this.#ticks += 1;
-    if (this.#ticks % PURGE_TICKS === 0) {
+    const { tickMs, loneTickMs } = this.#limits;
+    const restMs = this.#leadsAlone ? loneTickMs : undefined;
+    if (this.#ticks % PURGE_TICKS === 0 || restMs !== undefined) {
       this.#maybePurge();
       this.#rewrite.maybeBegin();
     }
-    this.#cancelTick = this.#parts.clock.after(this.#limits.tickMs, () => this.#tick());
+    this.#cancelTick = this.#parts.clock.after(restMs ?? tickMs, () => this.#tick());
+  }
+
+  /** Such a leader has no heartbeats to send, and nobody to give way to if its disk is silent. */
+  get #leadsAlone(): boolean {
+    const { leadership, configuration } = this.#run?.member ?? {};
+    return leadership?.kind === 'leading' && configuration?.voters.length === 1
+      && this.#linked.size === 0;
   }
 
   /**

@@ -2,6 +2,7 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Counter as NodeCounter } from '../../clients/outputs.js';
 import type { Histogram as NodeHistogram } from '../../group/parts/outputs.js';
+import { UNUSED_SAMPLE_MS, watchEventLoopLag } from './event-loop-lag.js';
 import {
   METRIC_TOPICS, type CounterName, type EngineName, type Figures, type HistogramName,
 } from './metric-list.js';
@@ -59,7 +60,8 @@ const SHARED_MS = 1_000;
 
 export function createMetrics({ engine, version, figures }: MetricsParts): Metrics {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: UNUSED_SAMPLE_MS });
+  const readLag = watchEventLoopLag(registry);
   const counters = new Map<string, Counter>();
   const histograms = new Map<string, Histogram>();
   const gauges = new Map<string, { gauge: Gauge; read: (now: Figures) => unknown }>();
@@ -76,6 +78,7 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
 
   const rendered = async () => {
     const now = figures();
+    readLag();
     for (const { gauge, read } of gauges.values()) {
       const value = read(now);
       if (value !== undefined) gauge.set(Number(value));

@@ -5,6 +5,8 @@
  * The thread watches two counters. One counts the calls of the app's code, and a call that takes
  * too much is stopped. The other counts turns of the event loop: a long turn causes pulses, which
  * keep other nodes from replacing this one, and a turn that does not end is logged.
+ *
+ * A single server needs no pulses, so its thread rests between calls, and the next call wakes it.
  */
 import { MS_PER_TICK, STAT_FIELDS } from './thread-time.js';
 
@@ -27,6 +29,10 @@ export const CELL = {
   turn: 7,
   /** 1 if a debugger can attach to the process. */
   isDebugged: 8,
+  /** 1 if no open server has other nodes that need pulses. */
+  isAlone: 9,
+  /** 1 while the thread waits for `call` to change. Whoever changes it must notify the thread. */
+  isResting: 10,
 } as const;
 
 export interface ThreadData {
@@ -50,6 +56,8 @@ export interface SlowCall {
 }
 
 export const TURN_MS = 100;
+/** How often a single server counts a turn, and how long its thread rests at most. */
+export const REST_MS = 500;
 const LOOK_MS = 40;
 /** If two looks are further apart, the whole process was frozen, and the rest does not count. */
 const GAP_MS_MAX = 250;
@@ -170,22 +178,35 @@ function watchTurn(count, isInCall, look) {
   // The watchdog ends a call that blocks. Nothing ends the wait for a broken disk.
   const isAtWork = isInCall || look.idleMs < ${IDLE_MS};
   const hangs = turn.usedMs > 2 * limitMs + ${HANG_USED_MS} || turn.ms > Math.max(${HANG_MS}, 10 * limitMs);
-  if (turn.ms >= ${PULSES_FROM_MS} && isAtWork && !hangs && turn.looks++ % 2 === 0) pulses.postMessage(null);
+  const isAwaited = turn.ms >= ${PULSES_FROM_MS} && cells[CELL.isAlone] === 0;
+  if (isAwaited && isAtWork && !hangs && turn.looks++ % 2 === 0) pulses.postMessage(null);
   if (turn.unwatchedMs < ${STALLED_MS} || turn.isLogged || cells[CELL.isDebugged] === 1) return;
   turn.isLogged = true;
   const last = cells[CELL.chars] === 0 ? {} : { ...lastCall().fields, calledMsAgo: Math.round(performance.now() - call.seenAtMs) };
   logError('event-loop-stalled', { ms: Math.round(turn.ms), ...last, message: ${JSON.stringify(STALLED)} });
 }
 
+// Returns at once if the count has changed, so no call can begin unnoticed.
+function rest(count) {
+  Atomics.store(cells, CELL.isResting, 1);
+  Atomics.wait(cells, CELL.call, count, ${REST_MS});
+  Atomics.store(cells, CELL.isResting, 0);
+}
+
 globalThis.watch = () => {
   let [lastMs, last, idleMs, idleUsedMs] = [performance.now(), undefined, 0, 0];
+  let isCalm = false;
   parentPort.postMessage('ready');
   for (;;) {
-    Atomics.wait(cells, CELL.sleep, 0, ${LOOK_MS});
+    const rests = isCalm && cells[CELL.isAlone] === 1;
+    if (rests) rest(call.count);
+    else Atomics.wait(cells, CELL.sleep, 0, ${LOOK_MS});
     const [callCount, turnCount, nowMs] = [Atomics.load(cells, CELL.call), Atomics.load(cells, CELL.turn), performance.now()];
     const isInCall = callCount % 2 !== 0;
-    const now = isInCall || turn.ms > ${TURN_MS} ? measure() : undefined;
-    const ms = Math.min(nowMs - lastMs, ${GAP_MS_MAX});
+    // If calls follow each other closely, looking now and then is cheaper than being woken by each.
+    isCalm = !isInCall && (callCount === call.count || (rests && nowMs - lastMs > ${LOOK_MS}));
+    const now = isInCall || (!rests && turn.ms > ${TURN_MS}) ? measure() : undefined;
+    const ms = Math.min(nowMs - lastMs, rests ? ${REST_MS + GAP_MS_MAX} : ${GAP_MS_MAX});
     let usedMs = now && last ? now.usedMs - last.usedMs : 0;
     // The time of a whole process can pass faster than the clock.
     if (statFile === undefined) usedMs = Math.min(usedMs, nowMs - lastMs);

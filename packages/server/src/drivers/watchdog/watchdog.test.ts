@@ -25,8 +25,9 @@ function start(before: string, after: string, data = mkdtempSync(join(folder, 'd
   const child = spawn(process.execPath, ['--input-type=module', '-e', `
     import { watchAppCalls, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
     let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
+    let isAlone = false;
     ${before}
-    const asApp = await watchAppCalls({ data: ${JSON.stringify(data)}, name: 'a' }, logger);
+    const asApp = await watchAppCalls({ data: ${JSON.stringify(data)}, name: 'a', isAlone }, logger);
     const run = (code, limitMs = 100) => {
       const ran = asApp({ what: 'mutation', space: 'home', user: 'a\\nb' }, limitMs, code);
       console.log(ran.why ?? ran.result);
@@ -192,6 +193,34 @@ describe('a long turn', () => {
       process.exit();`);
     const { lines, err } = await ended;
     expect([lines, JSON.parse(err)]).toMatchObject([['done', 'true', '0'], { event: 'event-loop-stalled', space: 'home', user: 'a\nb' }]);
+  });
+});
+
+describe('the thread of a single server', () => {
+  const ALONE = 'isAlone = true;';
+  const REST = 'await new Promise((resolve) => setTimeout(resolve, 150));';
+
+  test('is woken from its rest by a call, and stops it', async () => {
+    const { ended } = start(ALONE, `
+      const notify = Atomics.notify;
+      let woken = 0;
+      Atomics.notify = (...given) => (woken += notify(...given));
+      for (let calls = 0; woken === 0 && calls < 50; calls++) {
+        ${REST}
+        asApp({ what: 'mutation', space: 'home' }, 100, () => 0);
+      }
+      console.log(woken);
+      ${REST}
+      run(() => { for (;;); });
+      run(() => 'done');`);
+    expect(await ended).toEqual({ lines: ['1', 'time', 'done'], err: '', end: 0 });
+  });
+
+  if (!isAtLength) return;
+
+  test('logs a turn that does not end', async () => {
+    const { ended } = start(ALONE, `run(() => 'done'); ${REST} work(7_000); process.exit();`);
+    expect(JSON.parse((await ended).err)).toMatchObject({ event: 'event-loop-stalled', space: 'home' });
   });
 });
 

@@ -15,7 +15,7 @@ import { PULSE_CHANNEL } from '../process/pulse-channel.js';
 import { ThreadTime } from './thread-time.js';
 import { withTimer } from './timer-limit.js';
 import {
-  CELL, TURN_MS, WATCHDOG_THREAD, type SlowCall, type ThreadData,
+  CELL, REST_MS, TURN_MS, WATCHDOG_THREAD, type SlowCall, type ThreadData,
 } from './watchdog-thread.js';
 
 const TEXT_CHARS = 8 * 1024;
@@ -36,6 +36,8 @@ class Watchdog {
   readonly #listeners: (() => void)[] = [];
   /** The open servers. Each is told of slow calls. */
   readonly #servers = new Set<(slow: SlowCall) => void>();
+  /** Those of them that have other nodes. */
+  readonly #linkedServers = new Set<unknown>();
   #turnTimer: NodeJS.Timeout | undefined;
   #time: ThreadTime | undefined;
   #started: Promise<void> | undefined;
@@ -98,17 +100,28 @@ class Watchdog {
     return this.#time ??= new ThreadTime();
   }
 
-  /** Watches the event loop for a server, until the returned function is called. */
-  watchTurns(onSlow: (slow: SlowCall) => void): () => void {
+  /**
+   * Watches the event loop for a server, until the returned function is called. `isAlone`: no other
+   * node waits for the server's pulses.
+   */
+  watchTurns(onSlow: (slow: SlowCall) => void, isAlone = false): () => void {
     this.#servers.add(onSlow);
-    this.#turnTimer ??= setInterval(() => this.#turned(), TURN_MS).unref();
-    this.#turned();
+    if (!isAlone) this.#linkedServers.add(onSlow);
+    this.#countTurns();
     return () => {
-      if (!this.#servers.delete(onSlow) || this.#servers.size > 0) return;
-      clearInterval(this.#turnTimer);
-      this.#turnTimer = undefined;
-      Atomics.store(this.#cells, CELL.turn, 0);
+      this.#linkedServers.delete(onSlow);
+      if (this.#servers.delete(onSlow)) this.#countTurns();
     };
+  }
+
+  #countTurns(): void {
+    const isAlone = this.#linkedServers.size === 0;
+    clearInterval(this.#turnTimer);
+    Atomics.store(this.#cells, CELL.isAlone, isAlone ? 1 : 0);
+    Atomics.notify(this.#cells, CELL.call);
+    if (this.#servers.size === 0) return void Atomics.store(this.#cells, CELL.turn, 0);
+    this.#turnTimer = setInterval(() => this.#turned(), isAlone ? REST_MS : TURN_MS).unref();
+    this.#turned();
   }
 
   #turned(): void {
@@ -200,8 +213,8 @@ class Watchdog {
 
   #begin(): void {
     this.#count = (this.#count + 2) % 2 ** 30;
-    // No fence is needed: the thread acts only on a count that it has seen twice.
-    this.#cells[CELL.call] = this.#count + 1;
+    Atomics.store(this.#cells, CELL.call, this.#count + 1);
+    if (Atomics.load(this.#cells, CELL.isResting) === 1) Atomics.notify(this.#cells, CELL.call);
   }
 
   #hasEndedInTime(): boolean {

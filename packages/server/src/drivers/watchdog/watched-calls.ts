@@ -26,6 +26,8 @@ export interface WatchPlace {
   readonly data: string | undefined;
   /** Tells apart the servers of one machine, and stays the same after a restart. */
   readonly name: string;
+  /** True if the server has no links to other nodes. */
+  readonly isAlone?: boolean;
   /** Aborted when the server closes. */
   readonly closing?: AbortSignal;
 }
@@ -49,7 +51,7 @@ export async function watchAppCalls(place: WatchPlace, logger: Logger): Promise<
   });
   const unwatch = watchdog.watchTurns((slow) => {
     if (slow.file === file) logger.log('warn', 'app-code-slow', { ...slow.fields, message: SLOW });
-  });
+  }, place.isAlone);
   if (place.closing?.aborted === true) unwatch();
   else place.closing?.addEventListener('abort', unwatch);
 

@@ -120,6 +120,8 @@ interface OpenParts {
 }
 
 const PAST_MEASURED_MS = 1_000;
+/** A single server that leads only tidies its log at a tick. */
+const LONE_TICK_MS = 500;
 
 const monotonicMs = (): number => performance.now();
 
@@ -134,7 +136,9 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
   const ceiling = door && ceilingFile(data);
   let fsyncMs = 0;
   // A single server has nobody to hear from, and ticks are most of what it does while it is idle.
-  const tickMs = door === undefined ? paxosLimits.heartbeatMs : paxosLimits.tickMs;
+  const ticks = door === undefined
+    ? { tickMs: paxosLimits.heartbeatMs, loneTickMs: LONE_TICK_MS }
+    : {};
   // Once there are partitions, the system group must never again use the log alone. It would delete
   // the records of the other groups.
   const isPartitioned = together !== undefined || existsSync(partitionsIn(data));
@@ -205,7 +209,7 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       random: Math.random,
       randomText: () => randomBytes(8).toString('hex'),
       randomCluster: () => randomUUID(),
-      limits: { paxos: { ...paxosLimits, tickMs, leaseReads: !cluster.quorumReads } },
+      limits: { paxos: { ...paxosLimits, ...ticks, leaseReads: !cluster.quorumReads } },
     }, host);
     opened = engine;
     return engine;

@@ -8,6 +8,8 @@ import { invariant } from '@oxbow/sdk/protocol';
 export interface PaxosLimits {
   /** How often the host must call `tick`. */
   readonly tickMs: number;
+  /** The same for a leader that has no other members. Default: `tickMs`. */
+  readonly loneTickMs?: number;
   readonly heartbeatMs: number;
   /**
    * After each message from its leader, a follower refuses to vote for another leader for this
