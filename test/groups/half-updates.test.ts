@@ -1,6 +1,7 @@
 /** A deputy gets half of an update from a member that has only one of its two spaces open. */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { COLLECTIONS, type Done, type Store, type StoreOp } from '../../packages/sdk/src/drivers/storage/storage.js';
 import { beforePrefix, spaceRange } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { nodeLimits } from '../../packages/server/src/clients/limits.js';
@@ -97,6 +98,16 @@ describe.concurrent('a deputy that has half of an update', () => {
     await expect(bob.group.takeOver()).rejects.toMatchObject({
       code: 'deputy-behind', message: expect.stringContaining("'house'"),
     });
+  });
+
+  scene('keeps the commits that it must take back, however large they are', async (_world, _ann, bob) => {
+    for (const open of bob.replica[INSIDES].page.present.machine.spaces.values()) {
+      expect(open.keptChars).toBe(nodeLimits.keptCharsMax);
+      open.trimLog(open.replica.csn - 1);
+    }
+    await bob.group.takeOver({ force: true });
+    await soon(() => expect(bob.bookings()).toEqual(['hall: ann']));
+    expect(codesOf(bob)).not.toContain('update-kept-in-part');
   });
 
   scene('takes it back with force, also after a reload, and the authors are told', async (world, former, first, cat) => {

@@ -24,6 +24,9 @@
  * turns. --world long-turns-postgres: the same on a database.
  * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
  * a database in which other programs lock rows and fill the disk.
+ * --world short-logs: the replicas keep only a few commits (clients/log-trims.ts).
+ * --world many-commits: the same in a busy space, so that the commits also leave the disk.
+ * --world resting: a single server ticks rarely while it leads, as a real one does.
  * --combined 1: the seed draws which features are on together (combined.ts). --world offline: a
  * browser keeps spaces offline while rights end, and spaces are erased and restored (offline/).
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).

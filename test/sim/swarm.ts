@@ -123,6 +123,10 @@ export interface Swarm {
   readonly indexUnits?: number;
   /** See `NodeLimits.firstLoadCommitCharsMax`. */
   readonly firstLoadChars?: number;
+  /** How many chars of commits the replicas keep (clients/log-trims.ts). Default: no limit. */
+  readonly keptChars?: number;
+  /** See `PaxosLimits.loneTickMs`. */
+  readonly loneTickMs?: number;
   readonly spaces: readonly string[];
   readonly rooms: readonly string[];
   readonly money: Money;

@@ -1,11 +1,17 @@
 /** The named scenes of the simulation, for `--world`. cli.ts says what each of them contains. */
 import { HEALING } from './healing.js';
+import { NO_MONEY } from './money.js';
 import type { Scene } from './swarm.js';
 
 /** Servers stop mutations, build each index row by row, and give each first load the rows. */
 const APP_CODE = { stopsCode: 0.03, indexUnits: 1, firstLoadChars: 1 };
 /** Some updates outlast an election timeout, some are stopped, and a turn migrates one row. */
 export const LONG_TURNS = { slowCode: 0.05, stopsCode: 0.03, migrationMs: 0 };
+/** So many commits that replicas rewrite their pages, and delete trimmed commits from the disk. */
+export const MANY_COMMITS: Scene['faults'] = {
+  keptChars: 2_000, keptEntries: 1_000, titleChars: 0, spaces: ['team'], money: NO_MONEY, app: {},
+  turmoilMs: 12_000, mutateEveryMs: 50, burst: 4, programs: { isCopied: false, crashEveryMs: 4_000 },
+};
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
@@ -26,6 +32,9 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },
   'long-turns-postgres': { postgres: 1, faults: LONG_TURNS },
   guest: { postgres: 1, faults: { ...APP_CODE, database: { lockEveryMs: 3_000, fullEveryMs: 5_000 } } },
+  'short-logs': { reads: 1, faults: { keptChars: 2_000 } },
+  'many-commits': { servers: 1, programs: 2, browsers: 0, faults: MANY_COMMITS },
+  resting: { servers: 1, reads: 1, faults: { loneTickMs: 500 } },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
   presence: { presence: 1 },

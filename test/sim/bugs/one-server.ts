@@ -3,6 +3,7 @@
  * in released versions of comparable systems.
  */
 import type { Scene } from '../swarm.js';
+import { MANY_COMMITS } from '../worlds.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const sdk = 'packages/sdk/src';
@@ -278,6 +279,24 @@ const bugs: readonly ListedBug[] = [
     file: `${sdk}/replica/identity/rolled-back.ts`,
     find: 'if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));',
     put: 'void [replica, seq];',
+  },
+  {
+    name: 'own-commits-trimmed',
+    what: 'a replica drops its own commits with the others when its log is too large',
+    breaks: 'own commits outlast the trimming of the log',
+    faults: { keptChars: 2_000 },
+    file: `${sdk}/replica/space/settlement.ts`,
+    find: '[...kept.older, ...own]',
+    put: '[...own]',
+  },
+  {
+    name: 'older-commits-unsaved',
+    what: 'a replica keeps its older own commits only in memory',
+    breaks: 'own commits outlast the trimming of the log',
+    faults: { ...MANY_COMMITS, restore: undefined },
+    file: `${sdk}/replica/disk/layout.ts`,
+    find: 'if (entry.csn > this.#trimmed) this.#older.add(entry);',
+    put: 'void entry;',
   },
   {
     name: 'restored-and-issued-anew',

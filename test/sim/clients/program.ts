@@ -28,6 +28,7 @@ import { AcrossView } from './across-view.js';
 import { appOf, type app, type Member, type Version } from './app.js';
 import { Cashier } from './cashier.js';
 import { forgetSpace } from './forgetting.js';
+import { LogTrims } from './log-trims.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, shownIn, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
@@ -100,6 +101,7 @@ export class SimProgram implements Viewer, Customer {
   readonly #disk: ProgramDisk;
   readonly #cashier: Cashier;
   readonly #ownCommits: OwnCommits;
+  readonly #logTrims: LogTrims;
   #host: ReplicaHost<typeof app> | undefined;
   #across: AcrossView | undefined;
   #undoer: Undoer | undefined;
@@ -121,6 +123,7 @@ export class SimProgram implements Viewer, Customer {
       ? new ProgramDisk(world, this.process, disk)
       : copyOf.#disk.copyFor(this.process, disk.random);
     this.#ownCommits = new OwnCommits(parts.setting);
+    this.#logTrims = new LogTrims(parts.setting, name);
     this.#cashier = new Cashier({ setting: parts.setting, process: this.process, random: random.fork('cashier') });
   }
 
@@ -181,6 +184,7 @@ export class SimProgram implements Viewer, Customer {
         nearby?.arrived(this.process, extended);
         nearby?.snapshots?.uses(this.name, this.#disk);
         if (swarm.presence) withPresence(this.process, extended);
+        this.#logTrims.extend(extended, true);
       },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.

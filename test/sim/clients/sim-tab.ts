@@ -26,6 +26,7 @@ import { AcrossView } from './across-view.js';
 import { appOf, type app, type Version } from './app.js';
 import { forgetSpace } from './forgetting.js';
 import type { Losses } from './losses.js';
+import { LogTrims } from './log-trims.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
@@ -151,6 +152,7 @@ export class SimTab implements Viewer, Customer {
       extend: (extended) => {
         nearby?.arrived(this.process, extended);
         if (swarm.presence) withPresence(this.process, extended);
+        new LogTrims(this.#parts.setting, this.name).extend(extended, false);
       },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.

@@ -561,7 +561,7 @@ export class SimNode {
       randomCluster: () => `cluster-${dice.uint32().toString(16)}`,
       fsyncMs: () => 0,
       limits: {
-        paxos: swarm.servers.paxos,
+        paxos: { ...swarm.servers.paxos, ...(swarm.loneTickMs && { loneTickMs: swarm.loneTickMs }) },
         checkpointBytes: swarm.segmentBytes / 8,
         transfer: TRANSFER,
         // A comparison wakes its group, and the groups of partitions must get time to rest.

@@ -407,6 +407,7 @@ implements SessionOwner, SyncLinkOwner {
       this.attach(opened);
       if (opened.damage !== undefined) this.out.report(opened.damage);
       for (const extension of this.extensions) extension.onOpened?.(space, stored);
+      opened.trimLog();
     });
     return this.#mustBeOpen(space).replica;
   }

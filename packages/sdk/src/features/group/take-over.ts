@@ -209,7 +209,7 @@ function committedIn(replica: SpaceReplica): Committed {
   const rows = [...pages].flatMap(({ table, rows: inPage }) =>
     inPage.map(([key, row]) => ({ table, key, row })));
   // With these, the server recognizes an update that comes again under a new id.
-  const entries = replica.insides.state.kept.entries();
+  const entries = replica.insides.state.kept.since(0).map(({ entry }) => entry);
   return { head: { csn, at, lamport }, rows, ledger, entries };
 }
 

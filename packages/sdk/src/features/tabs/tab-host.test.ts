@@ -1176,3 +1176,41 @@ describe('tabs of one profile', () => {
     expect([...two.reports, ...three.reports]).toContain('updates-rolled-back');
   });
 });
+
+describe('large commits', () => {
+  const save = async (space: SpaceReplica<App>, count: number, settle: () => Promise<void>): Promise<void> => {
+    for (let rank = 0; rank < count; rank++) {
+      const row = { id: 'note', shelf: 'a', rank, text: '.'.repeat(20_000) };
+      space.mutate('put', row, 1);
+      await settle();
+    }
+  };
+
+  test('leave the memory of a tab that does not write to the disk', async () => {
+    const { start, settle } = profile();
+    const [leading, other] = [await (await start()).open(), await (await start()).open()];
+    await save(leading, 200, settle);
+    expect([other.csn, other.entriesAfter(0, 1)]).toEqual([200, 'trimmed']);
+    expect(other.entriesAfter(120, 200)).toHaveLength(80);
+  });
+
+  test('of a tab that has gone are rolled back by a restore, after a later tab has trimmed the log', async () => {
+    const { server, start, settle, pass } = profile();
+    const first = await start();
+    await save(await first.open(), 40, settle);
+    await pass(3_000);
+    const second = await start();
+    const space = await second.open();
+    await first.crash();
+    await save(space, 40, settle);
+    await pass(3_000);
+    server.stop();
+    await second.crash();
+    server.history = 'two';
+    server.space('room').primary.rollBack(0, 'two');
+    server.isDown = false;
+    const restored = await (await start()).open();
+    await pass(1_000);
+    expect(restored.conflicts().filter(({ outcome }) => outcome.kind === 'rolled-back')).toHaveLength(80);
+  });
+});

@@ -374,6 +374,13 @@ export const foreignCharsMax = 256 * MI;
 /** How many commits a replica keeps to pass them on. A full list is cut to three quarters. */
 export const entriesKeptMax = 4 * KI;
 /**
+ * How many chars of commits a replica still keeps after it has rewritten its pages. Up to
+ * `checkpointCharsMin` more arrive before the next time.
+ */
+export const keptChars = 384 * KI;
+/** The same for a replica that passes commits on to peers. A server keeps as much. */
+export const keptCharsWithPeers = 4 * MI;
+/**
  * How many conflicts are kept until the user has dismissed them. With more, the oldest is dropped,
  * which is reported as `conflicts-dropped`.
  */

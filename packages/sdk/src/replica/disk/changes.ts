@@ -71,9 +71,10 @@ export interface ReplicaChanges {
   entriesCommitted(entries: readonly CommitEntry[]): void;
   /**
    * The list of recent commits no longer contains the entries up to this csn. They can be deleted
-   * from disk as soon as the stored pages contain their changes.
+   * from disk as soon as the stored pages contain their changes. `older`: all own commits up to
+   * this csn that must stay (`RecentLog.older`).
    */
-  entriesTrimmed(throughCsn: number): void;
+  entriesTrimmed(throughCsn: number, older: readonly CommitEntry[]): void;
   /**
    * A server has sent all committed rows at once. They replace the stored rows, and the list of
    * recent commits is empty now.
@@ -108,6 +109,8 @@ export interface StoredReplicaSpace {
   readonly ledger: readonly LedgerLine[];
   /** The most recent commits, in csn order without gaps, up to `head.csn`. May be empty. */
   readonly entries: readonly CommitEntry[];
+  /** The own commits before those, without effects (`RecentLog.older`). */
+  readonly older?: readonly CommitEntry[];
   /** In any order. */
   readonly updates: readonly StoredUpdate[];
   readonly conflicts: readonly ConflictRecord[];

@@ -18,15 +18,16 @@ interface Pack {
 }
 
 export class EntryPacks {
-  readonly #space: string;
+  readonly #prefix: string;
   /** The records on disk, in the order of their commits. */
   readonly #packs: Pack[] = [];
   /** Entries that the next write will store. They are newer than those on disk. */
   #added: CommitEntry[] = [];
   #charsOver = 0;
 
-  constructor(space: string) {
-    this.#space = space;
+  /** `prefix`: see `entryKey`. */
+  constructor(prefix: string) {
+    this.#prefix = prefix;
   }
 
   /** Entries that are not on disk yet. */
@@ -40,6 +41,13 @@ export class EntryPacks {
    */
   get charsOver(): number {
     return this.#charsOver;
+  }
+
+  /** The last commit that can go if at least `keptChars` of newer ones must stay. 0: none. */
+  lastBeyond(keptChars: number): number {
+    let chars = 0;
+    const beyond = this.#packs.findLast((pack) => (chars += pack.chars) - pack.chars >= keptChars);
+    return beyond?.last ?? 0;
   }
 
   /** Must be called at the start for each record on disk, in csn order. */
@@ -64,7 +72,7 @@ export class EntryPacks {
     const close = (): void => {
       const [first] = pack;
       if (first === undefined) return;
-      const [key, record] = [entryKey(this.#space, first.csn), sealed(lines.join('\n'))];
+      const [key, record] = [entryKey(this.#prefix, first.csn), sealed(lines.join('\n'))];
       records.push([key, record]);
       this.found(key, pack, record.length);
       [lines, pack, chars] = [[], [], 0];

@@ -10,6 +10,7 @@ import {
   type CommitEntry, type KeyText, type LedgerLine, type PageRow, type ReplicaId, type Row,
   type Update,
 } from '../../protocol/index.js';
+import { entriesKeptMax } from '../../protocol/data/limits.js';
 import type { SpaceHead, StoredReplicaSpace } from './changes.js';
 import { readConflict, readUndo } from '../outcomes/conflict-text.js';
 import type { PersistOp } from '../primitives/outputs.js';
@@ -21,8 +22,8 @@ import {
 import { pageEndOf, withPageEnds, type PageEnd } from './page-ends.js';
 import { PageMap, readPage, undamaged, type PageSlot, type ReadPage } from './pages.js';
 import {
-  conflictPrefix, doubtedPrefix, headKey, isKeyOfExtension, pageEndsKey, pageKey, pagesKey,
-  replicaOfKey, undoPrefix, unsealed, type StoredRecords,
+  conflictPrefix, doubtedPrefix, headKey, isKeyOfExtension, olderPrefix, pageEndsKey, pageKey,
+  pagesKey, replicaOfKey, undoPrefix, unsealed, type StoredRecords,
 } from './store-keys.js';
 import { UpdatePacks } from './update-packs.js';
 
@@ -81,6 +82,10 @@ interface Base {
   readonly reached: number;
   readonly entries: readonly CommitEntry[];
   readonly packs: EntryPacks;
+  readonly older: readonly CommitEntry[];
+  readonly olderPacks: EntryPacks;
+  /** See `LayoutState.trimmed`. */
+  readonly trimmed: number;
 }
 
 class Reading {
@@ -121,6 +126,8 @@ class Reading {
       isHeadStored: base !== undefined && !this.#identityLost && written?.layout === LAYOUT_VERSION,
       updates: this.#packs,
       entries: base?.packs ?? new EntryPacks(this.#space),
+      older: base?.olderPacks,
+      trimmed: base?.trimmed,
       issued,
       issuedBySeat,
       pages: base?.map ?? new PageMap(),
@@ -132,6 +139,7 @@ class Reading {
     if (pageEnds !== ends) layout.pageEndsChanged(pageEnds);
     const stored: StoredReplicaSpace = {
       head: present, issued, issuedBySeat, pageEnds, conflicts, undos, doubted, ...committed,
+      older: base?.older ?? [],
       updates: updates.map(({ own: _own, ...update }) => update),
     };
     return { stored, layout, damage: this.#damage(base === undefined) };
@@ -214,12 +222,17 @@ class Reading {
     const listed = this.#readDirectory(directory);
     if (listed === undefined) return undefined;
     const pages = this.#readPages(listed.pages);
-    const { entries, packs } = this.#readEntries(head.csn);
+    const { entries, packs, older, olderPacks } = this.#readEntries(head.csn);
     const firstCsn = entries[0]?.csn ?? head.csn + 1;
     if (pages === undefined || firstCsn > listed.reached + 1) return undefined;
     const map = new PageMap();
     for (const { slot } of pages) map.append(slot);
-    return { pages, map, reached: listed.reached, entries, packs };
+    return {
+      pages, map, reached: listed.reached, entries, packs, olderPacks,
+      // The whole commits stay on disk until the pages contain them, so both forms may be there.
+      older: older.filter(({ csn }) => csn < firstCsn && csn > head.csn - entriesKeptMax),
+      trimmed: Math.max(firstCsn - 1, older.at(-1)?.csn ?? 0),
+    };
   }
 
   #readDirectory(
@@ -249,25 +262,35 @@ class Reading {
 
   /**
    * Reads the commits up to `csn`, which is the last one. Commits before a gap are useless, and
-   * left out.
+   * left out. That includes the older own commits, because a missing one would count as applied.
    */
-  #readEntries(csn: number): Pick<Base, 'entries' | 'packs'> {
+  #readEntries(csn: number): Omit<Base, 'pages' | 'map' | 'reached' | 'trimmed'> {
+    const prefix = olderPrefix(this.#space);
     const found: { key: string; entries: readonly CommitEntry[]; chars: number }[] = [];
     let expected = csn;
     for (const [key, record] of [...this.#records.entries].reverse()) {
       const text = unsealed(record);
       const entries = text && undamaged(() => text.split('\n').map((line) => decodeEntry(line)));
+      const isOlder = key.startsWith(prefix);
       if (!entries) this.#lose('entries', key);
-      else if (entries.at(-1)?.csn !== expected) this.#forget('entries', key);
+      else if (!isOlder && entries.at(-1)?.csn !== expected) this.#forget('entries', key);
       else {
         found.push({ key, entries, chars: record.length });
-        expected -= entries.length;
+        if (!isOlder) expected -= entries.length;
       }
     }
-    found.reverse();
-    const packs = new EntryPacks(this.#space);
-    for (const { key, entries, chars } of found) packs.found(key, entries, chars);
-    return { entries: found.flatMap(({ entries }) => entries), packs };
+    const hasGap = found.length < this.#records.entries.length;
+    const [packs, olderPacks] = [new EntryPacks(this.#space), new EntryPacks(prefix)];
+    const [whole, older]: [CommitEntry[], CommitEntry[]] = [[], []];
+    for (const { key, entries, chars } of found.reverse()) {
+      const isOlder = key.startsWith(prefix);
+      if (isOlder && hasGap) this.#forget('entries', key);
+      else {
+        (isOlder ? olderPacks : packs).found(key, entries, chars);
+        (isOlder ? older : whole).push(...entries);
+      }
+    }
+    return { entries: whole, packs, older, olderPacks };
   }
 
   #headWithoutBase(written: SpaceHead | undefined, updates: readonly OwnedUpdate[]): SpaceHead {

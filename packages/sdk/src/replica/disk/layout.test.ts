@@ -185,7 +185,7 @@ class Rig {
   trim(n: number): void {
     const { model } = this;
     model.trimmed = Math.max(model.trimmed, model.csn - (n % 6));
-    this.layout.entriesTrimmed(model.trimmed);
+    this.layout.entriesTrimmed(model.trimmed, []);
   }
 
   replaceBase(history: string, csn: number, effects: readonly Effect[]): void {

@@ -24,11 +24,11 @@ import type { ReplicaChanges, SpaceHead, StoredUpdate } from './changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
 import type { PersistOp } from '../primitives/outputs.js';
-import type { EntryPacks } from './entry-packs.js';
+import { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
 import {
-  conflictKey, doubtedKey, headKey, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
+  conflictKey, doubtedKey, headKey, olderPrefix, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
 } from './store-keys.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import type { UpdatePacks } from './update-packs.js';
@@ -77,6 +77,10 @@ export interface LayoutState {
   /** All pages contain the changes of the commits up to this number. */
   readonly reached: number;
   readonly entries: EntryPacks;
+  /** The records with older own commits (recent-log.ts). */
+  readonly older?: EntryPacks | undefined;
+  /** Own commits up to this number are in `older` already, or are not on this disk at all. */
+  readonly trimmed?: number | undefined;
   /** The last update of each earlier web page (page-ends.ts). */
   readonly pageEnds?: readonly PageEnd[];
   /**
@@ -129,6 +133,7 @@ export class SpaceLayout implements ReplicaChanges {
   #pending = new Map<PersistOp['collection'], Pending>();
   readonly #updates: UpdatePacks;
   readonly #entries: EntryPacks;
+  readonly #older: EntryPacks;
   #isHeadDue = false;
   #head: SpaceHead;
   /**
@@ -140,7 +145,7 @@ export class SpaceLayout implements ReplicaChanges {
   #arePageEndsDue = false;
   #csn: number;
   #reached: number;
-  #trimmed = 0;
+  #trimmed: number;
   #nextPage = 1;
   readonly #added: Set<string>;
 
@@ -158,6 +163,8 @@ export class SpaceLayout implements ReplicaChanges {
     this.#pageEnds = state.pageEnds ?? [];
     this.#updates = state.updates;
     this.#entries = state.entries;
+    this.#older = state.older ?? new EntryPacks(olderPrefix(space));
+    this.#trimmed = state.trimmed ?? 0;
     this.#csn = state.head.csn;
     this.#reached = state.reached;
     this.#entries.reached(state.reached);
@@ -170,7 +177,7 @@ export class SpaceLayout implements ReplicaChanges {
   /** True if `take` would return something. */
   get hasChanges(): boolean {
     if (this.#isHeadDue || this.#updates.hasChanges) return true;
-    return this.#entries.added.length + this.#pending.size > 0;
+    return this.#entries.added.length + this.#older.added.length + this.#pending.size > 0;
   }
 
   /**
@@ -193,7 +200,9 @@ export class SpaceLayout implements ReplicaChanges {
     for (const [key, text] of this.#updates.take(this.#head.replica)) {
       ops.push(opOf('updates', key, text));
     }
-    for (const [key, text] of this.#entries.take()) ops.push(opOf('entries', key, text));
+    for (const [key, text] of [...this.#entries.take(), ...this.#older.take()]) {
+      ops.push(opOf('entries', key, text));
+    }
     this.#pending = new Map();
     this.#isHeadDue = false;
     return ops;
@@ -248,13 +257,18 @@ export class SpaceLayout implements ReplicaChanges {
     }
   }
 
-  entriesTrimmed(throughCsn: number): void {
+  lastBeyond(keptChars: number): number {
+    return this.#entries.lastBeyond(keptChars);
+  }
+
+  entriesTrimmed(throughCsn: number, older: readonly CommitEntry[]): void {
+    for (const entry of older) if (entry.csn > this.#trimmed) this.#older.add(entry);
     this.#trimmed = Math.max(this.#trimmed, throughCsn);
     this.#dropEntries();
   }
 
   baseReplaced(snapshot: BaseSnapshot): void {
-    for (const key of this.#entries.clear()) this.#set('entries', key);
+    for (const key of [...this.#entries.clear(), ...this.#older.clear()]) this.#set('entries', key);
     const old = [...this.#pages.slots()];
     this.#pages.clear();
     for (const slot of this.#write(pagesOf(snapshot), old)) this.#pages.append(slot);
@@ -428,9 +442,15 @@ export class SpaceLayout implements ReplicaChanges {
     this.#entries.reached(this.#reached);
   }
 
-  /** Deletes entries that all pages contain and that are gone from the list of recent commits. */
+  /**
+   * Deletes entries that all pages contain and that are gone from the list of recent commits. Also
+   * deletes the own commits that have become too old.
+   */
   #dropEntries(): void {
-    const keys = this.#entries.drop(Math.min(this.#trimmed, this.#reached));
+    const keys = [
+      ...this.#entries.drop(Math.min(this.#trimmed, this.#reached)),
+      ...this.#older.drop(this.#csn - limits.entriesKeptMax),
+    ];
     for (const key of keys) this.#set('entries', key);
   }
 

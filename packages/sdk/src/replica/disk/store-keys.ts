@@ -25,6 +25,7 @@
  * | meta | space, `before`, history, csn | on a deputy: the rows that this commit has replaced |
  * | updates | space, replica, seq | this update, which has no commit yet, and later ones |
  * | entries | space, csn | the commit with this number, and later ones |
+ * | entries | space, `own`, csn | this older own commit, and later ones, without their rows |
  * | pages | space, number | committed rows of one table, in key order |
  *
  * `seq` is the number that a replica has given to its update, `csn` the number of a commit. The key
@@ -96,7 +97,13 @@ export const beforeKey = (space: string, history: string, csn: number): string =
   keyOf(space, 'before', history, padded(csn));
 export const updateRecordKey = (space: string, id: UpdateId): string =>
   keyOf(space, id.replica, padded(id.seq));
-export const entryKey = (space: string, csn: number): string => keyOf(space, padded(csn));
+/**
+ * Older builds read the entries from the last key to the first, and delete a record that does not
+ * end with the commit they expect. These keys come last, so those builds always delete them.
+ */
+export const olderPrefix = (space: string): string => keyOf(space, 'own');
+/** `prefix`: the space, or its `olderPrefix`. */
+export const entryKey = (prefix: string, csn: number): string => keyOf(prefix, padded(csn));
 export const pageKey = (space: string, page: number): string => keyOf(space, padded(page));
 
 /** Returns the space that a record belongs to. */

@@ -203,12 +203,11 @@ test('when a server is restored, lost updates of other tabs of this browser are 
 
 test('when a server is restored, lost updates that are no longer kept here are counted and reported', () => {
   const world = new Restored();
-  for (let i = 0; i < limits.entriesKeptMax + 1; i++) world.put(`${i}`);
+  for (let i = 0; i < limits.entriesKeptMax + 110; i++) world.put(`${i}`);
   world.sync();
   world.restore(10);
-  const kept = Math.floor(limits.entriesKeptMax * 0.75);
-  expect(world.inbox).toHaveLength(kept);
-  const missing = limits.entriesKeptMax + 1 - 10 - kept;
+  expect(world.inbox).toHaveLength(limits.entriesKeptMax);
+  const missing = 100;
   expect(world.one.errors).toMatchObject([
     { code: 'updates-rolled-back', message: expect.stringContaining(` ${missing} of your updates`) as string },
   ]);

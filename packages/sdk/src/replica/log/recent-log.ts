@@ -2,6 +2,10 @@
  * Keeps the newest commits of a space in memory. A commit entry says what the server has decided
  * about one update (a call of a mutation), and which rows that has changed. The entries are passed
  * on to others, and tell which commits caused a conflict. `csn` is the number of a commit.
+ *
+ * Large commits leave the log early, because they would fill the disk. But a restored server may
+ * lose an own commit, and then this is the only record of what the user had asked. So own commits
+ * stay behind, without their rows, until `limits.entriesKeptMax` newer commits have come.
  */
 import type { Written } from '../../model/index.js';
 import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
@@ -15,12 +19,14 @@ export interface RecentEntry {
    * Each changed row as it was before the commit. Undefined if the entry is from an earlier run of
    * the program.
    */
-  readonly before: readonly (Row | undefined)[] | undefined;
+  readonly before?: readonly (Row | undefined)[] | undefined;
 }
 
 export class RecentLog {
   /** In the order of the commits, without gaps. The last one is the newest commit of the space. */
   #kept: RecentEntry[] = [];
+  /** The own commits before those, in order and without effects. */
+  older: readonly CommitEntry[] = [];
 
   /**
    * The entries that follow the commit `csn`, or `trimmed` if one of them is no longer kept.
@@ -44,12 +50,16 @@ export class RecentLog {
     return later.map(({ entry: { effects }, before }) => ({ effects, before }));
   }
 
+  /** Also looks among the older own commits. */
   find({ replica, seq }: UpdateId): RecentEntry | undefined {
-    return this.#kept.findLast(({ entry: { id } }) => id.seq === seq && id.replica === replica);
+    const isIt = ({ entry: { id } }: RecentEntry): boolean =>
+      id.seq === seq && id.replica === replica;
+    return this.#kept.findLast(isIt) ?? this.older.map((entry) => ({ entry })).findLast(isIt);
   }
 
+  /** Every commit whose outcome is known here. The older ones have gaps, and lack their effects. */
   entries(): CommitEntry[] {
-    return this.#kept.map(({ entry }) => entry);
+    return [...this.older, ...this.#kept.map(({ entry }) => entry)];
   }
 
   add(kept: RecentEntry): void {
@@ -58,23 +68,21 @@ export class RecentLog {
     this.#kept.push(kept);
   }
 
-  /**
-   * Drops the oldest entries if there are too many. Returns the csn of the last one that was
-   * dropped.
-   */
-  trim(): number | undefined {
-    if (this.#kept.length <= limits.entriesKeptMax) return undefined;
-    const left = Math.floor(limits.entriesKeptMax * 0.75);
-    const dropped = this.#kept.splice(0, this.#kept.length - left);
-    return dropped.at(-1)?.entry.csn;
+  /** If there are too many entries, returns the csn up to which they must go. Otherwise 0. */
+  get surplusCsn(): number {
+    const isFull = this.#kept.length > limits.entriesKeptMax;
+    return isFull ? this.#kept.at(-1 - limits.entriesKeptMax * 0.75)?.entry.csn ?? 0 : 0;
   }
 
-  dropBefore(csn: number): void {
+  /** Drops the entries up to `csn`, and returns them. */
+  trim(csn: number): readonly RecentEntry[] {
+    return this.#kept.splice(0, this.#indexOf(csn + 1));
+  }
+
+  /** Without `csn`, drops all entries. */
+  dropBefore(csn = Infinity): void {
     this.#kept = this.#kept.filter(({ entry }) => entry.csn >= csn);
-  }
-
-  clear(): void {
-    this.#kept = [];
+    this.older = [];
   }
 
   /** Negative if the entry is no longer kept. */

@@ -32,6 +32,7 @@ interface Records extends ReplicaChanges {
   readonly hasChanges: boolean;
   readonly needsCheckpoint: boolean;
   take(): readonly PersistOp[];
+  lastBeyond(keptChars: number): number;
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
   startOver(content: Content): void;
   pageEndsChanged(ends: readonly PageEnd[]): void;
@@ -96,6 +97,10 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   isDetached = false;
   /** How often the store was replaced by an empty one. Extensions then save their records again. */
   stores = 0;
+  /** How many chars of recent commits stay at least. The extension for peers raises it. */
+  keptChars: number = limits.keptChars;
+  /** An extension needs the commits after this one, however large they are. */
+  neededCsn = Infinity;
   #layout: Records;
   readonly #owner: OpenSpaceConfig<A>['owner'];
   /** What the space had when `takeNews` was called last. */
@@ -315,7 +320,18 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    */
   checkpoint(): Change {
     const ops = this.#layout.maybeCheckpoint(this.replica, limits.checkpointTurnChars);
+    if (ops.length > 0) this.trimLog();
     return { ops, saved: undefined };
+  }
+
+  /**
+   * Drops the recent commits that take too much room, up to `csn`. Commits that the author of a
+   * waiting update has not seen stay, because they may be the cause of its conflict.
+   */
+  trimLog(csn = this.#layout.lastBeyond(this.keptChars)): void {
+    const { state, settler } = this.replica.insides;
+    const seen = state.firstOwns().map(({ update }) => update.context.csn);
+    settler.trim(Math.min(csn, this.neededCsn, ...seen));
   }
 
   /** The disk was replaced by an empty one. */
@@ -428,7 +444,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
       },
       updateRemoved: (id) => this.#layout.updateRemoved(id),
       entriesCommitted: (entries) => this.#layout.entriesCommitted(entries),
-      entriesTrimmed: (throughCsn) => this.#layout.entriesTrimmed(throughCsn),
+      entriesTrimmed: (throughCsn, older) => this.#layout.entriesTrimmed(throughCsn, older),
       baseReplaced: (snapshot) => this.#layout.baseReplaced(snapshot),
       conflictPut: (record) => this.#layout.conflictPut(record),
       conflictRemoved: (id) => {
@@ -462,7 +478,7 @@ const UNKEPT: Records = {
   hasChanges: false, needsCheckpoint: false,
   take: () => [], maybeCheckpoint: () => [], startOver: nothing, pageEndsChanged: nothing,
   updateAdded: nothing, updateRemoved: nothing,
-  entriesCommitted: nothing, entriesTrimmed: nothing,
+  entriesCommitted: nothing, entriesTrimmed: nothing, lastBeyond: () => 0,
   baseReplaced: nothing, headChanged: nothing,
   conflictPut: nothing, conflictRemoved: nothing,
   undoPut: nothing, undoRemoved: nothing, doubtedReplaced: nothing,

@@ -27,7 +27,9 @@ import { rowsAt } from '../log/overlay.js';
 import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
-import { forgottenError, rolledBack, type RolledBack } from '../identity/rolled-back.js';
+import {
+  forgottenError, isOwnCommit, rolledBack, type RolledBack,
+} from '../identity/rolled-back.js';
 import type { FinalOutcome } from '../log/receipt.js';
 import { appliedAfter, SettledByBase } from './settled-by-base.js';
 import type { SpaceState } from './state.js';
@@ -79,8 +81,7 @@ export class Settler<A extends AppDefinition> {
       return this.#commit(batch, entry, causes);
     }));
     causes.noteRefused(state.ground.log.entries);
-    const trimmed = state.kept.trim();
-    if (trimmed !== undefined) changes.entriesTrimmed(trimmed);
+    this.trim(state.kept.surplusCsn);
     changes.headChanged(state.head);
     this.#finish(batch);
     this.dropOutdated(entries);
@@ -88,6 +89,20 @@ export class Settler<A extends AppDefinition> {
       if (isErasure(entry)) this.#forgetHistory(entry.csn);
     }
     return isTakenOver;
+  }
+
+  /**
+   * Drops the recent commits up to `csn`, which must be lower than that of the newest one. The own
+   * ones among them stay without their rows (recent-log.ts).
+   */
+  trim(csn: number): void {
+    const { kept, ids, csn: head } = this.#state;
+    const dropped = kept.trim(csn);
+    if (dropped.length === 0) return;
+    const own = dropped.flatMap(({ entry }) =>
+      (isOwnCommit(entry, (id) => ids.wasOurs(id)) ? { ...entry, effects: [] } : []));
+    kept.older = [...kept.older, ...own].filter((one) => one.csn > head - limits.entriesKeptMax);
+    this.#owner.changes.entriesTrimmed(csn, kept.older);
   }
 
   /**
@@ -231,7 +246,7 @@ export class Settler<A extends AppDefinition> {
     const gone = isNewHistory ? rolledBackIn(state, before) : undefined;
     state.refusals = state.refusalsSince(told.unknown, () => []);
     state.byBase = told.summary;
-    state.kept.clear();
+    state.kept.dropBefore();
     if (!isDroppedHistory(base.history)) this.setDoubted([]);
     ground.base = tables;
     // Store the pages as received. To divide the rows into pages again would take a third of the

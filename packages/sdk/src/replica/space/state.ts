@@ -175,7 +175,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
       standingOf: (id, neededBy) => this.#standingOf(id, neededBy),
       neighbours,
     };
-    for (const entry of stored?.entries ?? []) this.kept.add({ entry, before: undefined });
+    this.kept.older = stored?.older ?? [];
+    for (const entry of stored?.entries ?? []) this.kept.add({ entry });
     this.refusals = this.refusalsSince(stored?.ledger ?? [], () => this.kept.entries());
   }
 

@@ -21,6 +21,7 @@ export class StoredSpace implements ReplicaChanges {
   readonly #conflicts = new Map<string, ConflictRecord>();
   readonly #undos = new Map<string, UndoRecord>();
   #entries: CommitEntry[] = [];
+  #older: readonly CommitEntry[] = [];
   #doubted: readonly CommitEntry[] = [];
   #head: SpaceHead | undefined;
   #unwritten: (() => void)[] = [];
@@ -49,8 +50,9 @@ export class StoredSpace implements ReplicaChanges {
     });
   }
 
-  entriesTrimmed(throughCsn: number): void {
+  entriesTrimmed(throughCsn: number, older: readonly CommitEntry[]): void {
     this.#unwritten.push(() => {
+      this.#older = older;
       this.#entries = this.#entries.filter(({ csn }) => csn > throughCsn);
     });
   }
@@ -102,6 +104,7 @@ export class StoredSpace implements ReplicaChanges {
       updates: [...this.#updates.values()],
       conflicts: [...this.#conflicts.values()],
       undos: [...this.#undos.values()],
+      older: this.#older,
       doubted: this.#doubted,
       issued: 0,
     };
@@ -135,6 +138,7 @@ export class StoredSpace implements ReplicaChanges {
     this.#rows.clear();
     this.#ledger.clear();
     this.#entries = [];
+    this.#older = [];
     for (const line of snapshot.ledger) this.#ledger.set(line.replica, line);
     const pages = snapshot.pages();
     for (let page = pages.next(); page.done !== true; page = pages.next()) {

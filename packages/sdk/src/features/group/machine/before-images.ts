@@ -34,6 +34,12 @@ export class BeforeImages implements Extension {
     this.#isDeputy = isDeputy;
   }
 
+  /** Until the cut is known, any of the stored commits may have to be taken back. */
+  onOpened(space: SpaceId): void {
+    const open = this.#machine.spaces.get(space);
+    if (open !== undefined) open.neededCsn = 0;
+  }
+
   endTurn(news: readonly SpaceId[]): void {
     const isDeputy = this.#isDeputy();
     // A member may have half updates already when it becomes the deputy, and no commit may follow.
@@ -60,6 +66,7 @@ export class BeforeImages implements Extension {
   #save(open: OpenSpace, cut: number): void {
     const { space, replica } = open;
     const { history, csn } = replica.head;
+    open.neededCsn = cut;
     if (cut < csn) this.#clean.delete(open);
     else if (this.#clean.has(open)) return;
     else this.#clean.add(open);

@@ -459,6 +459,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   onOpened(space: SpaceId, { meta }: StoredRecords): void {
     const open = this.#machine.spaces.get(space);
     if (open === undefined) return;
+    open.keptChars = limits.keptCharsWithPeers;
     const former = this.#spaces.get(space);
     this.#leave(space);
     this.#certificates.read(space, meta);

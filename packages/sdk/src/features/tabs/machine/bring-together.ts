@@ -11,6 +11,7 @@ import {
   invariant, isForeign, realHistory, type CommitEntry, type ReceivedBase, type Update,
 } from '../../../protocol/index.js';
 import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
+import { isOwnCommit } from '../../../replica/identity/rolled-back.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { SpaceReplica } from '../../../replica/space/space.js';
 
@@ -66,6 +67,23 @@ export function toDisk<A extends AppDefinition>(
     state.held(id) !== undefined || id.seq <= state.settledSeq(id.replica);
   invariant(given.every(isThere), 'the disk takes all that memory holds');
   return given;
+}
+
+/**
+ * Gives `memory` the own commits that only `disk` has, because this tab has opened the space later.
+ * Otherwise they would be deleted from the disk with the next old commits. Both must have the same
+ * last commit.
+ */
+export function takeOlderCommits<A extends AppDefinition>(
+  memory: SpaceReplica<A>, disk: SpaceReplica<A>,
+): void {
+  const { kept, csn, history } = memory.insides.state;
+  const stored = disk.insides.state;
+  if (stored.history !== history) return;
+  const firstCsn = kept.entries()[0]?.csn ?? csn + 1;
+  const lacking = stored.kept.entries().filter((entry) =>
+    entry.csn < firstCsn && isOwnCommit(entry, (id) => disk.wasOurs(id)));
+  kept.older = [...lacking.map((entry) => ({ ...entry, effects: [] })), ...kept.older];
 }
 
 /** Gives `behind` the commits that only `ahead` has. Both must have the same history. */

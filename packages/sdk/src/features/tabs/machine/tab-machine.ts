@@ -20,7 +20,8 @@ import { tabTickMs } from '../../../protocol/data/limits.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import { QUERIES } from '../../../protocol/wire/queries.js';
 import { isReportTask } from '../../../protocol/wire/report-task.js';
-import { diskOf, fromDisk, toDisk } from './bring-together.js';
+import { diskOf, fromDisk, takeOlderCommits, toDisk } from './bring-together.js';
+import { LogBound } from './log-bound.js';
 import { readConflict, readUndo } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -71,6 +72,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   readonly feature = 'heads';
   readonly #machine: ReplicaMachine<A>;
   readonly #config: TabConfig<A>;
+  readonly #logBound = new LogBound();
   readonly #served = new Map<LinkId, ServedTab<A>>();
   #isLeaderTab: boolean;
   #isLeaving = false;
@@ -375,6 +377,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const isOnline = this.#wish;
     if (isOnline !== undefined) this.#sayOnce(`online ${isOnline}`, { kind: 'online', isOnline });
     for (const open of this.#machine.spaces.values()) {
+      this.#logBound.look(open);
       this.#maybeSeat(open);
       // The leader tab cannot use these messages before it has opened the space.
       if (this.#servedAs.get(open.space)?.link !== this.#upstream?.link) continue;
@@ -505,6 +508,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     replaceConflicts(memory, disk.conflicts());
     takeUndos(memory, disk.insides.state.undos.list);
     state.pageEnds = disk.insides.state.pageEnds;
+    takeOlderCommits(memory, disk);
     state.doubted = disk.insides.state.doubted;
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
     state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));

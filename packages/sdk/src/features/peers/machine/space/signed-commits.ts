@@ -91,9 +91,10 @@ export class SignedCommits {
 
   /** Forgets the signatures of commits that are no longer kept. */
   trim(): void {
-    const { csn } = this.#open.replica;
+    const { replica } = this.#open;
     for (const old of this.#entries.keys()) {
-      if (old > csn - limits.entriesKeptMax) return;
+      if (old > replica.csn - limits.signedCommitsMin) return;
+      if (replica.entriesAfter(old - 1, 0) !== 'trimmed') return;
       this.#entries.delete(old);
     }
   }
