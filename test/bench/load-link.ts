@@ -57,6 +57,7 @@ export class LoadLink {
   readonly #opened = new Set<SpaceId>();
   #round = 0;
   #isStarted = false;
+  #isPaused = false;
   #allOpen = (): void => undefined;
   #received = 0;
   #acked = 0;
@@ -99,7 +100,7 @@ export class LoadLink {
       case 'opened':
         // One space may be answered several times, so count the spaces and not the answers.
         if (message.completion === 0) this.#opened.add(message.space);
-        if (this.#opened.size === this.#writers.length) this.#allOpen();
+        if (this.isOpen) this.#allOpen();
         return;
       case 'ping':
         return this.#say({ kind: 'pong' });
@@ -118,9 +119,20 @@ export class LoadLink {
     }
   }
 
+  get isOpen(): boolean {
+    return this.#opened.size === this.#writers.length;
+  }
+
   start(): void {
     this.#isStarted = true;
-    for (const writer of this.#writers) this.#next(writer);
+    this.#isPaused = false;
+    for (const writer of this.#writers) if (!writer.isWaiting) this.#next(writer);
+  }
+
+  /** The writers send nothing more until `start` is called again. */
+  pause(): void {
+    this.#isPaused = true;
+    this.#acknowledge();
   }
 
   close(): void {
@@ -128,6 +140,7 @@ export class LoadLink {
   }
 
   #next(writer: Writer): void {
+    writer.isWaiting = true;
     writer.sentAt = performance.now();
     this.#socket?.send(writer.next(this.#options.keysPerWriter));
   }
@@ -140,12 +153,19 @@ export class LoadLink {
     this.#socket?.send(encodeMessage(message));
   }
 
+  /** A server closes a connection that has been silent for long. */
+  ping(): void {
+    if (this.#isPaused) this.#say({ kind: 'ping' });
+  }
+
+  #acknowledge(): void {
+    this.#acked = this.#received;
+    this.#say({ kind: 'ack', received: this.#received });
+  }
+
   #committed(frame: string, chars: number): void {
     this.#received += chars;
-    if (this.#received - this.#acked > ACK_EVERY) {
-      this.#acked = this.#received;
-      this.#say({ kind: 'ack', received: this.#received });
-    }
+    if (this.#isPaused || this.#received - this.#acked > ACK_EVERY) this.#acknowledge();
     const writer = this.#writerOf(frame, COMMITS);
     if (writer === undefined) return;
     // Ignore commits that the server has made itself, because they do not answer an update.
@@ -160,7 +180,8 @@ export class LoadLink {
   #answered(writer: Writer | undefined): void {
     if (writer === undefined) return;
     this.#options.answered(performance.now() - writer.sentAt);
-    this.#next(writer);
+    writer.isWaiting = false;
+    if (!this.#isPaused) this.#next(writer);
   }
 
   #writerOf(frame: string, head: string): Writer | undefined {
@@ -176,6 +197,7 @@ export class Writer {
   readonly #replica: ReplicaId;
   seq = 0;
   sentAt = 0;
+  isWaiting = false;
   readonly #parts: readonly string[];
 
   constructor(replica: ReplicaId, space: SpaceId, what: LoadLinkOptions['what']) {

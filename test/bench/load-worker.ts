@@ -29,13 +29,18 @@ export interface LoadOrder {
   readonly connections?: number;
   /** Default: one for `--dev-auth`. */
   readonly token?: string;
+  /** How many keys all writers write to. Default: one for each writer. */
+  readonly keys?: number;
+}
+
+export interface Period {
   readonly warmUpMs: number;
   readonly measureMs: number;
   /** The measurement ends early after about this many answers. */
   readonly total?: number;
-  /** How many keys all writers write to. Default: one for each writer. */
-  readonly keys?: number;
 }
+
+export type LoadAnswer = { readonly report: LoadReport } | { readonly error: string };
 
 export interface LoadReport {
   /** How many answers came during the measurement. */
@@ -86,12 +91,14 @@ function whereTo(url: string, token: string | undefined): Promise<string | undef
 
 /** Connections get this long to move, after the last one has moved. */
 const SETTLED_MS = 600;
+const PING_MS = 15_000;
 
-async function run(order: LoadOrder): Promise<LoadReport> {
+/** Opens the connections. The result lets the writers work for one period, and then pauses them. */
+async function connect(order: LoadOrder): Promise<(period: Period) => Promise<LoadReport>> {
   const { what, writers, connections = writers, pids = [] } = order;
   const urls = order.routers ?? [await findLeader(order)];
-  const latenciesMs: number[] = [];
-  let phase: 'warming' | 'measuring' | 'over' = 'warming';
+  let latenciesMs: number[] = [];
+  let phase: 'warming' | 'measuring' | 'paused' = 'warming';
   let failure: unknown;
   let [moved, moving, movedAt, interrupted] = [0, 0, 0, 0];
   let isStarted = false;
@@ -102,7 +109,8 @@ async function run(order: LoadOrder): Promise<LoadReport> {
     moving += 1;
     try {
       await sleep(afterMs);
-      if (phase !== 'over') (await open(i, url)).start();
+      const link = await open(i, url);
+      if (phase !== 'paused') link.start();
     } catch (error) {
       // `lost` has heard of an interruption, too.
       if (!(error instanceof Interrupted)) failure = error;
@@ -116,7 +124,7 @@ async function run(order: LoadOrder): Promise<LoadReport> {
       writers: Math.floor((i + 1) * writers / connections) - Math.floor(i * writers / connections),
       answered: (latencyMs) => void (phase === 'measuring' && latenciesMs.push(latencyMs)),
       lost: (error) => {
-        if (phase === 'over' || links[i] !== link) return;
+        if (links[i] !== link) return;
         if (!isStarted || !(error instanceof Interrupted)) return void (failure = error);
         interrupted += 1;
         void reopen(i, error.redirect ?? url, error.retryMs);
@@ -134,24 +142,31 @@ async function run(order: LoadOrder): Promise<LoadReport> {
   await Promise.all(Array.from({ length: connections }, (_, i) =>
     open(i, urls[i % urls.length] ?? order.url)));
   isStarted = true;
-  for (const link of links) link?.start();
-  await sleep(order.warmUpMs);
-  while (moving > 0 || (moved > 0 && performance.now() < movedAt + SETTLED_MS)) await sleep(50);
-  phase = 'measuring';
-  const [started, stops] = [performance.now(), pids.map(startClock)];
-  const isOver = (): boolean =>
-    performance.now() - started >= order.measureMs || latenciesMs.length >= (order.total ?? Infinity);
-  while (!isOver()) await sleep(20);
-  phase = 'over';
-  const [elapsedMs, used] = [performance.now() - started, stops.map((stop) => stop())];
-  for (const link of links) link?.close();
-  if (failure !== undefined) throw new Error(`the load has failed: ${errorMessage(failure)}`);
-  return { count: latenciesMs.length, elapsedMs, latenciesMs, used, moved, interrupted };
+  setInterval(() => links.forEach((link) => link?.ping()), PING_MS);
+  return async ({ warmUpMs, measureMs, total = Infinity }) => {
+    [phase, latenciesMs] = ['warming', []];
+    for (const link of links) if (link?.isOpen) link.start();
+    await sleep(warmUpMs);
+    while (moving > 0 || (moved > 0 && performance.now() < movedAt + SETTLED_MS)) await sleep(50);
+    phase = 'measuring';
+    const [started, stops] = [performance.now(), pids.map(startClock)];
+    while (performance.now() - started < measureMs && latenciesMs.length < total) await sleep(20);
+    phase = 'paused';
+    const [elapsedMs, used] = [performance.now() - started, stops.map((stop) => stop())];
+    for (const link of links) link?.pause();
+    if (failure !== undefined) throw new Error(`the load has failed: ${errorMessage(failure)}`);
+    return { count: latenciesMs.length, elapsedMs, latenciesMs, used, moved, interrupted };
+  };
 }
 
-process.on('message', (order: LoadOrder) => {
-  run(order).then(
-    (report) => process.send?.({ report }, () => process.disconnect()),
-    (error: unknown) => process.send?.({ error: String(error) }, () => process.disconnect()),
+let connected: ReturnType<typeof connect> | undefined;
+const answer = (message: LoadAnswer): void => void process.send?.(message);
+
+process.on('message', (order: LoadOrder & Period) => {
+  connected ??= connect(order);
+  connected.then((run) => run(order)).then(
+    (report) => answer({ report }),
+    (error: unknown) => answer({ error: String(error) }),
   );
 });
+process.on('disconnect', () => process.exit());

@@ -4,18 +4,43 @@
  */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { LoadOrder, LoadReport } from './load-worker.js';
+import type { LoadAnswer, LoadOrder, LoadReport, Period } from './load-worker.js';
 
-export function runLoad(order: LoadOrder): Promise<LoadReport> {
-  const worker = fork(fileURLToPath(new URL('load-worker.ts', import.meta.url)), {
+/** Writers whose connections and spaces stay open between two measurements. */
+export class Load {
+  readonly #order: LoadOrder;
+  readonly #worker = fork(fileURLToPath(new URL('load-worker.ts', import.meta.url)), {
     execArgv: process.execArgv,
   });
-  return new Promise((resolve, reject) => {
-    worker.once('message', (answer: { report?: LoadReport; error?: string }) => {
-      if (answer.report === undefined) reject(new Error(answer.error));
-      else resolve(answer.report);
+
+  constructor(order: LoadOrder) {
+    this.#order = order;
+  }
+
+  /** Lets the writers work for one period. They connect at the first call. */
+  run(period: Period): Promise<LoadReport> {
+    const worker = this.#worker;
+    return new Promise((resolve, reject) => {
+      worker.once('error', reject);
+      worker.once('message', (answer: LoadAnswer) => {
+        worker.off('error', reject);
+        if ('report' in answer) resolve(answer.report);
+        else reject(new Error(answer.error));
+      });
+      worker.send({ ...this.#order, ...period });
     });
-    worker.once('error', reject);
-    worker.send(order);
-  });
+  }
+
+  close(): void {
+    if (this.#worker.connected) this.#worker.disconnect();
+  }
+}
+
+export async function runLoad(order: LoadOrder & Period): Promise<LoadReport> {
+  const load = new Load(order);
+  try {
+    return await load.run(order);
+  } finally {
+    load.close();
+  }
 }

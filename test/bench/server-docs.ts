@@ -22,8 +22,13 @@ const writers = (count: number): string => (count === 1 ? '1 writer' : `${count}
 const beside = (peer: string, title: string, figure: string): [string, ...Cell[]] =>
   [title, `oxbow.${figure}`, `${peer}.${figure}`, [`oxbow.${figure}`, `${peer}.${figure}`]];
 
-const ofCluster = (title: string, name: string): [string, ...Cell[]] =>
-  [title, `${name}.main_us`, `${name}.main_to_plain`, `${name}.process_us`, `${name}.interrupted`];
+const toLeader = (name: string): Cell[] =>
+  ['', '_min', '_max'].map((end) => `${name}.main_to_plain${end}`);
+
+const ofCluster = (title: string, name: string): [string, ...Cell[]] => [
+  title, `${name}.main_us`, ...toLeader(name),
+  `${name}.process_us`, `${name}.commits_per_s`, `${name}.interrupted`,
+];
 
 const ofProcesses = (title: string, figure: string): [string, ...Cell[]] =>
   [title, `one.${figure}`, `two.${figure}`, [`two.${figure}`, `one.${figure}`]];
@@ -143,11 +148,14 @@ export const TABLES = {
     beside('etcd', 'failover, longest, ms', 'failover_ms_max'),
   ]],
   growth: [[
-    ['processor time per commit', 'busiest main thread, µs', 'ratio to the leader', 'busiest process, µs', 'connections that began again'],
+    [
+      'processor time per commit', 'busiest main thread, µs', 'ratio to the leader', 'lowest ratio', 'highest ratio',
+      'busiest process, µs', 'commits per second', 'reconnects',
+    ],
     ofCluster('no partitions, 3 nodes: the leader', 'plain'),
     [
       'no partitions, 3 nodes: a follower', 'plain.follower_main_us',
-      ['plain.follower_main_us', 'plain.main_us'], 'plain.follower_process_us', '',
+      ...toLeader('follower'), 'plain.follower_process_us', '', '',
     ],
     ofCluster('partitions, 1 node', 'nodes_1'),
     ofCluster('partitions, 3 nodes', 'nodes_3'),
