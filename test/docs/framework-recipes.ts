@@ -65,7 +65,7 @@ function compiledSolid(source: string, filename: string): string {
     transformSync(source: string, options: object): { code: string };
   };
   // Babel compiles only the JSX, and leaves the types for esbuild to remove.
-  return babel.transformSync(source, { filename, presets: ['solid'], parserOpts: { plugins: ['typescript'] } }).code;
+  return babel.transformSync(source, { filename, presets: ['solid'], parserOpts: { plugins: ['jsx', 'typescript'] } }).code;
 }
 
 const COMPILERS: Partial<Record<Recipe, BuildOptions>> = {
