@@ -5,9 +5,9 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inflateSync } from 'node:zlib';
 import { file, memory, openReplica, server } from '@oxbow/sdk/node';
 import { WebSocket } from 'ws';
+import { zlibReader } from '../../packages/sdk/src/drivers/transport/inflate-node.js';
 import { socketTransport } from '../../packages/sdk/src/drivers/transport/transport-websocket.js';
 import { Nodes, type NodesOptions } from '../cluster/nodes.js';
 import { app } from './bench-app.js';
@@ -79,7 +79,7 @@ async function bytesUntil(rows: number, url: string, folder: string, isPlain: bo
     if (isPlain) socket.send = (frame: string) => send(withoutFeatures(frame));
     return socket.on('message', (data: Buffer | ArrayBuffer) => (bytes += data.byteLength));
   };
-  const sync = [socketTransport(url, { token: 'dev:reader' }, open, (data) => inflateSync(data).toString())];
+  const sync = [socketTransport(url, { token: 'dev:reader' }, open, zlibReader)];
   const replica = await openReplica({ app, user: 'reader', storage: file(folder), sync, dev: false });
   try {
     const space = await replica.open(SPACE);

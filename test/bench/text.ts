@@ -4,8 +4,11 @@
  */
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { file, memory, openReplica, server, type Storage, type Transport } from '@oxbow/sdk/node';
+import { WebSocket } from 'ws';
+import { file, memory, openReplica, type Storage } from '@oxbow/sdk/node';
 import { openText, type SharedText } from '@oxbow/sdk/text';
+import { zlibReader } from '../../packages/sdk/src/drivers/transport/inflate-node.js';
+import { socketTransport } from '../../packages/sdk/src/drivers/transport/transport-websocket.js';
 import { withServer, type OwnServer } from './own-server.js';
 import { heapBytes, ownMs, startClock } from './processor-time.js';
 import { median } from './statistics.js';
@@ -52,23 +55,17 @@ let spaces = 0;
 
 async function device({ url }: OwnServer, name: string, storage: Storage = memory()) {
   const bytes = { up: 0, down: 0 };
-  const plain = server(url, { token: 'dev:ann' });
-  const counted: Transport = {
-    ...plain,
-    connect: (events, address) => plain.connect({
-      closed: (reason) => events.closed(reason),
-      opened: (link) => events.opened(new Proxy(link, {
-        get: (target, key) => (key !== 'send' ? Reflect.get(target, key) : (frame: string) => {
-          bytes.up += frame.length;
-          return target.send(frame);
-        }),
-      })),
-      received: (frame) => {
-        bytes.down += frame.length;
-        events.received(frame);
-      },
-    }, address),
+  // Counts the payloads of the WebSocket's frames, as they are on the link.
+  const open = (to: string, protocol: string): WebSocket => {
+    const socket = new WebSocket(to, protocol, { perMessageDeflate: false });
+    const send = socket.send.bind(socket);
+    socket.send = (frame: string) => {
+      bytes.up += Buffer.byteLength(frame);
+      send(frame);
+    };
+    return socket.on('message', (data: Buffer | ArrayBuffer) => (bytes.down += data.byteLength));
   };
+  const counted = socketTransport(url, { token: 'dev:ann' }, open, zlibReader);
   const replica = await openReplica({ app, storage, sync: [counted], dev: false, user: 'ann' });
   const space = await replica.open(name);
   const current = () => space.read(() => undefined, { timeoutMs: 120_000 });

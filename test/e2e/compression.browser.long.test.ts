@@ -1,4 +1,4 @@
-/** Each browser engine gets its first load compressed, and inflates it. */
+/** Each browser engine gets a first load and a busy space compressed, and inflates them. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ async function serverWithNotes(data: string): Promise<string> {
 }
 
 for (const engine of ENGINES) {
-  test.runIf(engine.isHere)(`${engine.name} reads the compressed frames of a first load`, async () => {
+  test.runIf(engine.isHere)(`${engine.name} reads the compressed frames of a first load and of a busy space`, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'oxbow-compression-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }));
     const url = await serverWithNotes(join(folder, 'data'));
@@ -36,8 +36,11 @@ for (const engine of ENGINES) {
 
     const heard = pages.hears();
     onTestFinished(await engine.show(join(folder, 'profile'), `${pages.url}?server=${encodeURIComponent(url)}`));
-    const { binaryFrames, ...rows } = JSON.parse(await heard) as { binaryFrames: number };
+    const { firstLoad: { binaryFrames, ...rows }, againstPast, ...busy } = JSON.parse(await heard);
     expect(rows).toEqual({ count: NOTES + 1, texts: ['from the page', TEXT] });
     expect(binaryFrames).toBeGreaterThan(0);
+    expect(againstPast).toBeGreaterThanOrEqual(80);
+    // One socket of the writer and one of the leader tab: no frame has made them connect again.
+    expect(busy).toEqual({ isSame: true, sockets: 2 });
   });
 }

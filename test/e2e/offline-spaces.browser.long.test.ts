@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inflateSync } from 'node:zlib';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { createServer, silentLogger } from '@oxbow/server';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
+import { zlibReader } from '../../packages/sdk/src/drivers/transport/inflate-node.js';
 import { bundleForPage, chromiumFor, launchProfile, servePage } from './browser.js';
 import { PAGES_PER_UPDATE, textOf, wikiApp } from './offline-spaces-app.js';
 import type { WikiPage } from './offline-spaces.page.js';
@@ -30,10 +30,15 @@ async function write(writer: Replica<typeof wikiApp>, names: readonly string[], 
 /** For each kind of frame, the spaces about which the page receives one from now on. */
 function spacesInFrames(page: Page): Map<string, Set<string>> {
   const byKind = new Map<string, Set<string>>();
-  page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => {
-    const { kind, space } = JSON.parse(typeof payload === 'string' ? payload : inflateSync(payload).toString());
-    if (space !== undefined) byKind.set(kind, (byKind.get(kind) ?? new Set<string>()).add(space));
-  }));
+  page.on('websocket', (socket) => {
+    const readBinary = zlibReader();
+    socket.on('framereceived', ({ payload }) => {
+      const text = typeof payload === 'string' ? payload : readBinary(payload);
+      if (typeof text !== 'string') return;
+      const { kind, space } = JSON.parse(text);
+      if (space !== undefined) byKind.set(kind, (byKind.get(kind) ?? new Set<string>()).add(space));
+    });
+  });
   return byKind;
 }
 

@@ -170,6 +170,38 @@ describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (bui
     expect(await rowsAt(urls, 'team')).toEqual(committedRows(['ann', 'bob'], ['cem']));
   });
 
+  test('a client of that build follows a busy space over one link', async () => {
+    // reason: the module has the SDK of that build, and the app.
+    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+    const { urls } = await node();
+    const transport = released.server(urls, { token: 'dev:cem' });
+    const welcomes: string[] = [];
+    const replica = await released.openReplica({
+      app: released.app, storage: released.memory(),
+      sync: [{
+        ...transport,
+        connect: (events, address) => transport.connect({
+          opened: (link) => events.opened(link),
+          closed: (reason) => events.closed(reason),
+          received: (frame) => {
+            if (frame.startsWith('{"kind":"welcome"')) welcomes.push(frame);
+            events.received(frame);
+          },
+        }, address),
+      }],
+    });
+    started.push(replica);
+    const read = await replica.open('busy');
+    await read.read(() => undefined);
+    const writer = await open('gus', sdk.memory(), urls);
+    writer.goOnline();
+    const [author, written] = [await Author.open('gus', writer), await writer.open('busy')];
+    for (let hour = 0; hour < 20; hour++) await author.book(written, { id: `gus-${hour}`, hour }).until('committed');
+    await expect.poll(() => rowsOf(read, 'committed'), WAIT).toHaveLength(20);
+    // It would have ended the link at a frame that it cannot read.
+    expect(welcomes).toEqual([expect.not.stringContaining('quiet')]);
+  });
+
   test('a client of that build opens a store that today\'s code has changed, and sends everything', async () => {
     const { urls } = await node();
     const today = await open('cem', fileStore());

@@ -12,6 +12,7 @@
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
  * some clusters refuse updates while they do not know the time.
+ * --lean 1: devices ask for quiet links and compressed frames. Seeds from 100,000 on do by default.
  * --history 1: the servers keep the past of rows, and programs read it.
  * --postgres 1: the servers have no disks, and share a database with its own faults (database.ts).
  * --peers 1: the programs also sync with each other. --snapshots 1 (--world snapshots): they take
@@ -68,14 +69,14 @@ import { WORLDS } from './worlds.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
   '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
-  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1],
+  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1],
 ] as const;
 
 function misused(problem: string): never {
@@ -113,6 +114,7 @@ function parsed() {
         text: { type: 'string' },
         queries: { type: 'string' },
         reads: { type: 'string' },
+        lean: { type: 'string' },
         snapshots: { type: 'string' },
         uploads: { type: 'string' },
         serverless: { type: 'string' },

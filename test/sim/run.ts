@@ -54,6 +54,7 @@ import { truthOf, type Part, type Setting } from './setting.js';
 import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
 import { STAFF, WORKSPACE_SPACES } from './workspaces/app.js';
 import { Staff } from './workspaces/staff.js';
+import { LeanLinks } from './world/lean-links.js';
 import { Network, userNamed } from './world/network.js';
 import { Random } from './world/random.js';
 import { World } from './world/world.js';
@@ -63,6 +64,11 @@ const SETTLE_MS = 240_000;
 const LOOK_EVERY_MS = 250;
 /** After this time no client shows the presence of the former leader any more. */
 const LISTS_KEPT_MS = 3_000;
+/**
+ * From this seed on, devices ask for quiet links and compressed frames unless the scene forbids it.
+ * Tests and planted bugs name lower seeds for what happens in their runs, which must not change.
+ */
+const LEAN_SEEDS_FROM = 100_000;
 
 export interface RunResult {
   readonly seed: number;
@@ -100,7 +106,8 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   const swarm = drawSwarm(random.fork('swarm'), scene);
   const world = new World(random, keepLog);
   world.trace(`swarm ${JSON.stringify(swarm)}`);
-  const run = new Run({ world, random, swarm });
+  const isLean = (scene?.lean ?? Number(seed >= LEAN_SEEDS_FROM)) === 1;
+  const run = new Run({ world, random, swarm }, isLean);
   let violation: string | undefined;
   const resultOf = (): RunResult => {
     const { figures } = run;
@@ -136,8 +143,9 @@ class Run {
   readonly #parts: readonly Part[];
   readonly #coverage = emptyCoverage();
 
-  constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
-    const network = new Network(world, { random: random.fork('network'), faults: swarm.network });
+  constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }, isLean: boolean) {
+    const lean = isLean ? new LeanLinks(world, random.fork('lean')) : undefined;
+    const network = new Network(world, { random: random.fork('network'), faults: swarm.network, lean });
     const access = swarm.members && new AccessChecks(world);
     const hasStaff = hasFeature(swarm, 'workspaces');
     const spaces = [...swarm.spaces, ...spacesOf(swarm.backends), ...hasStaff ? WORKSPACE_SPACES : []];
@@ -212,7 +220,10 @@ class Run {
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
-      deeds: this.#servers instanceof People ? this.#servers.deeds : { ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts },
+      deeds: this.#servers instanceof People ? this.#servers.deeds : {
+        ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts,
+        ...this.#setting.network.lean?.counts,
+      },
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }
@@ -259,6 +270,7 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
+    network.lean?.checkIdle();
   }
 
   #checkErasures(): void {

@@ -88,6 +88,8 @@ export interface Scene extends SharingScene {
    * servers do. It is the default if the seed draws everything.
    */
   readonly reads?: number;
+  /** 1: devices ask for quiet links and compressed frames (world/lean-links.ts). */
+  readonly lean?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -908,7 +910,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'lean' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

@@ -86,3 +86,24 @@ test('a device gets plain frames after a compressed one that it cannot inflate',
   await expect.poll(() => notes.query((tx) => tx.card.has('long')), PATIENT).toBe(true);
   expect(spoiled).toBe(1);
 }, 60_000);
+
+test('a device gets plain frames after one of a busy space was changed on its way', async () => {
+  let spoiled = 0;
+  const { device, direct } = await behind({
+    changeBinary: (frame) => {
+      spoiled += 1;
+      return Buffer.from(frame.map((byte, at) => (at === 20 ? byte ^ 1 : byte)));
+    },
+  });
+  const [notes, written] = [await device.open('notes'), await direct.open('notes')];
+  await notes.read(() => undefined);
+  const titles: string[] = [];
+  const write = async (): Promise<void> => {
+    const title = `${1_000 + titles.length}`;
+    titles.push(title);
+    await written.mutate.put({ id: title, title }).until('committed');
+  };
+  await expect.poll(() => write().then(() => spoiled), { ...PATIENT, interval: 1 }).toBeGreaterThan(0);
+  await write();
+  await expect.poll(() => notes.query((tx) => tx.card.all().map(({ title }) => title)), PATIENT).toEqual(titles);
+}, 60_000);

@@ -1,5 +1,5 @@
 /** What apps use in browsers and Node. Node's own drivers are in node.ts. */
-import { streamInflate } from './drivers/transport/inflate.js';
+import type { ReadBinary } from './drivers/transport/inflate.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
@@ -93,5 +93,17 @@ export function server(
       throw new OxbowError('no-websocket', "There is no WebSocket here: import server from '@oxbow/sdk/node'.");
     }
     return new WebSocket(to, protocol);
-  }, streamInflate());
+  }, typeof DecompressionStream === 'function' ? readerOnDemand : undefined);
+}
+
+/**
+ * `openReplica` loads this part while the socket connects. If that fails, the link ends, and the
+ * next one asks for plain frames.
+ */
+function readerOnDemand(): ReadBinary {
+  let reader: Promise<ReadBinary> | undefined;
+  return async (frame) => {
+    reader ??= import('./parts/offline.js').then(({ streamReader }) => streamReader());
+    return (await reader)(frame);
+  };
 }

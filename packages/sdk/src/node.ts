@@ -1,11 +1,11 @@
 /** Everything that index.ts exports, and the drivers that only Node has. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { inflateSync } from 'node:zlib';
 import { WebSocket } from 'ws';
 import { keysFile } from './features/peers/drivers/keys-file.js';
 import { NodeWebRtc } from './features/peers/drivers/node-webrtc.js';
 import { ReplicaKeys } from './features/peers/drivers/replica-keys.js';
+import { zlibReader } from './drivers/transport/inflate-node.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { openPeers } from './features/peers/open-peers.js';
@@ -35,7 +35,7 @@ export function server(
     maxPayload: limits.frameBytesMax,
     perMessageDeflate: false,
     handshakeTimeout: limits.connectTimeoutMs,
-  }), (data) => inflateSync(data, { maxOutputLength: limits.frameBytesMax }).toString());
+  }), zlibReader);
 }
 
 /** The options of {@link nodePeers}. */

@@ -15,6 +15,7 @@ import { FILE_BUGS } from './files.js';
 import { KEEP_BUGS } from './keep.js';
 import { HEALING_BUGS } from './healing.js';
 import { HOSTING_BUGS } from './hosting.js';
+import { LEAN_LINK_BUGS } from './lean-links.js';
 import { MEMBER_BUGS } from './members.js';
 import { NEARBY_BUGS, SNAPSHOT_BUGS } from './nearby.js';
 import { OFFLINE_BUGS } from './offline.js';
@@ -42,7 +43,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
-  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS,
+  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS,
 ];
 
 /**

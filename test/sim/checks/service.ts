@@ -26,6 +26,8 @@ import { Violation } from './checkers.js';
 const SERVED_MS = 10_000;
 /** A leader hands over only when it has heard no client for 15 s. */
 const HANDED_OVER_MS = 25_000;
+/** It waits 25 s if its clients had quiet links. */
+const QUIET_HANDED_OVER_MS = 35_000;
 /** A round lasts at least this long, so that silent links are given up during the first one. */
 const ROUND_MS = 2_500;
 const LOOK_EVERY_MS = 100;
@@ -107,7 +109,8 @@ export class ServiceCheck {
     const repair: Duty = {
       promise: 'a damaged state is replaced', failure: 'the node has no whole state', isMet: () => service.isRepaired,
     };
-    const boundMs = outage === 'proxy' ? HANDED_OVER_MS : service.patienceMs + SERVED_MS;
+    const handedOverMs = this.#parts.setting.network.lean ? QUIET_HANDED_OVER_MS : HANDED_OVER_MS;
+    const boundMs = outage === 'proxy' ? handedOverMs : service.patienceMs + SERVED_MS;
     this.#await([...this.#write(), repair, ...truths], [], boundMs);
     // A client that connects now must find its way, too.
     const moved = new Set(this.#parts.customers.filter(() => this.#random.chance(0.5)).map(({ name }) => name));

@@ -126,11 +126,13 @@ export function listen(setting: Setting, process: Process, node: Node<ServingEng
   const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined || swarm.slowCode !== undefined;
   const lateMs = TOKEN_LATE_MS[mayPause ? 'paused' : 'running'];
   setting.serverStarted?.(process, node);
+  const leanEnd = network.lean?.serverEnd(process);
   network.listen(process, {
     accept: (link) => {
       const since = world.now;
       const check = access?.watch(userNamed(link.client));
-      return node.accept({
+      const lean = leanEnd?.((frame) => link.send(frame));
+      const events = node.accept({
         send: (frame) => {
           const ageMs = world.now - since;
           if (tokenMs > 0 && ageMs > tokenMs + lateMs) {
@@ -139,10 +141,26 @@ export function listen(setting: Setting, process: Process, node: Node<ServingEng
           // The server would catch a violation that is thrown here.
           if (check !== undefined) world.soon(() => check(frame));
           if (swarm.queries) world.soon(() => checkAnswer(setting, userNamed(link.client), frame));
-          link.send(frame);
+          (lean ?? link).send(frame);
         },
-        close: () => link.close(),
+        compress: (withPast) => {
+          if (lean !== undefined) lean.isLean = withPast;
+        },
+        close: () => {
+          lean?.closed();
+          link.close();
+        },
       });
+      return {
+        received: (frame) => {
+          lean?.received();
+          events.received(frame);
+        },
+        closed: (code) => {
+          lean?.closed();
+          events.closed(code);
+        },
+      };
     },
   });
 }

@@ -4,6 +4,7 @@
  * everything.
  */
 import type { LinkEvents, Transport } from '../../../packages/sdk/src/drivers/transport/transport.js';
+import type { LeanLinks } from './lean-links.js';
 import type { Random } from './random.js';
 import type { Process, World } from './world.js';
 
@@ -51,6 +52,8 @@ interface End {
 
 export class Network {
   faults: NetworkFaults;
+  /** Undefined: no device asks for quiet links or compressed frames. */
+  readonly lean: LeanLinks | undefined;
   readonly #world: World;
   readonly #random: Random;
   readonly #wires = new Set<Wire>();
@@ -63,10 +66,11 @@ export class Network {
   readonly #parted = new Set<string>();
   readonly #worn = new Set<string>();
 
-  constructor(world: World, options: { random: Random; faults: NetworkFaults }) {
+  constructor(world: World, options: { random: Random; faults: NetworkFaults; lean?: LeanLinks | undefined }) {
     this.#world = world;
     this.#random = options.random;
     this.faults = options.faults;
+    this.lean = options.lean;
   }
 
   listen(process: Process, acceptor: Acceptor): void {
@@ -143,6 +147,7 @@ export class Network {
     return {
       name: 'server',
       addresses,
+      features: this.lean?.featuresOf(client),
       connect: (events, address = addresses[0]) => this.#connect(client, events, address ?? ''),
       token: (done) => this.#world.soon(client.bound(() => done(`dev:${userOf(client)}`))),
     };

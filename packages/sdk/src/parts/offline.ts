@@ -1,8 +1,9 @@
 /**
- * What a page does not need to start, but may need when the network is gone. `openReplica` loads it
- * at its end, without waiting, and with one request.
+ * What a page does not need to start, but may need soon or when the network is gone. `openReplica`
+ * loads it at its end, without waiting, and with one request.
  */
 export { waitForSeen } from '../api/session-wait.js';
+export { streamReader } from '../drivers/transport/inflate.js';
 export { unsyncedFiles } from '../features/export/rescue.js';
 export { exportBundle, importBundle } from '../features/export/space-bundles.js';
 export { comeBack } from '../features/page-cache/page-return.js';

@@ -607,6 +607,10 @@ implements SessionOwner, SyncLinkOwner {
     return this.syncLinks.get(link)?.isFetching;
   }
 
+  owedAck(link: LinkId): Ack | undefined {
+    return this.syncLinks.get(link)?.window.owedAck();
+  }
+
   onReplicaRefused(session: Session): void {
     const { replica } = session;
     const spaces = [...this.spaces.values()].filter((open) => open.replica.profile === replica);

@@ -15,7 +15,7 @@ import { Shares } from './shares.js';
 import { TickList } from './tick-list.js';
 
 export class ConnectionTable<Handler extends ClientHandler> {
-  readonly contact: Contact = { heard: 0, complaints: 0 };
+  readonly contact: Contact = { heard: 0, heardQuiet: 0, complaints: 0 };
   readonly #parts: TableParts;
   readonly #serve: (connection: ClientConnection, client: Client) => Handler;
   readonly #connections = new Map<LinkId, ClientConnection<Handler>>();

@@ -7,7 +7,7 @@
  * An invalid frame, or a bug that it triggers, closes this connection with an error code and
  * disturbs no other client.
  */
-import { CALLS, kindOf, QUERIES, type FrameKind } from '@oxbow/sdk/internal';
+import { CALLS, DEFLATE_PAST, kindOf, QUERIES, QUIET, type FrameKind } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
@@ -76,6 +76,8 @@ export interface ConnectionParts {
 export interface Contact {
   /** Frames after the welcome. */
   heard: number;
+  /** Those of them that came over quiet links, whose clients may be silent for longer. */
+  heardQuiet: number;
   /** Clients that said they cannot reach the present leader. */
   complaints: number;
 }
@@ -93,6 +95,7 @@ type Phase<Handler> =
 
 /** The messages that a client may send before its token is checked. Others are not even decoded. */
 const EARLY: ReadonlySet<Message['kind']> = new Set(['hello', 'ping', 'pong', 'fail']);
+const PING = encodeMessage({ kind: 'ping' });
 const PONG = encodeMessage({ kind: 'pong' });
 
 export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
@@ -108,6 +111,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   readonly #ended: (code: string) => void;
   #phase: Phase<Handler> = { kind: 'greeting' };
   #heardMs: number;
+  /** When the client gets a ping. Never, unless the link is quiet (`QUIET`). */
+  #pingAtMs = Infinity;
   #isResting = false;
   #user: string | null | undefined;
   #replica: ReplicaId | undefined;
@@ -169,6 +174,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       } else if (this.checkToken()) {
         this.#parts.contact.heard += 1;
         const kind = kindOf(frame);
+        if (this.#pingAtMs !== Infinity) this.#onQuietFrame(kind);
         if (kind === 'list') this.#onListQuestion(frame, phase.client.claims);
         else if (kind === 'watch') this.#onHeadsQuestion(frame, phase.client.claims);
         else phase.handler.onFrame(frame, kind);
@@ -176,6 +182,20 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  /**
+   * Other frames do not postpone the ping, because it also asks for the ack that the client owes,
+   * and a hidden tab may pass on the frames of other tabs while its own timers stand still.
+   */
+  #onQuietFrame(kind: FrameKind | undefined): void {
+    this.#parts.contact.heardQuiet += 1;
+    if (kind === 'ack' || kind === 'pong') this.#planPing();
+  }
+
+  #planPing(): void {
+    const { turn, limits: { pingMs, silentMs } } = this.#parts;
+    this.#pingAtMs = turn.elapsedMs + Math.min(pingMs, silentMs / 2);
   }
 
   /** Undefined: the frame is invalid, and the client was refused. */
@@ -276,7 +296,12 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   welcome(client: Client, handler: Handler): void {
     this.#phase = { kind: 'live', client, handler };
     this.#sayWelcome(client);
-    if (client.hello.features?.includes(DEFLATE) === true) this.#parts.outputs.compress?.(this.id);
+    const { features = [] } = client.hello;
+    if (features.includes(DEFLATE)) {
+      this.#parts.outputs.compress?.(this.id, features.includes(DEFLATE_PAST));
+    }
+    // A router sends the pings to its own clients.
+    if (features.includes(QUIET) && !this.isForwarded) this.#planPing();
   }
 
   /** See `Welcome.leader`. */
@@ -288,8 +313,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
     const { features: usual = featuresOf(this.#parts) } = this.#parts;
-    const hasCalls = this.#parts.takesCalls && client.hello.features?.includes(CALLS);
-    const features = hasCalls === true ? [...usual, CALLS] : usual;
+    const onRequest = this.#parts.takesCalls === true ? [CALLS, QUIET] : [QUIET];
+    const features = [...usual, ...onRequest.filter((one) => client.hello.features?.includes(one))];
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),
@@ -377,6 +402,10 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     // A router answers pings itself, so a group may hear nothing of a client that is alive.
     if (!this.isForwarded && elapsedMs - this.#heardMs >= silentMs) return this.refuse(SILENT);
     if (this.checkToken()) this.guarded(() => phase.handler.tick());
+    if (elapsedMs >= this.#pingAtMs) {
+      this.#planPing();
+      this.send(PING);
+    }
     this.#maybeRest();
   }
 
@@ -393,7 +422,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const { turn: { now, elapsedMs }, limits: { silentMs, tickMs }, ticks } = this.#parts;
     const silentAtMs = (this.isForwarded ? elapsedMs : this.#heardMs) + silentMs;
     const expiresAtMs = elapsedMs + (claims.expiresAtMs ?? Infinity) - now;
-    const untilMs = Math.min(restsUntilMs, silentAtMs, expiresAtMs);
+    const untilMs = Math.min(restsUntilMs, silentAtMs, expiresAtMs, this.#pingAtMs);
     if (untilMs < elapsedMs + 2 * tickMs) return;
     this.#isResting = true;
     ticks.rest(this, untilMs - tickMs);

@@ -34,6 +34,11 @@ export interface NodeLimits {
   readonly helloMs: number;
   /** A connection on which nothing has arrived for this long is closed with `link-silent`. */
   readonly silentMs: number;
+  /**
+   * The server sends a ping on a connection that has been idle for this long, at most 20,000 ms.
+   * Lower it if a proxy closes idle connections sooner.
+   */
+  readonly pingMs: number;
   /** How often the server checks its connections for timeouts. */
   readonly tickMs: number;
   /**
@@ -241,6 +246,7 @@ export interface NodeLimits {
 export const nodeLimits: NodeLimits = {
   helloMs: protocolLimits.helloTimeoutMs,
   silentMs: 90_000,
+  pingMs: protocolLimits.serverPingMs,
   tickMs: 250,
   linksMax: 20_000,
   claimPatternsMax: 1_000,
@@ -427,6 +433,10 @@ export function checkNodeLimits(limits: NodeLimits): void {
   must(
     limits.silentMs > 2 * pingIntervalMs, 'silentMs',
     `clients ping only so often: more than ${2 * pingIntervalMs}`,
+  );
+  must(
+    limits.pingMs <= protocolLimits.serverPingMs, 'pingMs',
+    `a hidden tab acknowledges data only when it gets a ping: at most ${protocolLimits.serverPingMs}`,
   );
   must(
     limits.keptCharsInAllMax >= limits.keptCharsMax, 'keptCharsInAllMax',

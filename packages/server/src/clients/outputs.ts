@@ -87,8 +87,8 @@ export type Counter =
 export interface ConnectionOutputs {
   /** Sends a message to a client. Messages to the same client leave in the order of these calls. */
   send(link: LinkId, frame: string): void;
-  /** The client can read compressed frames. */
-  readonly compress?: ((link: LinkId) => void) | undefined;
+  /** The client can read compressed frames. `withPast`: see `DEFLATE_PAST`. */
+  readonly compress?: ((link: LinkId, withPast: boolean) => void) | undefined;
   /**
    * Closes the connection after everything that was sent before. The host does not report when this
    * is done.

@@ -9,12 +9,14 @@ interface Story {
   readonly complains: (second: number) => boolean;
   /** The seconds in which the leader hears a client. Default: none. */
   readonly hears?: (second: number) => boolean;
+  /** The seconds in which that client has a quiet link. Default: none. */
+  readonly isQuiet?: (second: number) => boolean;
   /** The seconds in which the follower can take over. Default: all. */
   readonly canLead?: (second: number) => boolean;
 }
 
 /** Returns the seconds in which a leader that stays in office hands over. */
-function handOvers({ complains, hears, canLead }: Story, seconds = 70): number[] {
+function handOvers({ complains, hears, isQuiet, canLead }: Story, seconds = 70): number[] {
   const [leader, follower] = [new Complaints(), new Complaints()];
   const done: number[] = [];
   leader.leaderChanged(0);
@@ -23,7 +25,7 @@ function handOvers({ complains, hears, canLead }: Story, seconds = 70): number[]
     // The two nodes have different clocks.
     const there = now + 777_000;
     if (complains(second)) follower.complained(there);
-    if (hears?.(second) === true) leader.clientHeard(now);
+    if (hears?.(second) === true) leader.clientHeard(now, isQuiet?.(second));
     const ageMs = follower.ageMs(there);
     if (ageMs !== undefined) leader.reported(B, ageMs, now);
     leader.tick(now, () => canLead?.(second) !== false && done.push(second) > 0);
@@ -37,6 +39,11 @@ describe('a leader about which clients complain', () => {
   it('hands over when it has heard no client for 15 s', () => {
     expect(handOvers({ complains: always })).toEqual([15]);
     expect(handOvers({ complains: always, hears: (second) => second <= 20 })).toEqual([35]);
+  });
+
+  it('waits 25 s after a client with a quiet link, even if another one was heard later', () => {
+    const hears = (second: number): boolean => second <= 21;
+    expect(handOvers({ complains: always, hears, isQuiet: (second) => second === 20 })).toEqual([45]);
   });
 
   it('does not count the time of its own long turns', () => {

@@ -15,6 +15,8 @@ import type { MemberId } from '../paxos/data/ballot.js';
 const COMPLAINING_MS = 5_000;
 /** Even an idle client sends a ping within this time. */
 const UNHEARD_MS = protocolLimits.pingIntervalMs + 5_000;
+/** On a quiet link, it answers a ping within this time. */
+const QUIET_UNHEARD_MS = protocolLimits.serverPingMs + 5_000;
 const LONG_TURN_MS = 1_000;
 const HAND_OVER_PAUSE_MS = 60_000;
 /** A client that still looks for the leader complains again within this time. */
@@ -33,6 +35,8 @@ export class Complaints {
   #complainedMs = -Infinity;
   #series: Series | undefined;
   #clientHeardMs = 0;
+  /** After this silence, the clients that were heard until then must have lost the leader. */
+  #unheardMs = UNHEARD_MS;
   #changedMs = -Infinity;
   #handedOverMs = -Infinity;
   /**
@@ -67,7 +71,9 @@ export class Complaints {
 
   // On the leader.
 
-  clientHeard(now: number): void {
+  clientHeard(now: number, isQuiet = false): void {
+    const leftMs = this.#clientHeardMs + this.#unheardMs - now;
+    this.#unheardMs = Math.max(leftMs, isQuiet ? QUIET_UNHEARD_MS : UNHEARD_MS);
     this.#clientHeardMs = now;
   }
 
@@ -99,7 +105,7 @@ export class Complaints {
     if (this.#series === undefined || !this.areLasting(now)) return;
     const { lastMs, follower } = this.#series;
     // A client that was heard after the last complaint may be the one that had complained.
-    if (now - this.#clientHeardMs < UNHEARD_MS || lastMs < this.#clientHeardMs) return;
+    if (now - this.#clientHeardMs < this.#unheardMs || lastMs < this.#clientHeardMs) return;
     if (now - this.#handedOverMs < HAND_OVER_PAUSE_MS) return;
     this.#series = { firstMs: lastMs, lastMs, follower };
     if (handOver(follower)) this.#handedOverMs = now;

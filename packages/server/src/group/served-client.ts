@@ -3,7 +3,7 @@
  * updates that must wait because the log is full. No message can do more than its sender has the
  * right to.
  */
-import { CALLS, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
+import { CALLS, QUIET, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
   BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, SMALL_MESSAGES, decodePeerMessage, encodeMessage,
   encodePastPage, encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
@@ -126,6 +126,7 @@ export class ServedClient implements ClientHandler, PastReader {
       send: (frame) => connection.send(frame),
       encode: (message) => this.#certified?.encode(message) ?? encodeMessage(message),
       messageChars,
+      isQuiet: features?.includes(QUIET),
       wanted: (space) => this.#onWanted(space),
       failed: ({ code, space }) => this.#onFailed(space, code),
       refused: ({ code, space }) => this.#onRefused(space, code),

@@ -5,7 +5,7 @@ import { deflateSync } from 'node:zlib';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { frameBytesMax } from '../../protocol/data/limits.js';
-import { streamInflate } from './inflate.js';
+import { streamReader } from './inflate.js';
 import type { Link } from './transport.js';
 import { socketTransport, type ServerOptions } from './transport-websocket.js';
 
@@ -28,7 +28,7 @@ async function listening(onConnection: (socket: WebSocket, protocol: string) => 
 }
 
 const viaWs = (url: string | readonly string[], options: ServerOptions = {}) =>
-  socketTransport(url, options, (to, protocol) => new WebSocket(to, protocol), streamInflate());
+  socketTransport(url, options, (to, protocol) => new WebSocket(to, protocol), streamReader);
 
 /** Connects and returns all events of the link up to its end. */
 function story(url: string, onOpened: (link: Link) => void, onFrame?: (link: Link, frame: string) => void) {
@@ -73,7 +73,7 @@ describe('a link over WebSocket', () => {
       constructor() { throw new Error('no Blob from bytes'); }
     });
     onTestFinished(() => void vi.unstubAllGlobals());
-    expect(await streamInflate()?.(new Uint8Array(deflateSync('text')).buffer)).toBe('text');
+    expect(await streamReader()(deflateSync('text'))).toBe('text');
   });
 
   it.each([
@@ -93,7 +93,7 @@ describe('a link over WebSocket', () => {
     // reason: the driver uses only this part of a browser's socket.
     const socket = { close: () => undefined } as unknown as WebSocket;
     const told: string[] = [];
-    socketTransport('wss://a.example', {}, () => socket, () => new Promise(() => undefined))
+    socketTransport('wss://a.example', {}, () => socket, () => () => new Promise(() => undefined))
       .connect({ opened: () => undefined, received: () => told.push('frame'), closed: (reason) => told.push(reason) });
     // reason: the driver reads only this property of the event.
     const arrive = (frame: unknown): unknown => socket.onmessage?.({ data: frame } as never);
@@ -105,8 +105,8 @@ describe('a link over WebSocket', () => {
   });
 
   it('asks for compressed frames only if it can inflate them', () => {
-    expect(viaWs('ws://a.example/').features).toEqual(['deflate']);
-    expect(socketTransport('ws://a.example/', {}, () => ({})).features).toBeUndefined();
+    expect(viaWs('ws://a.example/').features).toEqual(['quiet', 'deflate', 'deflate-past']);
+    expect(socketTransport('ws://a.example/', {}, () => ({})).features).toEqual(['quiet']);
   });
 
   it('reports why the server closed it', async () => {

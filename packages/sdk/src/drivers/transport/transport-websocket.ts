@@ -6,7 +6,8 @@
  */
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Inflate } from './inflate.js';
+import { DEFLATE_PAST, QUIET } from '../../protocol/wire/message.js';
+import type { ReadBinary } from './inflate.js';
 import type { LinkEvents, Transport } from './transport.js';
 
 /** The used part of a WebSocket. The browser's class and that of `ws` both have it. */
@@ -59,11 +60,12 @@ export interface ServerOptions {
 }
 
 /**
- * `urls`: one or more addresses of the same service. Without `inflate`, the server sends plain
+ * `urls`: one or more addresses of the same service. Without `newReader`, the server sends plain
  * frames. Errors: `bad-server-url`.
  */
 export function socketTransport(
-  urls: string | readonly string[], options: ServerOptions, open: OpenSocket, inflate?: Inflate,
+  urls: string | readonly string[], options: ServerOptions, open: OpenSocket,
+  newReader?: () => ReadBinary,
 ): Transport {
   // `String` turns an environment variable that is not set into the text 'undefined', which is then
   // refused as an address.
@@ -71,11 +73,12 @@ export function socketTransport(
   const [first] = addresses;
   const transport: Transport = {
     name: options.name ?? withoutQuery(first),
-    addresses, preferFirst: options.preferFirst, features: inflate && [DEFLATE],
+    addresses, preferFirst: options.preferFirst,
+    features: newReader ? [QUIET, DEFLATE, DEFLATE_PAST] : [QUIET],
     // reason: each kind of socket declares its handlers with its own event classes. The parts used
     // here agree.
     connect: (events, address = first) =>
-      connect(() => open(asSocketUrl(address), SUBPROTOCOL) as Socket, events, inflate),
+      connect(() => open(asSocketUrl(address), SUBPROTOCOL) as Socket, events, newReader?.()),
   };
   const { token } = options;
   if (token === undefined) return transport;
@@ -101,7 +104,7 @@ const withoutQuery = (url: string): string => url.replace(/[?#].*$/, '');
 /** Older browsers accept only ws and wss. */
 const asSocketUrl = (url: string): string => url.replace(/^http/, 'ws');
 
-function connect(open: () => Socket, events: LinkEvents, inflate?: Inflate): () => void {
+function connect(open: () => Socket, events: LinkEvents, readBinary?: ReadBinary): () => void {
   let listener: LinkEvents | undefined = events;
   const closed = (reason: string): void => {
     const told = listener;
@@ -121,7 +124,9 @@ function connect(open: () => Socket, events: LinkEvents, inflate?: Inflate): () 
   };
   socket.onopen = () => listener?.opened(link);
   const inOrder = newOrder();
-  const received = (frame: string): void => listener?.received(frame);
+  const received = (frame: string | undefined): void => {
+    if (frame !== undefined) listener?.received(frame);
+  };
   const refuse = (error: unknown): void => {
     quietly(() => socket.close(CLOSE_UNREADABLE, 'a binary frame cannot be read'));
     closed(`code ${CLOSE_UNREADABLE}: a binary frame cannot be read: ${errorMessage(error)}`);
@@ -130,14 +135,14 @@ function connect(open: () => Socket, events: LinkEvents, inflate?: Inflate): () 
   const read = (data: string | ArrayBuffer): void | Promise<void> => {
     if (typeof data === 'string') return received(data);
     if (listener === undefined) return undefined;
-    let frame: ReturnType<Inflate>;
+    let frame: ReturnType<ReadBinary>;
     try {
-      if (inflate === undefined) throw new TypeError('none was asked for');
-      frame = inflate(data);
+      if (readBinary === undefined) throw new TypeError('none was asked for');
+      frame = readBinary(new Uint8Array(data));
     } catch (error) {
       return refuse(error);
     }
-    return typeof frame === 'string' ? received(frame) : frame.then(received, refuse);
+    return typeof frame === 'object' ? frame.then(received, refuse) : received(frame);
   };
   let waiting = 0;
   socket.onmessage = ({ data }) => {

@@ -49,6 +49,14 @@ export function checkLimits(): void {
   );
   invariant(2 * limits.ackDelayMs < limits.stallMs, 'a slow ack is not taken for a stall');
   invariant(
+    limits.lateAckMs + limits.lateAckChars / limits.slowCharsPerMs < limits.stallMs,
+    'a late ack on a slow link is not taken for a stall',
+  );
+  invariant(
+    limits.serverPingMs < Math.min(limits.lateAckMs, limits.quietPingMs),
+    'on a quiet link, the ping of the server comes before the timers of the client',
+  );
+  invariant(
     limits.pingIntervalMs < limits.pongTimeoutMs && limits.pongTimeoutMs < limits.stallMs * 2,
     'a ping is sent before silence ends the link',
   );

@@ -131,6 +131,12 @@ export const ackEveryChars = 128 * KI;
 /** If too few chars for an ack have arrived, the receiver acknowledges them after this time. */
 export const ackDelayMs = 500;
 /**
+ * On a quiet link, a client acknowledges fewer than `lateAckChars` in its answer to the server's
+ * next ping. If no ping comes, it does so after this time.
+ */
+export const lateAckMs = 22_000;
+export const lateAckChars = 16 * KI;
+/**
  * If chars are on their way and no ack comes for this time, the link counts as dead. Error:
  * `link-stalled`.
  */
@@ -170,6 +176,14 @@ export const helloTimeoutMs = 10_000;
  * After this silence a ping is sent. Exchanges also repeat unanswered messages at this interval.
  */
 export const pingIntervalMs = 10_000;
+/** On a quiet link, the server sends a ping if it has had no ack or pong for this time. */
+export const serverPingMs = 20_000;
+/** On a quiet link, a client that waits for nothing sends its own ping only after this silence. */
+export const quietPingMs = 25_000;
+/** How many busy spaces of one link can have a past, against which their frames are compressed. */
+export const busySpacesMax = 16;
+/** The length of such a past. As UTF-8, it must fit into the 32 KiB that deflate can refer to. */
+export const busyPastChars = 8 * KI;
 /**
  * If the receiver does not answer the offer of a full transfer for this many ping intervals, the
  * current rows are offered instead.

@@ -42,6 +42,8 @@ export interface SenderConfig {
   readonly hasSent?: Sending['hasSent'] | undefined;
   /** A message ends at this size, unless it has only one update, commit or row. */
   readonly messageChars: number;
+  /** True if the link loses no single frames, so that we rarely need to ask what has arrived. */
+  readonly isQuiet?: boolean | undefined;
   /** Sends the message and returns the length of its frame in chars. */
   readonly out: (message: SpaceMessage) => number;
 }
@@ -174,7 +176,18 @@ export class ExchangeSender {
   beat(): void {
     const isTransferring = this.#commits?.beat() === true;
     if (this.#open === undefined || !this.#isIdle || isTransferring) return;
+    if (this.#owed === 'later' && this.#areAcksEnough) this.#owed = 'nothing';
     if (this.#owed === 'later' || this.#owed === 'answer') this.#sayComplete();
+  }
+
+  /**
+   * On a quiet link, acks show that our frames have arrived. That is enough for commits, but the
+   * peer may have dropped an update that still has no outcome.
+   */
+  get #areAcksEnough(): boolean {
+    const { isQuiet, holder } = this.#config;
+    return isQuiet === true &&
+      [...this.#peer.seqs].every(([replica, seq]) => seq <= holder.settledSeq(replica));
   }
 
   /** Sends one message and returns its chars, or becomes idle and returns 0. */

@@ -45,6 +45,8 @@ export interface ExchangeConfig {
   readonly hasSent?: Sending['hasSent'] | undefined;
   /** See `SenderConfig.messageChars`. Default: `limits.messageCharsTarget`. */
   readonly messageChars?: number | undefined;
+  /** See `SenderConfig.isQuiet`. */
+  readonly isQuiet?: boolean | undefined;
   /** Sends the message now and returns the length of its frame in chars. */
   out(message: SpaceMessage): number;
   /**
@@ -82,7 +84,7 @@ export class Exchange {
     this.#config = config;
     this.#sender = new ExchangeSender({
       space, holder, self, peer, out, isAuthority: wants !== 'all',
-      Commits, messageChars, hasSent: config.hasSent,
+      Commits, messageChars, hasSent: config.hasSent, isQuiet: config.isQuiet,
       feed: () => this.#receiver.feed,
     });
     this.#receiver = new ExchangeReceiver({

@@ -24,6 +24,10 @@ export interface LinkExchangesConfig {
   readonly encode?: ((message: Message) => string) | undefined;
   /** See `SenderConfig.messageChars`. */
   readonly messageChars?: number | undefined;
+  /** See `SenderConfig.isQuiet`. */
+  readonly isQuiet?: boolean | undefined;
+  /** True for the client of a quiet link. See `limits.lateAckMs`. */
+  readonly acksLate?: boolean | undefined;
   /** The peer opens a space that is not open here. Answer now or later with `open` or `refuse`. */
   wanted(space: SpaceId): void;
   /** The peer refused something in a space; see `Fail`. */
@@ -42,7 +46,7 @@ export type SpaceOffer = Pick<ExchangeConfig, 'holder' | 'wants' | 'self' | 'pee
 export class LinkExchanges {
   readonly #config: LinkExchangesConfig;
   readonly #Commits: typeof CommitSender | undefined;
-  readonly #flow = new LinkFlow();
+  readonly #flow: LinkFlow;
   readonly #exchanges = new Map<SpaceId, Exchange>();
   /** Spaces that the peer has asked for, and the owner has not answered yet. */
   readonly #asked = new Map<SpaceId, Open>();
@@ -58,6 +62,7 @@ export class LinkExchanges {
   constructor(config: LinkExchangesConfig, Commits?: typeof CommitSender) {
     this.#config = config;
     this.#Commits = Commits;
+    this.#flow = new LinkFlow(config.acksLate);
   }
 
   get flow(): FlowTotals {
@@ -98,6 +103,7 @@ export class LinkExchanges {
       space,
       round: this.#leftRound,
       messageChars: this.#config.messageChars,
+      isQuiet: this.#config.isQuiet,
       hasSent: (other, id) => {
         if (this.#exchanges.get(other)?.hasSent(id) === true) return true;
         this.#behind.set(other, (this.#behind.get(other) ?? new Set<SpaceId>()).add(space));

@@ -32,6 +32,12 @@ export class LinkFlow {
   #reported = 0;
   /** When the oldest frame arrived that we have not acknowledged yet. */
   #receivedMs = 0;
+  readonly #acksLate: boolean;
+
+  /** `acksLate`: the ack for a few chars waits for `owedAck`, or for `limits.lateAckMs`. */
+  constructor(acksLate = false) {
+    this.#acksLate = acksLate;
+  }
 
   get inFlightChars(): number {
     return this.#sent - this.#acked;
@@ -78,8 +84,12 @@ export class LinkFlow {
 
   /** Returns an ack for the remaining chars if they have waited long enough. */
   dueAck(nowMs: number): Ack | undefined {
-    if (this.#received === this.#reported) return undefined;
-    return nowMs >= this.#receivedMs + limits.ackDelayMs ? this.#report() : undefined;
+    return nowMs >= this.#ackAtMs ? this.#report() : undefined;
+  }
+
+  /** Returns an ack for the remaining chars at once, if there are any. */
+  owedAck(): Ack | undefined {
+    return this.#received > this.#reported ? this.#report() : undefined;
   }
 
   /**
@@ -93,11 +103,16 @@ export class LinkFlow {
 
   /** When to check again, in ms; undefined if there is nothing to wait for. */
   get wakeAtMs(): number | undefined {
-    const owesAck = this.#received > this.#reported;
-    const ackMs = owesAck ? this.#receivedMs + limits.ackDelayMs : Infinity;
     const stallMs = this.inFlightChars > 0 ? this.#progressMs + limits.stallMs : Infinity;
-    const nextMs = Math.min(ackMs, stallMs);
+    const nextMs = Math.min(this.#ackAtMs, stallMs);
     return nextMs === Infinity ? undefined : nextMs;
+  }
+
+  get #ackAtMs(): number {
+    const owedChars = this.#received - this.#reported;
+    if (owedChars === 0) return Infinity;
+    const isLate = this.#acksLate && owedChars < limits.lateAckChars;
+    return this.#receivedMs + (isLate ? limits.lateAckMs : limits.ackDelayMs);
   }
 
   #report(): Ack {

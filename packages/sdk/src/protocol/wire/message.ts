@@ -11,6 +11,16 @@ import type { CommitEntry, KeyText, Mark, Row, Update } from '../data/update.js'
 /** A feature of `Hello`: large frames may come as binary ones, compressed with deflate. */
 export const DEFLATE = 'deflate';
 /**
+ * A feature of `Hello`, together with `DEFLATE`: the small frames of a busy space may be compressed
+ * against the frames before them. docs/internals/link.md has the format.
+ */
+export const DEFLATE_PAST = 'deflate-past';
+/**
+ * A feature of `Hello`, which the welcome repeats if the server agrees. The link loses no single
+ * frames, so both sides send fewer acks, confirmations and pings (docs/internals/link.md).
+ */
+export const QUIET = 'quiet';
+/**
  * A feature of `Hello`: a first load needs the rows, and not the commits that have made them. A
  * reader of the feed does not announce it.
  */

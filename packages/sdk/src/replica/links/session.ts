@@ -10,9 +10,10 @@
 import {
   CLOSE_TOO_LARGE, CLOSE_UNREADABLE, DEFLATE, encodeMessage, OxbowError, protocolVersions,
   SMALL_MESSAGES,
-  type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
+  type Ack, type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
+import { QUIET } from '../../protocol/wire/message.js';
 import { Addresses } from './addresses.js';
 import { Backoff } from '../primitives/backoff.js';
 import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
@@ -101,6 +102,8 @@ export interface SessionOwner {
    * heard before its end.
    */
   isFetching(link: LinkId): boolean | undefined;
+  /** Returns an ack for what has arrived on the link, unless all of it is acknowledged. */
+  owedAck?(link: LinkId): Ack | undefined;
   /** The state of the connection, which the app sees as `health`, has changed. */
   onHealth(): void;
 }
@@ -235,6 +238,11 @@ export class Session {
   /** See `Welcome.features`. False while no link is live. */
   has(feature: string): boolean {
     return this.#state.kind === 'live' && this.#state.welcome.features?.includes(feature) === true;
+  }
+
+  /** See `QUIET`. */
+  get isQuiet(): boolean {
+    return this.has(QUIET);
   }
 
   /** Set after a proxy has refused a message as too large. */
@@ -439,7 +447,7 @@ export class Session {
     this.#answerByMs = undefined;
     switch (message.kind) {
       case 'ping':
-        this.send({ kind: 'pong' });
+        this.#answerPing();
         return false;
       case 'pong':
         this.#answered(now);
@@ -456,6 +464,16 @@ export class Session {
         return false;
       default: return this.#isForSpaces(message, now);
     }
+  }
+
+  /**
+   * An ack that is owed serves as the answer, and so costs no frame of its own. It also comes in
+   * time from a hidden tab, which handles messages at once but may run its timers once a minute.
+   */
+  #answerPing(): void {
+    const { link } = this;
+    const ack = link === undefined ? undefined : this.#config.owner.owedAck?.(link);
+    this.send(ack ?? { kind: 'pong' });
   }
 
   tick(now: number): void {
@@ -505,11 +523,13 @@ export class Session {
 
   /**
    * How long the server may be silent before we send a ping. A server that hangs keeps its sockets
-   * open. If we wait for something, and another server could do the work, we ask sooner.
+   * open. If we wait for something, and another server could do the work, we ask sooner. On a
+   * quiet link the server sends the pings, so ours is needed only if they fail to come.
    */
   #patienceMs(link: LinkId): number {
-    const isUrgent = this.#addresses.isSeveral && this.#config.owner.isWaiting(link);
-    return isUrgent ? limits.suspectMs : limits.pingIntervalMs;
+    const isWaiting = this.#config.owner.isWaiting(link);
+    if (isWaiting && this.#addresses.isSeveral) return limits.suspectMs;
+    return this.isQuiet && !isWaiting ? limits.quietPingMs : limits.pingIntervalMs;
   }
 
   /**

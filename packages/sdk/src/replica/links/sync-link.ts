@@ -70,6 +70,8 @@ export interface Connection {
   readonly version: number | undefined;
   /** See `SenderConfig.messageChars`. */
   readonly messageChars?: number | undefined;
+  /** See `QUIET`. */
+  readonly isQuiet?: boolean;
   send(message: Message): void;
   cut(reason: string, now: number, how?: Loss): void;
   rest(reason: string, now: number): void;
@@ -178,8 +180,9 @@ export class SyncLink {
     this.#owner = owner;
     this.#nowMs = now;
     this.#beatAtMs = now + limits.pingIntervalMs;
+    const { messageChars, isQuiet } = session;
     this.#exchanges = new LinkExchanges({
-      send, encode, messageChars: session.messageChars,
+      send, encode, messageChars, isQuiet, acksLate: isQuiet,
       wanted: (space) => {
         const talk = this.#talks.get(space);
         // If the space is not open here and `wanted` does nothing, the answer follows when the app

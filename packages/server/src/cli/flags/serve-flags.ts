@@ -93,6 +93,10 @@ const PRODUCTION = {
     takes: '<MB>', help: 'the same in megabytes',
     limit: ['userCharsPerHourMax', megabytes],
   },
+  pingMs: {
+    takes: '<ms>', help: 'how long a connection may be idle before the server sends a ping (default and most: 20000)',
+    limit: ['pingMs', count],
+  },
   appCodeMs: {
     takes: '<ms>', help: 'processor time after which the app\'s code is stopped (default: 700)',
     limit: ['appCodeMs', count],

@@ -246,6 +246,15 @@ describe('the router of a node', () => {
     expect(ann.fails).toEqual(['forbidden']);
   });
 
+  it('pings a client with a quiet link once for all its groups, and no other client', () => {
+    const router = new TestRouter();
+    const [ann, bob] = [router.client('r1', 'ann', {}, ['quiet']), router.client('r2', 'bob')];
+    for (const client of [ann, bob]) client.open('a/1').open('b/1');
+    router.pass(nodeLimits.pingMs + 1_000);
+    const pings = [ann, bob].map(({ heard }) => heard.filter(({ kind }) => kind === 'ping').length);
+    expect(pings).toEqual([1, 0]);
+  });
+
   it('counts and limits its clients alone: a leader serves the clients of all routers', () => {
     const router = new TestRouter();
     const leader = new TestServer({ limits: { linksMax: 1 } }).start();

@@ -91,7 +91,7 @@ test('only large frames are compressed, and only for a client that has asked', a
     client.on('message', (data: Buffer, isBinary) => frames.push([isBinary, String(isBinary ? inflateSync(data) : data)]));
     return frames;
   });
-  accepted[0]?.compress?.();
+  accepted[0]?.compress?.(false);
   // The last two have the same length.
   const texts = ['small', 'ü'.repeat(5_000), 'é'.repeat(5_000)];
   for (const link of accepted) for (const text of texts) link.send(text);

@@ -5,19 +5,21 @@
  *
  * WebSocket's own compression is off. It keeps buffers of zlib for each connection, browsers then
  * compress even a ping, and a client without a token could make the server inflate megabytes. Large
- * frames to a client are compressed one by one instead (deflated-frame.ts).
+ * frames to a client are compressed one by one instead (deflated-frame.ts), and the small frames
+ * of a busy space against those before them (busy-spaces.ts).
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocket, WebSocketServer } from 'ws';
 import { socketLimits } from '../../clients/limits.js';
 import { afterTurnEnd } from '../process/turn-end.js';
+import { BusySpaces, SWEEP_MS, type BinaryLink } from './busy-spaces.js';
 import { clientAddress } from './client-address.js';
 import { DEFLATE_CHARS_MIN, DeflatedFrames } from './deflated-frame.js';
 import { Inbox } from './inbox.js';
 import { mayConnect, type Origins } from './origins.js';
 import type { Accept, ServerLinkEvents } from './server-link.js';
-import { textFrame } from './text-frame.js';
+import { binaryFrame, textFrame } from './text-frame.js';
 
 /**
  * The WebSocket subprotocol. A client that does not name it is refused, because it expects another
@@ -104,6 +106,7 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
   const strangers = new Set<SocketLink>();
   const wrote = boundBuffered(links, options.bufferedBytesInAllMax);
   const [inbox, deflated] = [new Inbox(), new DeflatedFrames()];
+  const busy = new SweptSpaces();
   return {
     upgrade(request, socket, head) {
       const [silent] = strangers;
@@ -125,9 +128,10 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
         const forget = (): void => {
           letIn();
           links.delete(link);
+          busy.forget(link);
         };
         const link = new SocketLink({
-          webSocket, stream: socket, address, options, letIn, forget, wrote, inbox, deflated,
+          webSocket, stream: socket, address, options, letIn, forget, wrote, inbox, deflated, busy,
         });
         links.add(link);
         strangers.add(link);
@@ -168,6 +172,31 @@ function boundBuffered(
   };
 }
 
+/** Gives `BusySpaces` its clock, and a timer that runs only while some link gets commits. */
+class SweptSpaces {
+  readonly #spaces = new BusySpaces();
+  #timer: NodeJS.Timeout | undefined;
+
+  send(link: BinaryLink, frame: string): boolean {
+    const isSent = this.#spaces.send(link, frame, performance.now());
+    this.#maybeSweepLater();
+    return isSent;
+  }
+
+  forget(link: BinaryLink): void {
+    this.#spaces.forget(link);
+  }
+
+  #maybeSweepLater(): void {
+    if (this.#timer !== undefined || this.#spaces.isEmpty) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.#spaces.sweep(performance.now());
+      this.#maybeSweepLater();
+    }, SWEEP_MS).unref();
+  }
+}
+
 interface SocketLinkParts {
   readonly webSocket: WebSocket;
   readonly stream: Duplex;
@@ -178,9 +207,10 @@ interface SocketLinkParts {
   readonly wrote: (bytes: number) => void;
   readonly inbox: Inbox;
   readonly deflated: DeflatedFrames;
+  readonly busy: SweptSpaces;
 }
 
-class SocketLink {
+class SocketLink implements BinaryLink {
   readonly address: string;
   readonly #socket: WebSocket;
   /** The TCP or TLS stream below the WebSocket. */
@@ -191,8 +221,9 @@ class SocketLink {
   readonly #wrote: (bytes: number) => void;
   readonly #inbox: Inbox;
   readonly #deflated: DeflatedFrames;
+  readonly #busy: SweptSpaces;
   #isLetIn = false;
-  #isCompressing = false;
+  #compresses: 'nothing' | 'large' | 'large and busy' = 'nothing';
   #events: ServerLinkEvents | undefined;
   /** Why the link ends, if this class knows it. Otherwise the socket's error tells. */
   #reason: string | undefined;
@@ -226,6 +257,7 @@ class SocketLink {
     this.#wrote = wrote;
     this.#inbox = inbox;
     this.#deflated = deflated;
+    this.#busy = parts.busy;
   }
 
   /**
@@ -272,15 +304,28 @@ class SocketLink {
     this.#letIn();
   }
 
-  compress(): void {
-    this.#isCompressing = true;
+  compress(withPast: boolean): void {
+    this.#compresses = withPast ? 'large and busy' : 'large';
   }
 
   send(frame: string): void {
-    if (this.#reason !== undefined || this.#socket.readyState !== WebSocket.OPEN) return;
+    if (!this.#isOpen) return;
+    if (this.#compresses === 'large and busy' && this.#busy.send(this, frame)) return;
+    const isLarge = this.#compresses !== 'nothing' && frame.length >= DEFLATE_CHARS_MIN;
+    this.#write(isLarge ? this.#deflated.of(frame) : textFrame(frame));
+  }
+
+  sendBinary(bytes: string): void {
+    if (this.#isOpen) this.#write(binaryFrame(bytes));
+  }
+
+  get #isOpen(): boolean {
+    return this.#reason === undefined && this.#socket.readyState === WebSocket.OPEN;
+  }
+
+  #write(encoded: string): void {
     if (this.#frames === '') afterTurnEnd(this.#flush);
-    const isLarge = this.#isCompressing && frame.length >= DEFLATE_CHARS_MIN;
-    this.#frames += isLarge ? this.#deflated.of(frame) : textFrame(frame);
+    this.#frames += encoded;
     if (this.#frames.length > JOINED_BYTES_MAX) this.#flush();
     if (this.bufferedBytes <= this.#options.bufferedBytesMax) return;
     this.cut('slow-reader');

@@ -1,15 +1,14 @@
 /**
- * Compresses large frames for clients that have asked for it. Each frame is compressed by itself,
+ * Compresses frames for clients that have asked for it. Each large frame is compressed by itself,
  * so a connection keeps no state of zlib, and clients that get the same frame share the work.
  */
-import { deflateSync } from 'node:zlib';
-import { sizeOf } from './text-frame.js';
+import { deflateRawSync, deflateSync } from 'node:zlib';
+import { binaryFrame } from './text-frame.js';
 
 /** A smaller frame fits into a few packets anyway. */
 export const DEFLATE_CHARS_MIN = 4_096;
 /** For rows, this saves 9 % more than level 1. Level 6 saves a further 5 %, in twice the time. */
 const LEVEL = { level: 4 };
-const FIN_BINARY = '\x82';
 /** The newest frames are remembered up to this length in all. */
 const REMEMBERED_CHARS_MAX = 2 * 1024 * 1024;
 
@@ -27,8 +26,7 @@ export class DeflatedFrames {
   of(text: string): string {
     const known = this.#made.get(text.length);
     if (known?.text === text) return known.frame;
-    const bytes = deflateSync(text, LEVEL);
-    const frame = FIN_BINARY + sizeOf(bytes.length) + bytes.toString('latin1');
+    const frame = binaryFrame(deflateSync(text, LEVEL).toString('latin1'));
     this.#forget(text.length);
     this.#made.set(text.length, { text, frame });
     this.#chars += text.length;
@@ -42,4 +40,35 @@ export class DeflatedFrames {
   #forget(length: number): void {
     if (this.#made.delete(length)) this.#chars -= length;
   }
+}
+
+/** Small tables and buffers are set up faster, and are enough for a short text. */
+const SMALL = { ...LEVEL, memLevel: 5, chunkSize: 1_024 };
+
+/**
+ * Returns the end of a stream in the format of zlib that holds `past` and then `text`, with one
+ * character for each byte. The client has the past, and supplies the beginning of the stream. The
+ * checksum covers both texts, so a client with another past gets an error instead of wrong data.
+ */
+export function deflateAfter(past: string, text: string): string {
+  const [dictionary, plain] = [Buffer.from(past), Buffer.from(text)];
+  const blocks = deflateRawSync(plain, past === '' ? SMALL : { ...SMALL, dictionary });
+  return blocks.toString('latin1') + adler32([dictionary, plain]);
+}
+
+const ADLER_BASE = 65_521;
+
+/** The checksum of RFC 1950, which `node:zlib` does not export. The sums fit for up to 8 MB. */
+function adler32(parts: readonly Buffer[]): string {
+  let low = 1;
+  let high = 0;
+  for (const bytes of parts) {
+    for (let at = 0; at < bytes.length; at++) {
+      low += bytes[at] ?? 0;
+      high += low;
+    }
+  }
+  low %= ADLER_BASE;
+  high %= ADLER_BASE;
+  return String.fromCharCode(high >> 8, high & 0xff, low >> 8, low & 0xff);
 }

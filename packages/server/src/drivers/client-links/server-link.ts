@@ -12,8 +12,8 @@ export interface ServerLink {
    * link. `expiresAtMs`: see `Claims`.
    */
   letIn?(expiresAtMs?: number): void;
-  /** From now on, large frames may be compressed. */
-  compress?(): void;
+  /** From now on, large frames may be compressed, and with `withPast` those of busy spaces. */
+  compress?(withPast: boolean): void;
   /** Sends a frame. Never throws, and does nothing after the link has ended. */
   send(frame: string): void;
   /**

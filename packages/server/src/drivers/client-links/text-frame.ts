@@ -7,6 +7,7 @@
  * one turn can be joined and written without a copy.
  */
 const FIN_TEXT = '\x81';
+const FIN_BINARY = '\x82';
 const SHORT_MAX = 125;
 const WIDE = 126;
 const WIDE_MAX = 0xffff;
@@ -20,7 +21,10 @@ export function textFrame(text: string): string {
   return FIN_TEXT + sizeOf(bytes) + payload;
 }
 
-export function sizeOf(bytes: number): string {
+/** The same for a binary frame, whose payload has one character per byte already. */
+export const binaryFrame = (bytes: string): string => FIN_BINARY + sizeOf(bytes.length) + bytes;
+
+function sizeOf(bytes: number): string {
   if (bytes <= SHORT_MAX) return String.fromCharCode(bytes);
   const [low, high] = [bytes & 0xff, (bytes >>> 8) & 0xff];
   if (bytes <= WIDE_MAX) return String.fromCharCode(WIDE, high, low);

@@ -345,10 +345,10 @@ export class TestClient<Server extends ClientSide = TestServer> {
     this.server.machine.frame(this.link, frame, this.server.now);
   }
 
-  hello(token?: string): void {
+  hello(token?: string, features?: readonly string[]): void {
     this.say({
       kind: 'hello', versions: protocolVersions, app: 'test', appVersion: 1, replica: this.replica,
-      ...(token === undefined ? {} : { token }),
+      ...(token === undefined ? {} : { token }), ...(features && { features }),
     });
   }
 

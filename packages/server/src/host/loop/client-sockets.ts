@@ -40,7 +40,7 @@ export class ClientSockets<Machine extends ConnectionInputs> {
     this.#input = input;
     this.outputs = {
       send: (id, frame) => this.#links.get(id)?.send(frame),
-      compress: (id) => this.#links.get(id)?.compress?.(),
+      compress: (id, withPast) => this.#links.get(id)?.compress?.(withPast),
       closeLink: (id, code) => this.#forget(id, code)?.close(code),
       verify: (id, token, replica) => verifier.verify(token, replica, (result) => {
         if (!('code' in result)) this.#links.get(id)?.letIn?.(result.expiresAtMs);

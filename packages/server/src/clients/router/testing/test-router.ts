@@ -108,11 +108,13 @@ export class TestRouter implements ClientSide {
   }
 
   /** Connects a client whose token was accepted. */
-  client(replica: string, user = 'ann', claims: Partial<Claims> = {}): TestClient<TestRouter> {
+  client(
+    replica: string, user = 'ann', claims: Partial<Claims> = {}, features?: readonly string[],
+  ): TestClient<TestRouter> {
     const token = `token-${this.tokens.size}`;
     this.tokens.set(token, { user, spaces: { '*': 'rw' }, ...claims });
     const client = new TestClient(this, this.connect(), replicaOf(replica));
-    client.hello(token);
+    client.hello(token, features);
     this.settle();
     return client;
   }

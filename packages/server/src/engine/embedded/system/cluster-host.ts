@@ -144,7 +144,9 @@ export class ClusterHost {
   readonly #barriers: OpenQuestions<number | undefined>;
   readonly #complaints = new Complaints();
   /** The leader and the counts at the last tick. */
-  #seen: Contact & { readonly leader?: MemberId | undefined } = { heard: 0, complaints: 0 };
+  #seen: Contact & { readonly leader?: MemberId | undefined } = {
+    heard: 0, heardQuiet: 0, complaints: 0,
+  };
   #ticks = 0;
   #tickDueMs = 0;
   #cancelTick = (): void => undefined;
@@ -559,7 +561,8 @@ export class ClusterHost {
     const complaints = this.#complaints;
     const seen = this.#seen;
     this.#seen = { ...seen, ...this.#parts.contact?.(), leader: this.#parts.position().leader };
-    if (this.#seen.heard !== seen.heard) complaints.clientHeard(now);
+    const isQuiet = this.#seen.heardQuiet !== seen.heardQuiet;
+    if (this.#seen.heard !== seen.heard) complaints.clientHeard(now, isQuiet);
     if (this.#seen.complaints !== seen.complaints) complaints.complained(now);
     if (this.#seen.leader !== seen.leader) complaints.leaderChanged(now);
     complaints.tick(now, (to) => {
