@@ -30,10 +30,11 @@ const firstLoad = { binaryFrames, texts: [...new Set(texts)].sort(), count: text
 
 const openTab = async () =>
   (await openReplica({ app: notes, storage: indexedDb('busy'), sync: [...sync, tabs()] })).open('busy');
-const [leader, follower] = [await openTab(), await openTab()];
 const busy = await replica.open('busy');
+const written = ['first'];
+await busy.mutate.write({ id: '1000', text: 'first' }).until('committed');
+const [leader, follower] = [await openTab(), await openTab()];
 await Promise.all([leader, follower].map((tab) => tab.read(() => undefined)));
-const written: string[] = [];
 // The pasts fill up, and are then cut within characters of several units and at byte order marks.
 while (againstPast < 80 && written.length < 500) {
   const text = `${written.length}${'😀\ufeffж'.repeat(20 + written.length % 7)}`;

@@ -99,7 +99,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     what: 'an idle connection rests beyond the end of its token',
     breaks: 'a link ends when its token expires',
     file: `${server}/clients/connection.ts`,
-    find: 'Math.min(restsUntilMs, silentAtMs, expiresAtMs)',
-    put: 'Math.min(restsUntilMs, silentAtMs)',
+    find: 'Math.min(restsUntilMs, silentAtMs, expiresAtMs, this.#pingAtMs)',
+    put: 'Math.min(restsUntilMs, silentAtMs, this.#pingAtMs)',
   }]),
 ];

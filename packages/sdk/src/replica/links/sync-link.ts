@@ -353,7 +353,8 @@ export class SyncLink {
     if (talk?.theirs === undefined) return false;
     const { theirs, knownSeq, space: { replica } } = talk;
     const ours = replica.summary();
-    const isThere = ours.history === theirs.history && ours.csn >= theirs.csn;
+    // An empty space has no history yet, and on a quiet link no later `opened` names it.
+    const isThere = [ours.history, ''].includes(theirs.history) && ours.csn >= theirs.csn;
     return isThere && replica.settledSeq(this.replica) >= knownSeq;
   }
 

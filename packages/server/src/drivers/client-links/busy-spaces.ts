@@ -80,7 +80,7 @@ export class BusySpaces {
     const activity = spaces.get(space) ?? { sentMs: [], slot: undefined, past: '' };
     this.#links.set(link, spaces.set(space, activity));
     if (activity.sentMs.push(nowMs) > BUSY_FRAMES) activity.sentMs.shift();
-    if (activity.slot === undefined && isBusy(activity, nowMs)) activity.slot = this.#takeSlot(spaces);
+    if (isBusy(activity, nowMs)) activity.slot ??= this.#takeSlot(spaces);
     if (activity.slot === undefined) return false;
 
     const compressed = this.#compress(space, activity.past, text);
@@ -154,6 +154,6 @@ const isBusy = ({ sentMs }: Activity, nowMs: number): boolean =>
 /** True for a commit that erases a space or its history (space/store/erasure.ts). */
 const mayErase = (text: string): boolean => text.includes('".erase');
 
-/** True if a rejection has a detail, which only its author may get (space/ledger/private-details.ts). */
+/** True if a rejection has a detail, which is for its author only (private-details.ts). */
 const mayBePrivate = (text: string): boolean =>
   text.includes('"detail') && (text.includes('"rejected') || text.includes('".outcome'));
