@@ -6,6 +6,9 @@
 import { indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
 import { notes } from './notes-app.js';
 
+const tell = (result: unknown) => fetch('/tell', { method: 'POST', body: JSON.stringify(result) });
+addEventListener('error', ({ message }) => void tell({ firstLoad: { message } }));
+
 let binaryFrames = 0;
 let againstPast = 0;
 let sockets = 0;
@@ -33,14 +36,14 @@ const openTab = async () =>
 const busy = await replica.open('busy');
 const written = ['first'];
 await busy.mutate.write({ id: '1000', text: 'first' }).until('committed');
-const [leader, follower] = [await openTab(), await openTab()];
-await Promise.all([leader, follower].map((tab) => tab.read(() => undefined)));
+await (await openTab()).read(() => undefined, { timeoutMs: 30_000 });
+const follower = await openTab();
 // The pasts fill up, and are then cut within characters of several units and at byte order marks.
 while (againstPast < 80 && written.length < 500) {
   const text = `${written.length}${'😀\ufeffж'.repeat(20 + written.length % 7)}`;
   written.push(text);
   await busy.mutate.write({ id: `${1_000 + written.length}`, text }).until('committed');
 }
-const seen = await follower.read((tx) => tx.note.all().map(({ text }) => text));
+const seen = await follower.read((tx) => tx.note.all().map(({ text }) => text), { timeoutMs: 30_000 });
 const isSame = JSON.stringify(seen) === JSON.stringify(written);
-await fetch('/tell', { method: 'POST', body: JSON.stringify({ firstLoad, againstPast, isSame, sockets }) });
+await tell({ firstLoad, againstPast, isSame, sockets });
