@@ -72,6 +72,8 @@ export const ROTATING_FILES: readonly string[] = [
   ...LESSER_CALENDAR_FILES,
   // It downloads 5,000 spaces. test/spaces/offline.test.ts covers the feature in each run.
   'test/e2e/offline-spaces.browser.long.test.ts',
+  // It installs another starter. test/install/tutorial.test.ts checks its edits in each run.
+  'test/install/tutorial.long.test.ts',
 ];
 
 /** A part of the product, and the files above that test it. */
@@ -114,6 +116,10 @@ export const AREAS: readonly Area[] = [
   {
     name: 'starter', sources: ['packages/create-oxbow/src/', 'packages/create-oxbow/template/'], minutes: 4,
     files: ['test/install/creating.long.test.ts', 'test/install/creating.postgres.long.test.ts'],
+  },
+  {
+    name: 'tutorial', sources: ['test/install/tutorial.long.test.ts', 'packages/create-oxbow/template/'], minutes: 2,
+    files: ['test/install/tutorial.long.test.ts'],
   },
   {
     name: 'packaging', sources: ['scripts/prepack.mjs', 'scripts/prepare.mjs', 'scripts/build-package.mjs'], minutes: 4,
