@@ -72,7 +72,7 @@ test('the app from scratch books a room, and a saved rule moves the next booking
     .toContain("{ kind: 'rejected', code: 'room-taken', detail: { room: 'blue' } }");
   const moved = await outputOf(main("title: 'Planning'", "title: 'Planning', orElse: ['red']"));
   expect(moved).toContain("'red'");
-  expect(page).toContain(`\`\`\`\n${moved}\`\`\``);
+  expect(page).toContain(`\`\`\`text\n${moved}\`\`\``);
 
   // With a wrong token the program waits for ever, and must say why.
   const child = spawn(process.execPath, main("'dev:ann'", "'ann'"), { cwd });
