@@ -73,6 +73,16 @@ describe('the commits that a device keeps', () => {
     expect(reports).toEqual([]);
   });
 
+  it('take a limited room after a program has closed without a quiet moment', () => {
+    const { clock, device } = devices();
+    const [author, reader] = [device(), device()];
+    for (let version = 0; version < SAVES; version++) author.space.mutate('put', rowOf(version), clock.now());
+    while (reader.space.csn < SAVES) clock.pass(10);
+    reader.host.close(() => undefined);
+    clock.settle();
+    expect(storedText(reader.storage).length).toBeLessThan(KEPT_MAX);
+  });
+
   it.each([false, true])('still list all own updates that a restore takes back (restarted: %s)', (isRestarted) => {
     const { device, save, restart, restore } = devices();
     const first = device();

@@ -320,8 +320,10 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    */
   checkpoint(): Change {
     const ops = this.#layout.maybeCheckpoint(this.replica, limits.checkpointTurnChars);
-    if (ops.length > 0) this.trimLog();
-    return { ops, saved: undefined };
+    if (ops.length === 0) return { ops, saved: undefined };
+    // The same write deletes the commits, because it may be the last one before the store closes.
+    this.trimLog();
+    return { ops: [...ops, ...this.#layout.take()], saved: undefined };
   }
 
   /**
