@@ -103,7 +103,7 @@ test('each mistake is shown with its place, and updates wait until it is correct
     .toContain(`${join(root, 'mark.ts')}:3:`);
   await saveAndSee('mark.ts', "export { mark } from './later/mark';", 'Could not resolve "./later/mark"');
   save('app.ts', appSource({ version: 0 }));
-  await saveAndSee('later/mark.ts', markSource('later'), 'the version of the app is not a whole number');
+  await saveAndSee('later/mark.ts', markSource('later'), 'the version of the app must be a positive integer');
   await saveAndSee('app.ts', 'export default 1;', 'it must export what defineApp returns');
   save('app.ts', appSource({ names: ['add', 'pin'] }));
   expect(await waiting).toEqual(APPLIED);

@@ -50,7 +50,7 @@ export function eventRows(
 
 function meaningOfCode(event: string): string | undefined {
   const [, meaning] = errorCodes.find(([code]) => code === event) ?? [];
-  return meaning && `${meaning} [Cure](errors.md)`;
+  return meaning && `${meaning} [How to fix it](errors.md)`;
 }
 
 function mustBeNone(what: string, events: readonly string[]): void {

@@ -106,7 +106,7 @@ export async function openReplica<A extends AppDefinition>(
   mustBeList(sync, usage);
   // Programs in plain JavaScript may forget this option.
   if (!storage) {
-    throw new OxbowError('storage-missing', 'There is no storage. Use indexedDb(name) or memory().');
+    throw new OxbowError('storage-missing', 'The storage option is missing. Use indexedDb(name) or memory().');
   }
   const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
   const loadingPresence = app.presence && presenceOr(onReport);

@@ -3,7 +3,7 @@ import { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 
 export const badSpace = (space: string): OxbowError =>
-  new OxbowError('bad-space', `'${space}' cannot name a space: use 1 to 128 printable ASCII characters without blanks.`);
+  new OxbowError('bad-space', `'${space}' is not a valid space name: use 1 to 128 printable ASCII characters without blanks.`);
 
 export const tooManySpaces = (): OxbowError =>
   new OxbowError('too-many-spaces', `${limits.spacesOpenMax} spaces are open already. Call close() on those that are no longer used.`);

@@ -214,7 +214,7 @@ describe('useSpace', () => {
     const { element } = probe(() => useSpace(replica, 'no good name').id);
     const page = newPage();
     await page.show(createElement(Boundary, null, createElement(Suspense, { fallback: 'opening' }, element({}))));
-    expect(page.text()).toContain('cannot name a space');
+    expect(page.text()).toContain('is not a valid space name');
     await page.unmount();
   });
 

@@ -112,7 +112,7 @@ export function stallOf(facts: StallFacts): Stall | undefined {
   if (saveStall !== undefined) return { code: saveStall.code, message: saveStall.message };
   if (lost !== undefined) return LOSSES[lost];
   if (!isWaiting) return undefined;
-  if (!isOnline) return { code: 'offline', message: 'Offline on purpose. goOnline() sends the waiting updates.' };
+  if (!isOnline) return { code: 'offline', message: 'The app went offline. Call goOnline() to send pending updates.' };
   // A connection that was lost a moment ago and is being replaced is no reason for a warning yet.
   const isLinked = links.some(({ state }) => state === 'live' || state === 'resuming');
   if (!isLinked) return notConnected(links);

@@ -185,7 +185,7 @@ function answerBackupRequest(
   if (at !== null && !(/^\d+$/.test(at) && Number.isSafeInteger(Number(at)))) {
     json(response, 400, { code: 'bad-moment', message: 'Give `at` in microseconds since 1970.' });
   } else if (space !== undefined && !isSpaceId(space)) {
-    json(response, 400, { code: 'bad-space', message: `'${space}' cannot name a space.` });
+    json(response, 400, { code: 'bad-space', message: `'${space}' is not a valid space name.` });
   } else {
     const past = at === null ? undefined : pastWanted(Number(at), Date.now(), space);
     options.backup(response, past).then(
@@ -203,7 +203,7 @@ function answerSpace(
   const space = searchParams.get('name');
   const kind = SPACE_ORDERS[pathname];
   if (!isSpaceId(space)) {
-    json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+    json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` });
   } else if ((kind === undefined) === (method === 'POST')) {
     json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST, and read everything else with GET.' });
   } else if (kind !== undefined) {
@@ -233,7 +233,7 @@ async function answerErase(
     return json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST.' });
   }
   if (!isSpaceId(space)) {
-    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` });
   }
   const kind = searchParams.has('history') ? 'forget-history' : 'delete-space';
   // The rows of files go first, so that the history forgets them, too.
@@ -272,7 +272,7 @@ async function answerFiles(
     return json(response, result.code === 'done' ? 200 : 409, result);
   }
   if (!isSpaceId(space)) {
-    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` });
   }
   if (word !== 'piece') {
     await (word === 'sweep' ? files.sweep(space) : files.collect(space));

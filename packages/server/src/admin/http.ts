@@ -221,7 +221,7 @@ export function listenError(
   if ('code' in error && error.code === 'EADDRINUSE') {
     return new OxbowError(
       'port-in-use',
-      `Cannot listen on ${host}:${port}: another program uses this port. Stop it or choose another one.`,
+      `Cannot listen on ${host}:${port}: another program is using this port. Stop it or choose another one.`,
       { cause: error },
     );
   }

@@ -16,7 +16,7 @@ export async function answerRewind(
 ): Promise<readonly [status: number, answer: RewindAnswer]> {
   const [space, at] = [query.get('name'), query.get('at') ?? ''];
   if (method !== 'POST') return [405, { code: 'method-not-allowed', message: 'Send commands with POST.' }];
-  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` }];
+  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` }];
   if (!/^\d+$/.test(at) || !Number.isSafeInteger(Number(at))) {
     return [400, { code: 'bad-moment', message: 'Give `at` in microseconds since 1970.' }];
   }
@@ -29,7 +29,7 @@ export async function answerImport(
   request: IncomingMessage, space: string | null, give: GiveImport,
 ): Promise<readonly [status: number, answer: ImportAnswer]> {
   if (request.method !== 'POST') return [405, { code: 'method-not-allowed', message: 'Send commands with POST.' }];
-  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` }];
+  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` }];
   const order = await jsonIn(request);
   if (!isImportOrder(order)) return [400, { code: 'bad-request', message: 'This is no request of `oxbow space import`.' }];
   const answer = await give(space, order);

@@ -34,7 +34,7 @@ test('the flags of a node reach the engine', () => {
 
 test('createServer takes either a folder or a database, and checks the URL at once', () => {
   const options = { app, auth: { devAuth: true } } as const;
-  expect(() => createServer(options)).toThrow('give `data`');
+  expect(() => createServer(options)).toThrow('Pass `data`');
   expect(() => createServer({ ...options, engine, data: './data' })).toThrow('Cannot use `data`');
   expect(() => createServer({ ...options, engine: 'mysql://x' })).toThrow('postgres://');
   expect(() => createServer({ ...options, engine: { url: engine, schema: 'x'.repeat(64) } })).toThrow('63 bytes');

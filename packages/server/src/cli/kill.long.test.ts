@@ -44,7 +44,7 @@ test('SIGTERM stops the server cleanly with code 0, and until then a second serv
   const second = await runCommand(['serve', '--app', 'none.mjs', '--data', data, '--dev-auth']);
   expect(second.code).toBe(1);
   expect(second.err).toContain('code: app-not-found');
-  await expect(startServer(data)).rejects.toThrow(`process ${server.pid} uses it`);
+  await expect(startServer(data)).rejects.toThrow(`process ${server.pid} is using it`);
   expect(await server.end('SIGTERM')).toBe(0);
   const again = await startServer(data);
   await again.end('SIGTERM');

@@ -141,7 +141,7 @@ function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {
   const engine = engineOf(flags);
   if (engine !== undefined) return { engine };
   if (flags.data !== undefined) return { data: flags.data };
-  throw new OxbowError('config-invalid', 'Cannot keep data: give --data with a folder on a local disk, or --engine with the URL of a database.');
+  throw new OxbowError('config-invalid', 'The server needs a place to store its data. Pass --data with a folder on a local disk, or --engine with the URL of a database.');
 }
 
 const END_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
@@ -179,7 +179,7 @@ export function authOf(flags: AuthFlags): AuthOptions {
   if (way !== undefined && others.length === 0) return way;
   throw new OxbowError(
     'config-invalid',
-    'Cannot tell how users prove who they are: give exactly one of --jwt-secret-file, ' +
+    'Cannot set up authentication: pass exactly one of --jwt-secret-file, ' +
       '--jwt-public-key, --jwks, --dev-auth.',
   );
 }

@@ -375,7 +375,7 @@ function leaderText({ leader }: SpaceDetails): string[] {
 
 function mustName(name: string): SpaceId {
   if (isSpaceId(name)) return name;
-  throw new OxbowError('bad-space', `'${name}' cannot name a space: use 1 to 128 printable ASCII characters without blanks.`);
+  throw new OxbowError('bad-space', `'${name}' is not a valid space name: use 1 to 128 printable ASCII characters without blanks.`);
 }
 
 const unknown = (space: SpaceId): OxbowError => {

@@ -507,6 +507,6 @@ function refusalOfApp(hello: Hello, app: AppDefinition): Refused | undefined {
   if (hello.appVersion <= app.version) return undefined;
   return {
     code: 'app-newer', isPassing: true,
-    message: `This server runs version ${app.version} of the app, you run ${hello.appVersion}: it must be updated first.`,
+    message: `This server runs version ${app.version} of the app, but this client runs version ${hello.appVersion}. Update the server first.`,
   };
 }

@@ -23,16 +23,16 @@ export const RIGHT_ENDED = {
 
 export const TOO_DEEP: Refused = { code: 'bad-message', message: 'Cannot read the frame: it is nested too deeply.' };
 export const TOO_MANY_PATTERNS: Refused = { code: 'token-invalid', message: 'The token names too many spaces. Use patterns.' };
-export const EXPIRED: Refused = { code: 'token-expired', message: 'The token has expired. Come back with a new one.' };
+export const EXPIRED: Refused = { code: 'token-expired', message: 'The token has expired. Reconnect with a new one.' };
 export const NOT_RENEWED: Refused = {
-  code: 'token-expired', message: 'Your rights may have changed. Come back with a new token.',
+  code: 'token-expired', message: 'Your rights may have changed. Reconnect with a new token.',
 };
-export const LATE: Refused = { code: 'hello-timeout', message: 'No hello in time, or no verdict on its token.' };
+export const LATE: Refused = { code: 'hello-timeout', message: 'The client sent no hello in time, or its token could not be checked in time.' };
 export const SILENT: Refused = { code: 'link-silent', message: 'Nothing was heard for too long: ping more often.' };
 export const SUPERSEDED: Refused = { code: 'superseded', message: 'The replica has a newer link.', isPassing: true };
-export const STOPPING: Refused = { code: 'server-stopping', message: 'The server stops. Try again.', isPassing: true };
+export const STOPPING: Refused = { code: 'server-stopping', message: 'The server is shutting down. Try again.', isPassing: true };
 export const TOO_MANY_LINKS: Refused = {
-  code: 'too-many-links', message: 'The server has as many links as it can. Try again.', isPassing: true,
+  code: 'too-many-links', message: 'The server has too many connections. Try again.', isPassing: true,
 };
 export const FAILED: Refused = {
   code: 'internal-error', message: 'The server failed on this link. Its log says why.', isPassing: true,

@@ -127,7 +127,7 @@ function chooseEngine(options: NodeOptions): ChosenEngine {
     };
   }
   if (typeof data !== 'string' || data === '') {
-    throw new OxbowError('config-invalid', 'Cannot keep data: give `data`, a folder on a local disk, or `engine`, the URL of a database.');
+    throw new OxbowError('config-invalid', 'The server needs a place to store its data. Pass `data` (a folder on a local disk) or `engine` (the URL of a database).');
   }
   resolveCluster(cluster, undefined);
   return {
@@ -146,7 +146,7 @@ const STARTING: OrderResult = { code: 'not-leader', message: 'This node is start
 const FILES_STARTING = { code: 'not-leader', message: STARTING.message } as const;
 const FILES_OFF = {
   code: 'files-off',
-  message: 'This server takes no files. Give the app `files`. If it has, see the log of the server.',
+  message: 'This server does not accept files. Add `files` to defineApp, or if it is there, check the server log.',
 } as const;
 const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxbow cluster …` and backups. ' +
   'Start it with --admin-token-file, the same file on all nodes.';
@@ -259,7 +259,7 @@ export class NodeServer implements OxbowServer {
 
   async listen(): Promise<{ readonly url: string }> {
     if (this.#wasStarted || this.#closing !== undefined) {
-      throw new OxbowError('config-invalid', 'This server was started before: create another one.');
+      throw new OxbowError('config-invalid', 'This server has already been started. Create a new one with createServer.');
     }
     this.#wasStarted = true;
     for (const warning of this.#verifier.warnings) this.#logger.log('warn', 'insecure', { warning });

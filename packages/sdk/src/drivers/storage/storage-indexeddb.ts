@@ -383,7 +383,7 @@ const inUse = (name: string): OxbowError =>
   new OxbowError(
     'store-in-use',
     `Another tab or worker has IndexedDB '${name}' open. ` +
-      'Use tabs(), close that one, or pass { waitForLock: true }.',
+      'Add tabs() to sync, close the other tab, or pass { waitForLock: true }.',
   );
 
 const cannotDelete = (name: string, cause: unknown): OxbowError =>

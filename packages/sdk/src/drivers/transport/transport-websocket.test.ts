@@ -223,7 +223,7 @@ describe('a link over WebSocket', () => {
   it.each([undefined, null, [undefined]])('refuses %j as an address, as from an environment variable that is not set', (url) => {
     // reason: the compiler does not know the values of environment variables.
     expect(() => viaWs(url as never)).toThrow(expect.objectContaining({
-      code: 'bad-server-url', message: expect.stringContaining('Give the URLs') as string,
+      code: 'bad-server-url', message: expect.stringContaining('Use a ws: or wss: URL') as string,
     }) as Error);
   });
 

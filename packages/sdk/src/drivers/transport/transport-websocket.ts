@@ -95,7 +95,7 @@ function mustBeSome(urls: readonly string[]): readonly [string, ...string[]] {
   const problem = bad === undefined
     ? `A server has 1 to ${limits.addressesMax} addresses, not ${urls.length}.`
     : `'${withoutQuery(bad)}' is not the address of a server.`;
-  throw new OxbowError('bad-server-url', `${problem} Give the URLs of its nodes, with ws: or wss:.`);
+  throw new OxbowError('bad-server-url', `${problem} Use a ws: or wss: URL.`);
 }
 
 /** The query of a URL may contain secrets. */

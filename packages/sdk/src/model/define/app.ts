@@ -74,7 +74,7 @@ export function defineApp<
   mustBeVersion(version, 'the app');
   const { files } = options;
   const isFiles = files === undefined || (typeof files === 'object' && (files?.bytesMax ?? 1) > 0);
-  must(isFiles, 'files is not {} or { bytesMax } with a number above 0');
+  must(isFiles, 'files must be {} or { bytesMax } with a number above 0');
   mustBeRecord(tables, 'tables', modelLimits.tablesMax);
   mustBeRecord(mutations, 'mutations', modelLimits.mutationsMax);
   const shapes = new Map<string, TableShape>();
@@ -114,15 +114,15 @@ export function defineApp<
 function mustBeMadeBy(maker: string, byName: object): void {
   for (const [name, given] of Object.entries(byName)) {
     mustBeName(name, `${maker} '${name}'`);
-    must(typeof given === 'function', `${maker} '${name}' is not made by ${maker}({…})`);
+    must(typeof given === 'function', `${maker} '${name}' must be created with ${maker}({…})`);
   }
 }
 
 function shapeOf(name: string, definition: unknown, version: number): TableShape {
   const where = `table '${name}'`;
   mustBeName(name, where);
-  must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} is something else`);
-  must(definition instanceof TableDefinition, `${where} is not made by table({…})`);
+  must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} already exists`);
+  must(definition instanceof TableDefinition, `${where} must be created with table({…})`);
   const { key, indexes, schema, migrate, writer, rewind } = definition;
   mustBeField(key, `the key of ${where}`);
   mustBeRecord(indexes, `the indexes of ${where}`, modelLimits.indexesPerTableMax);
@@ -130,7 +130,7 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   const steps = Object.entries(migrate).map(([to, step]) => {
     const isFitting = Number(to) > 1 && Number(to) <= version;
     must(isFitting, `${where} migrates to version ${to}, which is not between 2 and the app's version`);
-    must(typeof step === 'function', `the step of ${where} to version ${to} is not a function`);
+    must(typeof step === 'function', `the step of ${where} to version ${to} must be a function`);
     return [Number(to), step] as const;
   });
   return {
@@ -142,7 +142,7 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
 function indexOf(name: string, parts: readonly (string | ListPart)[], where: string): IndexShape {
   const what = `index '${name}' of ${where}`;
   mustBeName(name, what);
-  must(Array.isArray(parts) && parts.length > 0, `${what} is not a list of fields`);
+  must(Array.isArray(parts) && parts.length > 0, `${what} must be a list of fields`);
   must(parts.length <= modelLimits.indexFieldsMax, `${what} has too many fields`);
   must(new Set(parts).size === parts.length, `${what} names a field twice`);
   const [list, second] = parts.filter(isListPart);
@@ -158,16 +158,16 @@ const isListPart = (part: unknown): part is ListPart =>
 function definitionOf(name: string, given: unknown): MutationDefinition {
   const where = `mutation '${name}'`;
   mustBeName(name, where);
-  must(typeof given === 'function', `${where} is not made by mutation({…})`);
+  must(typeof given === 'function', `${where} must be created with mutation({…})`);
   const options: unknown = given();
-  must(typeof options === 'object' && options !== null, `${where} is not made by mutation({…})`);
+  must(typeof options === 'object' && options !== null, `${where} must be created with mutation({…})`);
   // reason: the compiler checked the types where the mutation was written. The lines below check
   // what is visible at run time.
   const definition = options as MutationDefinition;
-  must(typeof definition.apply === 'function', `${where} has no apply`);
+  must(typeof definition.apply === 'function', `${where} has no apply function`);
   mustBeFunctions(definition, ['spaces', 'check', 'alternatives', 'merge', 'inverse'], where);
   const { ifNeededIsRefused: policy = 'keep' } = definition;
-  must(POLICIES.has(policy), `ifNeededIsRefused of ${where} is not keep, reject or review`);
+  must(POLICIES.has(policy), `ifNeededIsRefused of ${where} must be keep, reject or review`);
   if (definition.server !== undefined) {
     mustBeFunctions(definition.server, ['authorize', 'check', 'after'], `the server part of ${where}`);
   }
@@ -186,7 +186,7 @@ function mustLiftOn({ version = 1, upgrade = {} }: MutationDefinition, where: st
   for (const [from, lift] of steps) {
     const below = Number(from) >= 1 && Number(from) < version;
     must(below, `${where} has an upgrade of version ${from}, which is not below its own`);
-    must(typeof lift === 'function', `the upgrade of version ${from} of ${where} is not a function`);
+    must(typeof lift === 'function', `the upgrade of version ${from} of ${where} must be a function`);
     const next = Number(from) + 1;
     const isLed = next === version || next in upgrade;
     must(isLed, `${where} has an upgrade of version ${from}, but none of version ${next}`);
@@ -201,7 +201,7 @@ function mustBeFunctions(
   const found = new Map<string, unknown>(Object.entries(rules));
   for (const name of names) {
     const rule = found.get(name);
-    must(rule === undefined || typeof rule === 'function', `${name} of ${where} is not a function`);
+    must(rule === undefined || typeof rule === 'function', `${name} of ${where} must be a function`);
   }
 }
 
@@ -214,26 +214,26 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 const mustBeName = (name: string, where: string): void => {
   must(
     typeof name === 'string' && name.length <= modelLimits.nameCharsMax && NAME.test(name),
-    `the name of ${where} is not 1 to ${modelLimits.nameCharsMax} letters, digits, _ or -`,
+    `the name of ${where} must be 1 to ${modelLimits.nameCharsMax} letters, digits, _ or -`,
   );
   must(!isReserved(name) && name !== 'then', `the name of ${where} is reserved in JavaScript`);
 };
 
 const mustBeField = (field: string, where: string): void =>
-  must(typeof field === 'string' && field !== '' && !isReserved(field), `${where} is not a field's name`);
+  must(typeof field === 'string' && field !== '' && !isReserved(field), `${where} must be a field name`);
 
 const mustBeVersion = (version: number, where: string): void =>
-  must(Number.isSafeInteger(version) && version >= 1, `the version of ${where} is not a whole number from 1`);
+  must(Number.isSafeInteger(version) && version >= 1, `the version of ${where} must be a positive integer`);
 
 function mustBeSchema(schema: AnySchema, where: string): void {
   // reason: a schema may be an object or a function with properties, so its property is read as
   // unknown.
   const found = schema as { readonly '~standard'?: { readonly validate?: unknown } } | null;
-  must(typeof found?.['~standard']?.validate === 'function', `${where} is not a Standard Schema`);
+  must(typeof found?.['~standard']?.validate === 'function', `${where} must be a Standard Schema`);
 }
 
 function mustBeRecord(value: object, where: string, max: number): void {
-  must(typeof value === 'object' && value !== null && !Array.isArray(value), `${where} is not an object`);
+  must(typeof value === 'object' && value !== null && !Array.isArray(value), `${where} must be an object`);
   must(Object.keys(value).length <= max, `${where} has more than ${max} entries`);
 }
 

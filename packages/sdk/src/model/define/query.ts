@@ -98,9 +98,9 @@ function checked(options: unknown): () => unknown {
   const { args, run, reduce, description = '', server = {} } = given;
   const schema: Partial<StandardSchemaV1> = Object(args);
   must(typeof run === 'function', 'it needs the function run');
-  must(reduce === undefined || typeof reduce === 'function', 'reduce is not a function');
+  must(reduce === undefined || typeof reduce === 'function', 'reduce must be a function');
   must(typeof description === 'string', 'description is not a string');
-  must(args === undefined || typeof schema['~standard']?.validate === 'function', 'args is not a Standard Schema');
+  must(args === undefined || typeof schema['~standard']?.validate === 'function', 'args must be a Standard Schema');
   const isRule = ([part, rule]: [string, unknown]): boolean =>
     part === 'authorize' && typeof rule === 'function';
   const isRules = typeof server === 'object' && server !== null && Object.entries(server).every(isRule);

@@ -107,7 +107,7 @@ describe('withServerRules', () => {
   it.each([
     [{ pai: { authorize: yes } }, "no mutation 'pai'"],
     [{ pay: { authorise: yes } }, "authorise of 'pay' is not authorize, check or after"],
-    [{ pay: { authorize: undefined } }, "authorize of 'pay' is not a function"],
+    [{ pay: { authorize: undefined } }, "authorize of 'pay' must be a function"],
     [{ pay: { check: yes } }, "check of 'pay' is given twice"],
     [{ pay: yes }, "the rules of 'pay' are not an object"],
     [undefined, 'the rules are not an object'],

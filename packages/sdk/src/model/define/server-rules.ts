@@ -39,7 +39,7 @@ export function withServerRules<T, M, A = App<T, M>>(
     for (const [part, rule] of entriesOf(parts, `the rules of '${name}'`)) {
       const where = `${part} of '${name}'`;
       if (!PARTS.includes(part)) throw refused(`${where} is not authorize, check or after`);
-      if (typeof rule !== 'function') throw refused(`${where} is not a function`);
+      if (typeof rule !== 'function') throw refused(`${where} must be a function`);
       if (server.get(part) !== undefined) throw refused(`${where} is given twice. Keep one`);
       server.set(part, rule);
     }

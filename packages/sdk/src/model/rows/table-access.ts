@@ -47,7 +47,7 @@ export class TableAccess {
     if (old === undefined) {
       throw new OxbowError(
         'row-missing',
-        `Cannot update in '${name}': there is no row with the key ${String(key)}. Put one, or check first.`,
+        `Cannot update '${name}': there is no row with the key ${String(key)}. Use put(), or check has() first.`,
       );
     }
     const row: Row = { ...old, ...patch };

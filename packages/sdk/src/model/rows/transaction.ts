@@ -132,7 +132,7 @@ export class Transaction {
     if (this.isWriting) return;
     throw new OxbowError(
       'tx-read-only',
-      'Cannot write in a query, a check or an authorization. Write in apply, merge or server.after.',
+      'Cannot write in a query, check or authorize. Write in apply, merge or server.after.',
     );
   }
 

@@ -207,7 +207,7 @@ export class Guard {
 
   #touch(touched: string): void {
     const problem = `touches ${touched}, which differs between replicas`;
-    const cure = 'Use tx.now, tx.id, tx.random, UTC and <, or have it passed in.';
+    const cure = 'Use tx.now, tx.id(), tx.random(), UTC dates and < for strings, or pass the value as an argument.';
     this.#note('mutation-not-deterministic', `${problem}. ${cure}`, () => new Error(touched));
   }
 

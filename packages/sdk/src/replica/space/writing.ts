@@ -86,7 +86,7 @@ function mustParse(runner: Runner, asked: Pick<Update, 'name' | 'version' | 'arg
   const { name } = asked;
   if (parsed.kind === 'unknown') throw misuse('mutation-unknown', `There is no mutation '${name}'.`);
   if (parsed.kind === 'ready') return parsed;
-  throw misuse(parsed.code, `Cannot ${name} with these arguments: ${parsed.message}.`);
+  throw misuse(parsed.code, `Invalid arguments for '${name}': ${parsed.message}.`);
 }
 
 /**
@@ -110,7 +110,7 @@ function mustFit(update: Update): void {
     throw new OxbowError('message-too-large', `${length} chars are too many.`);
   } catch (cause) {
     if (!(cause instanceof OxbowError) || cause.code !== 'message-too-large') throw cause;
-    const message = `Cannot ${update.name}: its arguments are too large. Split them over several updates.`;
+    const message = `The arguments for '${update.name}' are too large. Split them over several updates.`;
     throw new OxbowError('args-too-large', message, { cause });
   }
 }

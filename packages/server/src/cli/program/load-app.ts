@@ -32,7 +32,7 @@ async function mustImport(path: string): Promise<Record<string, unknown>> {
   if (!existsSync(full)) {
     throw new OxbowError(
       'app-not-found',
-      `Cannot find the app module '${path}'. Give the path of a JavaScript module (was it built?).`,
+      `Cannot find the app module '${path}'. Pass the path of a JavaScript module, and check that it has been built.`,
     );
   }
   try {

@@ -45,7 +45,7 @@ test('a directory that another container uses is refused, even if both processes
   const [first, firstWord] = await startProcess(inContainer);
   expect(firstWord).toBe('held\n');
   const [, secondWord] = await startProcess(inContainer);
-  expect(secondWord).toContain('process 1 uses it');
+  expect(secondWord).toContain('process 1 is using it');
   first.kill('SIGKILL');
   await once(first, 'exit');
   const [third, thirdWord] = await startProcess(inContainer);

@@ -46,7 +46,7 @@ function ofAnother(directory: string, error: unknown): string | undefined {
 function inUse(directory: string, holder: string): OxbowError {
   return new OxbowError(
     'data-in-use',
-    `Cannot open the data directory '${directory}': process ${holder} uses it. ` +
+    `Cannot open the data directory '${directory}': process ${holder} is using it. ` +
       `Stop that process, or give this one a directory of its own.`,
   );
 }

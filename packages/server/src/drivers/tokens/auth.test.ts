@@ -312,7 +312,7 @@ test('a user name with a star is always refused, because rights made of it would
   ];
   for (const [options, token] of asked) {
     expect(await verify(options, token)).toEqual({
-      code: 'token-invalid', message: expect.stringContaining("has a '*'"),
+      code: 'token-invalid', message: expect.stringContaining("contains '*'"),
     });
   }
 });

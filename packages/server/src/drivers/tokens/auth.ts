@@ -125,7 +125,7 @@ function mustBeOneWay(given: AuthOptions): AuthOptions {
   if (ways.length === 1 && isCallable) return options as unknown as AuthOptions;
   throw new OxbowError(
     'config-invalid',
-    'Cannot tell how users prove who they are: give `auth` exactly one of secret, publicKey, jwks, ' +
+    'Cannot set up authentication: `auth` needs exactly one of secret, publicKey, jwks, ' +
       `authorize (a function), devAuth: true. It has ${ways.join(' and ') || 'none'}.`,
   );
 }
@@ -149,14 +149,14 @@ function verifier(warnings: readonly string[], decide: Decide): Verifier {
 
 const MISSING: Refusal = {
   code: 'token-missing',
-  message: 'Cannot let you in: no token was given. Give `token` to server(url, { token }).',
+  message: 'Authentication failed: the client sent no token. Pass one with server(url, { token }).',
 };
 
 function devClaims(token: string | undefined): Claims | Refusal {
   if (token === undefined || token === '') return MISSING;
   const user = /^dev:(.+)$/s.exec(token)?.[1];
   if (user === undefined || user.length > limits.userCharsMax) {
-    return invalid('this server runs in development mode and takes tokens like dev:ann only');
+    return invalid('this server runs in development mode and only accepts tokens like dev:ann');
   }
   return { user, spaces: { '*': 'all' }, payload: JSON.stringify({ sub: user }) };
 }
@@ -196,7 +196,7 @@ export function secretKey(secret: string | Uint8Array): Uint8Array {
   if (bytes.length >= SECRET_BYTES_MIN) return bytes;
   throw new OxbowError(
     'config-invalid',
-    `Cannot use the JWT secret: it has ${bytes.length} bytes, ${SECRET_BYTES_MIN} are needed. ` +
+    `Cannot use the JWT secret: it has ${bytes.length} bytes, but needs at least ${SECRET_BYTES_MIN}. ` +
       `Make one with: openssl rand -base64 48`,
   );
 }
@@ -267,7 +267,7 @@ function refusalOf(error: unknown): Refusal {
   if (error instanceof KeysUnavailable) {
     return {
       code: 'auth-unavailable', isPassing: true, cause: error,
-      message: 'Cannot let you in now: the server has no keys to check tokens with. Try again.',
+      message: 'Authentication is unavailable: the server has no keys to verify tokens with. Try again later.',
     };
   }
   if (error instanceof errors.JWTExpired) return { ...EXPIRED, user: error.payload.sub };

@@ -53,7 +53,7 @@ export async function askOperator(
   } catch (error) {
     return refusalBy(error) ?? {
       code: 'auth-unavailable', isPassing: true, cause: error,
-      message: 'Cannot let you in now: the server failed to find out who you are. Try again.',
+      message: 'Authentication is unavailable: the server failed while checking the token. Try again later.',
     };
   }
 }
@@ -73,7 +73,7 @@ function claimsOf({ user, spaces, expiresAtMs, claims }: Authorized): Claims {
   }
   throw new OxbowError(
     'config-invalid',
-    'Cannot use what `authorize` answers: it must be { user, spaces }, as in ' +
+    'Cannot use what `authorize` returned: it must be { user, spaces }, as in ' +
       "{ user: 'ann', spaces: { 'team-42': 'rw' } }, or undefined to refuse.",
   );
 }
@@ -84,7 +84,7 @@ function payloadOf(claims: unknown): string {
   if (text.startsWith('{') && text.length <= limits.tokenCharsMax) return text;
   throw new OxbowError(
     'config-invalid',
-    'Cannot use the `claims` that `authorize` answers: they must be an object of at most ' +
+    'Cannot use the `claims` that `authorize` returned: they must be an object of at most ' +
       `${limits.tokenCharsMax} characters as JSON.`,
   );
 }
@@ -108,5 +108,5 @@ function refusalBy(error: unknown): Refusal | undefined {
 
 export const EXPIRED: Refusal = {
   code: 'token-expired',
-  message: 'Cannot let you in: the token has expired. Get a new token.',
+  message: 'Authentication failed: the token has expired. Get a new token.',
 };

@@ -6,7 +6,7 @@ import { limits } from '@oxbow/sdk/protocol';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 
 export function invalid(why: string): Refusal {
-  return { code: 'token-invalid', message: `Cannot let you in: ${why}. Get a new token.` };
+  return { code: 'token-invalid', message: `Authentication failed: ${why}. Get a new token.` };
 }
 
 export const isUser = (value: unknown): value is string =>
@@ -22,8 +22,8 @@ export function withoutStar(decided: Claims | Refusal): Claims | Refusal {
 
 const STARRED: Refusal = {
   code: 'token-invalid',
-  message: "Cannot let you in: your user name has a '*', which stands for many spaces in rights. " +
-    'The server must use another name for you, such as an id.',
+  message: "Authentication failed: the user name contains '*', which is a wildcard in rights. " +
+    'Identify the user in another way, such as by an ID.',
 };
 
 const RIGHTS = ['r', 'w', 'rw', 'all', 'ask'] as const;

@@ -9,5 +9,5 @@ function checked(name: string): SpaceId {
   if (isSpaceId(name) && !name.endsWith('*')) return name;
   throw new OxbowError('bad-space', isSpaceId(name)
     ? `A query takes no pattern such as '${name}'. List the names with replica.spaces().`
-    : `'${String(name)}' cannot name a space: use 1 to 128 printable ASCII characters without blanks.`);
+    : `'${String(name)}' is not a valid space name: use 1 to 128 printable ASCII characters without blanks.`);
 }
