@@ -47,7 +47,7 @@ export { warnBeforeUnload } from './drivers/page/unload-warning.js';
 export type { UnloadWarning, UnsavedHealth } from './drivers/page/unload-warning.js';
 export { tabs } from './features/tabs/tabs.js';
 export type { Tabs, TabsOptions } from './features/tabs/tabs.js';
-export type { TabChannel, TabDriver } from './features/tabs/tab-driver.js';
+export type { LockHow, TabChannel, TabDriver } from './features/tabs/tab-driver.js';
 export { memoryTransport } from './drivers/transport/transport-memory.js';
 export type { MemoryTransportOptions } from './drivers/transport/transport-memory.js';
 export type { Storage } from './drivers/storage/storage.js';

@@ -10,7 +10,7 @@ export type { EditSchema, TextEdit } from './features/text/machine/edit.js';
 export { passagesOf } from './features/text/machine/passages.js';
 export type { EditConflict, Passage } from './features/text/machine/passages.js';
 export type {
-  Atom, Attrs, Marks, Piece, Run, TextContent, TextRow,
+  Atom, Attrs, BlockMarker, InlineNode, Marks, NodeSpec, Piece, Run, TextContent, TextRow,
 } from './features/text/machine/rows.js';
 export { searchableTextOf } from './features/text/machine/searchable.js';
 export type { LabelOf } from './features/text/machine/searchable.js';

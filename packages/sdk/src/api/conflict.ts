@@ -3,7 +3,7 @@
  * it.
  */
 import type { ArgsOf, MutationName } from '../model/index.js';
-import type { UpdateId, Value } from '../protocol/index.js';
+import type { Effect, UpdateId, Value } from '../protocol/index.js';
 import type { ConflictRecord, FinalOutcome, Obstacle } from '../replica/outcomes/conflict.js';
 import type { Receipt } from './receipt.js';
 
@@ -60,12 +60,12 @@ export class Conflict<N extends string = string, Args = Value> {
   }
 
   /** The rows that the update wrote when it first ran on this device. */
-  get attempt(): ConflictRecord['attempt'] {
+  get attempt(): readonly Effect[] {
     return this.#record.attempt;
   }
 
   /** The rows that the update wrote in the end. */
-  get effects(): ConflictRecord['effects'] {
+  get effects(): readonly Effect[] {
     return this.#record.effects;
   }
 

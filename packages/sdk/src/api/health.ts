@@ -6,6 +6,7 @@ import type { StoreCondition } from '../drivers/storage/storage.js';
 import type { FilesHealth, SpaceFacts } from '../replica/health.js';
 import type { Stall } from '../replica/primitives/stall.js';
 import type { LinkHealth } from '../replica/links/session.js';
+import type { SpaceRight } from '../replica/space/known-right.js';
 
 /** The state of the store on this device, as `health.storage` shows it. */
 export interface StorageHealth {
@@ -97,6 +98,7 @@ export class ReplicaHealth {
     return this.atRisk(this.#source.unshared());
   }
 
+  /** @hidden */
   protected atRisk({ unsynced, unsaved }: Unshared): number {
     // Updates that are saved only in memory are lost with the page.
     return this.#source.storage().kind === 'memory' ? unsynced : unsaved;
@@ -240,7 +242,7 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /** The user's right to the space, as in `Space.right`. */
-  get right(): SpaceFacts['right'] {
+  get right(): SpaceRight | undefined {
     return this.#source.facts().right;
   }
 

@@ -20,7 +20,10 @@ export interface Clock {
 export interface Entropy {
   /** A new id (the text of a UUID). */
   id(): string;
-  /** With peers: an id that is made from a key. Undefined: no key is ready, so `id` is used. */
+  /**
+   * With peers, returns an ID derived from a key. If no key is ready yet, it returns undefined and
+   * `id` is used instead.
+   */
   replicaId?(): string | undefined;
   /** A 32-bit seed for the random numbers that a state machine uses. */
   seed(): number;

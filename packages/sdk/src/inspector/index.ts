@@ -2,6 +2,7 @@
 export { inspect } from './data/inspector.js';
 export type { Inspected, Inspector } from './data/inspector.js';
 export type { ConnectionView, StoredSpaceView, StoreView } from '../features/tabs/leader-tab-view.js';
+export type { SpaceFacts } from '../replica/health.js';
 export type { FileView } from './data/files.js';
 export type { PeersView, PeerView } from './data/peers.js';
 export type { QueryPartView, QueryView } from './data/queries.js';

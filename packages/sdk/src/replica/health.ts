@@ -44,7 +44,7 @@ export interface UnfinishedSpace {
   readonly lost: boolean;
 }
 
-/** Facts about one open space. */
+/** How far an open space has synced, as `inspector.facts` returns it. */
 export interface SpaceFacts {
   readonly links: readonly LinkHealth[];
   /**

@@ -90,8 +90,8 @@ type Options<A extends AppDefinition, R extends object, K extends string | numbe
 /** Available as `collection.utils`. */
 export type SpaceUtils = {
   /**
-   * Shows the space's present rows in the collection. Call it in your own `mutationFn` after its
-   * last mutation. In all other cases this happens by itself.
+   * Makes the collection show the space's current rows. If you write your own `mutationFn`, call
+   * this after its last mutation. In all other cases it happens automatically.
    */
   readonly takeOver: () => void;
 };

@@ -40,8 +40,8 @@ export type Done<T> = (
 /** Whether the browser may evict the store, and how full it is. Missing fields are not known. */
 export interface StoreCondition {
   /**
-   * False: if disk space runs short, or after a week without use in Safari, the browser may delete
-   * everything.
+   * False if the browser may delete everything, which it can do when disk space runs low, or in
+   * Safari after a week without use.
    */
   readonly persisted?: boolean;
   readonly usageBytes?: number;
@@ -102,7 +102,8 @@ export interface Store {
    */
   readonly asksToBeKept?: boolean;
   /**
-   * After `store-lost`: creates an empty store in the same place. Errors: those of `Storage.open`.
+   * Creates an empty store in the same place after `store-lost`. It can fail with the errors of
+   * `Storage.open`.
    */
   readonly renew?: ((done: Done<void>) => void) | undefined;
   /**

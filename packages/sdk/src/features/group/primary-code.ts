@@ -13,7 +13,9 @@ import type {
 export interface PrimaryCode {
   /** The Ed25519 key of a group. `secret`: 64 hex digits. */
   keyOf(secret: string): { readonly publicKey: string; sign(text: string): string };
-  /** Errors: those of `Storage.open`, and `store-damaged`. */
+  /**
+   * Opens the primary's store. It can fail with `store-damaged` or the errors of `Storage.open`.
+   */
   openStore(storage: Storage, done: Done<PrimaryStore>): void;
 }
 
@@ -63,7 +65,7 @@ export interface ServeOptions {
   readonly secret: string;
   /** Returns the user and rights of a token, or undefined if the token is not valid. */
   claimsOf(token: string): { readonly user: string; readonly spaces: SpaceRights } | undefined;
-  /** The present rights of a user whose updates another device brings. */
+  /** Returns the current rights of a user whose updates another device delivers. */
   rightsOf(user: string): SpaceRights;
   /** Returns the same object until the list changes. */
   revocations(): Revocations;

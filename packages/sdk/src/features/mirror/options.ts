@@ -83,7 +83,7 @@ export interface MirrorOptions<A = unknown> {
   readonly leaseMs?: number;
   /** As for `lead`. */
   readonly label?: string;
-  /** Stops the mirror. Another process then takes over at once. */
+  /** Stops the mirror. Another process then takes over immediately. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -35,7 +35,7 @@ export interface MirrorStatus {
   readonly failures: readonly MirrorFailure[];
   /** When the last comparison ended, in ms since 1970. Null before the first one. */
   readonly comparedAt: number | null;
-  /** How many spaces the present comparison has left. */
+  /** How many spaces the running comparison still has to check. */
   readonly uncomparedSpaces: number;
 }
 

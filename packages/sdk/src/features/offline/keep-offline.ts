@@ -27,8 +27,8 @@ export interface OfflineSpaces {
   /** Returns the same object until the progress has changed. */
   readonly get: () => OfflineProgress;
   /**
-   * Calls `fn` when the progress or the state of a space may have changed, at most ten times a
-   * second. The returned function ends the subscription.
+   * Calls `fn`, at most ten times a second, when the progress or the state of a space may have
+   * changed. Returns a function that unsubscribes.
    */
   readonly subscribe: (fn: () => void) => () => void;
   /** Undefined if the name is not in the list. */

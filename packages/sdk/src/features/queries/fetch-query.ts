@@ -17,8 +17,9 @@ export interface FetchQueryOptions extends Waiting {
   /** The names of the spaces to query. */
   readonly spaces: readonly string[];
   /**
-   * A moment in the past: the `timestamp` of a receipt, a date, or ms since 1970. The server must
-   * keep the past (`oxbow serve --history 30d`). Default: the present of each space.
+   * A moment in the past to query: a receipt's `timestamp`, a date, or milliseconds since 1970. The
+   * server must keep history (`oxbow serve --history 30d`). By default, each space is queried as it
+   * is now.
    */
   readonly at?: Date | number;
   /** The call fails with `query-unavailable` if no space answers for this long. Default: 10,000. */

@@ -18,8 +18,10 @@ export interface OpenQueryOptions {
 /** What `openQuery` returns. */
 export interface OpenedQuery<V> {
   /**
-   * The present state. It is the same object while nothing has changed. Do not change it: it is
-   * shared. Errors: `live-closed`, `query-in-query`.
+   * Returns the current state, which is the same object until something changes. Don't modify it,
+   * because it is shared.
+   *
+   * Errors: `live-closed`, `query-in-query`.
    */
   get(): QueryState<V>;
   /** Calls `fn` once per turn in which the state changed. Returns a function that stops it. */

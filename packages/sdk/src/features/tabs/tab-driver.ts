@@ -9,8 +9,8 @@ import { followLocks } from '../../drivers/page/moved-locks.js';
 import { holdLock, pageLocks, tabs } from '../../drivers/page/page-locks.js';
 
 /**
- * `at-once`: now or not at all. `queue`: as soon as the holder releases the lock. `steal`: take it
- * from the holder by force.
+ * How to request a lock. `at-once` takes it now or not at all, `queue` waits for the holder to
+ * release it, and `steal` takes it from the holder by force.
  */
 export type LockHow = 'at-once' | 'queue' | 'steal';
 

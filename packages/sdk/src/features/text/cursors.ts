@@ -6,7 +6,7 @@ import type { PresenceEntry } from '../../api/presence.js';
 
 /** The selection of another tab. It is empty if both positions are equal. */
 export interface TextCursor {
-  /** That of the tab's entry in `presence.others`. */
+  /** The `id` of the tab's entry in `presence.others`. */
   readonly id: string;
   readonly name: string;
   readonly color: string;

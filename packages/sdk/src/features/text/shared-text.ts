@@ -156,9 +156,11 @@ export class SharedText {
   }
 
   /**
-   * Writes the collected edits now. Returns the receipt of their update, or undefined if there were
-   * none. A very long paste makes several updates, and the receipt is that of the last. Errors:
-   * those of `mutate`.
+   * Writes the collected edits now, and returns the receipt of their update, or undefined if there
+   * were none. A very long paste is split into several updates, in which case you get the last
+   * receipt.
+   *
+   * Errors: the same as for `mutate`.
    */
   flush(): Receipt | undefined {
     this.#cancelFlush?.();

@@ -114,7 +114,8 @@ export class Inspector {
   }
 
   /**
-   * The log of updates, newest first: tentative ones, then the committed ones that are still kept.
+   * Returns the log of updates, newest first: the pending ones, followed by the committed ones that
+   * are still kept.
    */
   updates(space: string): readonly UpdateView[] {
     const isInMemoryOnly = this.#inspection.health.storage.status === 'memory';
@@ -201,14 +202,14 @@ export class Inspector {
   }
 
   /**
-   * Takes a snapshot of the peers in this space. Errors: those of `replica.peers` and of its
-   * `snapshot`.
+   * Takes a snapshot of the peers in this space. It can fail with the errors of `replica.peers` and
+   * its `snapshot`.
    */
   peers(space: string): Promise<PeersView> {
     return peersOf(this.#inspection, space);
   }
 
-  /** Sends a ping on live links, and retries the others at once. */
+  /** Pings the live connections, and retries the others immediately. */
   ping(): void {
     this.#inspection.host.hurry();
     this.#askedMs = -Infinity;
@@ -228,7 +229,7 @@ export class Inspector {
     return contentsOf(this.#inspection);
   }
 
-  /** Calls `fn` soon after a change. Returns a function that ends this. */
+  /** Calls `fn` soon after a change. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void {
     this.#listeners.add(fn);
     return () => this.#listeners.delete(fn);

@@ -12,7 +12,7 @@ export interface PeerView extends Pick<DeviceNote, 'replica' | 'user' | 'role' |
   /** Set if the device has not answered. Then nothing is known about what it has. */
   readonly why?: WhyMissing | undefined;
   readonly csn?: number | undefined;
-  /** Its commits belong to another history than those of this device. */
+  /** True if its commits belong to a different history than this device's. */
   readonly isOfOtherHistory?: boolean | undefined;
   readonly hasServer?: boolean | undefined;
   readonly isSaved?: boolean | undefined;

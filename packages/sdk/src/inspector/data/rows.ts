@@ -27,7 +27,7 @@ export interface RowPair {
   readonly tentative: Row | undefined;
   /** The fields whose committed and tentative values differ. */
   readonly fields: readonly FieldTurn[];
-  /** The tentative updates that write the row, in the order in which they apply. */
+  /** The pending updates that write the row, in the order in which they apply. */
   readonly writers: readonly {
     readonly id: UpdateId;
     readonly name: string;
@@ -40,7 +40,7 @@ export interface RowPair {
 export interface RowSearch {
   /** Default: all. */
   readonly table?: string | undefined;
-  /** Only rows that tentative updates write. Default: false. */
+  /** Finds only the rows that pending updates write. Default: false. */
   readonly changedOnly?: boolean;
   /**
    * Finds only rows with this text in their key or in a value of either view. Upper and lower case

@@ -22,7 +22,7 @@ interface RowTurn {
   readonly now: Row | undefined;
 }
 
-/** Who wrote the present version of a row. */
+/** The commit or update that wrote the current version of a row. */
 export type Writer =
   | { readonly kind: 'commit'; readonly csn: number; readonly name: string | undefined }
   | { readonly kind: 'update'; readonly id: UpdateId; readonly name: string }

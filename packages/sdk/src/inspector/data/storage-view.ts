@@ -9,7 +9,7 @@ import type { OxbowError } from '../../protocol/index.js';
 
 /** The health and the contents of the replica's store. */
 export interface StorageView extends StorageHealth, StoreView {
-  /** How many own updates only this device has. */
+  /** How many of your updates exist only on this device. */
   readonly unsynced: number;
   /** How many of these are not on its disk yet. */
   readonly unsaved: number;

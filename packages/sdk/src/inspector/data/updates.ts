@@ -15,9 +15,7 @@ import type { InspectedState } from './inspected-state.js';
 export interface UpdateView {
   readonly id: UpdateId;
   readonly own: boolean;
-  /**
-   * The progress of an own update. `held`: the update of another replica that is not committed yet.
-   */
+  /** How far your update has got, or `held` for another replica's pending update. */
   readonly stage: Stage | 'held';
   /**
    * The Lamport counter, which orders updates that are not committed yet. Undefined if only the

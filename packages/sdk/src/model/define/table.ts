@@ -32,6 +32,7 @@ export class TableDefinition {
   }
 }
 
+/** @inline */
 interface RewindOption {
   /**
    * With `false`, `oxbow space rewind` leaves this table as it is. Use it for rows that must not
@@ -100,7 +101,7 @@ export function table<
   const K extends KeyField<RowOut<S>>,
   const I extends IndexFields<RowOut<S>> = NoIndexes,
   M extends Steps = Steps,
->(options: RewindOption & {
+>(options: {
   /** Validates each row that is written. Any Standard Schema works, such as one from Zod. */
   readonly schema: S;
   /** The field that holds the primary key. */
@@ -112,6 +113,11 @@ export function table<
    * version. See docs/upgrades.md.
    */
   readonly migrate?: StepsTo<M, RowIn<S>>;
+  /**
+   * Pass `false` to make `oxbow space rewind` leave this table as it is. Use it for rows that must
+   * not come back, such as codes that work only once.
+   */
+  readonly rewind?: boolean;
 }): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
 /**
  * Defines a table from a TypeScript type, without a schema.

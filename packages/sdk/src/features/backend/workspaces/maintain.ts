@@ -19,10 +19,14 @@ export type MaintainOptions = ServerAccess;
 const TIMEOUT_MS = 3_600_000;
 
 /**
- * Erases the spaces and files of deleted workspaces, and keeps each home in agreement with the
- * member lists, until `signal` aborts. The replica needs the right `all` to every space, and the
- * app needs `coordination`. Call it in any number of processes: one works, and the others stand by.
- * Failed steps are repeated, and go to `onReport` as `feed-failed`. Errors: those of `feed`.
+ * Erases the spaces and files of deleted workspaces, and keeps each user's home space in line with
+ * the member lists, until `signal` is aborted. The replica needs the right `all` to every space,
+ * and the app needs `coordination`.
+ *
+ * You can call it in any number of processes: one does the work while the others stand by. A failed
+ * step is retried, and goes to `onReport` as `feed-failed`.
+ *
+ * Errors: the same as for `feed`.
  *
  * @example
  * ```ts

@@ -6,9 +6,10 @@ import { prefixOf, rowOf, shownIn, type TextRow } from './rows.js';
 const CLEANED_ROWS_MAX = 5_000;
 
 /**
- * Removes the links, comments and other marks of deleted characters from a text that version 0.4
- * has written. Call it in a mutation. It changes nothing that an editor shows. Returns false if
- * such rows are left, because one update can write only so many. Then call it in another update.
+ * Removes the links, comments and other marks that version 0.4 left on deleted characters, without
+ * changing anything that an editor shows. Call it in a mutation. Because one update can only write
+ * so many rows, it returns false if some are left, and you should then call it again in another
+ * update.
  */
 export function cleanText(rows: TableTx<TextRow, TextRow, 'id', NoIndexes>, id: string): boolean {
   const stale = rows.scan().startsWith(prefixOf(id)).all()

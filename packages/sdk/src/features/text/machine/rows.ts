@@ -20,7 +20,7 @@ export type Attrs = Readonly<Record<string, Value>>;
 /** The attributes of each mark, such as `{ strong: {}, link: { href } }`. */
 export type Marks = Readonly<Record<string, Attrs>>;
 
-/** A node of a rich text. Attributes that have their default are left out. */
+/** The type and attributes of a block or an inline node in rich text. */
 export interface NodeSpec {
   readonly type: string;
   readonly attrs?: Attrs | undefined;
@@ -55,7 +55,7 @@ export type Part = Piece | number;
 export interface Run {
   readonly piece: Piece;
   readonly marks?: Marks | undefined;
-  /** That of the first character, if the run was read from a text. */
+  /** The ID of the first character, if the run was read from a text. */
   readonly id?: CharId;
 }
 

@@ -54,8 +54,8 @@ export function contentOfDoc(doc: Node): TextContent {
 /** The options of {@link setDoc}. */
 export interface SetDocOptions {
   /**
-   * The content from which the document was made, as `text.content()` or `contentOf` gave it. What
-   * people have changed since then is kept. Default: the present content.
+   * The content that your document was derived from, as `text.content()` or `contentOf` returned
+   * it. Changes that people have made since then are kept. Default: the current content.
    */
   readonly base?: TextContent | undefined;
 }

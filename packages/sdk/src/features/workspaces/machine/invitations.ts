@@ -75,8 +75,10 @@ export const mustBeHome = (
 const membersIn = (tx: object): MembersTx => tx as MembersTx;
 
 /**
- * Returns the mutations `createInvitation`, `revokeInvitation` and `acceptInvitation`, for an app
- * that has tables of its own in place of those of `defineWorkspaces`. Errors: `bad-app`.
+ * Returns the mutations `createInvitation`, `revokeInvitation` and `acceptInvitation`. Use it if
+ * your app has its own membership tables instead of using `defineWorkspaces`.
+ *
+ * Errors: `bad-app`.
  */
 export function defineInvitations<Role extends string, AppTx>(
   { roles, join, rejoin, invitationDays = 7 }: InvitationsOptions<Role, AppTx>,
