@@ -2,8 +2,13 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Application, TSConfigReader, type TypeDocOptions } from 'typedoc';
+import {
+  Application, Comment, type Context, Converter, type DeclarationReflection, type ProjectReflection,
+  ReflectionKind, TSConfigReader, type TypeDocOptions, UnknownType,
+} from 'typedoc';
 import type { PluginOptions } from 'typedoc-plugin-markdown';
+import { type Gaps, gapsIn } from './api-gaps.js';
+import { linked, linkToPage } from './api-links.js';
 import { tableOf } from './table.js';
 import { wrapped } from './wrapped.js';
 
@@ -13,37 +18,47 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk', 'internal']
   .map((name) => `@oxbow/sdk/${name}`);
 
-const TOPICS: Readonly<Record<string, string>> = {
-  '@oxbow/sdk': 'defining an app; replicas, spaces, receipts and conflicts',
-  '@oxbow/sdk/node': 'all of that, and the storage, sockets and peers of Node',
-  '@oxbow/sdk/sqlite': 'the storage of native apps',
-  '@oxbow/sdk/storage': 'writing a storage driver',
-  '@oxbow/sdk/peers': 'direct connections between browsers',
-  '@oxbow/sdk/group': 'devices that share spaces without any server',
-  '@oxbow/sdk/workspaces': 'members, roles and invitation links',
-  '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
-  '@oxbow/sdk/mirror': 'tables of your own PostgreSQL database',
-  '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
-  '@oxbow/sdk/watch': 'the rows that have changed',
-  '@oxbow/sdk/search': 'ranked full-text search',
-  '@oxbow/sdk/order': 'lists that users reorder',
-  '@oxbow/sdk/calls': 'a query over HTTP, for pages that render on a server',
-  '@oxbow/sdk/queries': 'queries that also read spaces that are not open',
-  '@oxbow/sdk/queries/react': 'a React hook for such a query',
-  '@oxbow/sdk/offline': 'spaces that are available offline without being open',
-  '@oxbow/sdk/undo': 'an undo stack with redo',
-  '@oxbow/sdk/text': 'text that several people edit',
-  '@oxbow/sdk/text/react': 'a React hook that opens such a text',
-  '@oxbow/sdk/text/codemirror': 'such a text in CodeMirror',
-  '@oxbow/sdk/text/prosemirror': 'such a text in ProseMirror and Tiptap',
-  '@oxbow/sdk/react': 'hooks',
-  '@oxbow/sdk/tanstack': 'collections for TanStack DB',
-  '@oxbow/sdk/inspector': 'what a replica holds and does',
-  '@oxbow/server': 'a server in your own program',
-  '@oxbow/server/in-page': 'the server for the primary of a group',
-  '@oxbow/server/testing': 'a server with signed-in devices, and a fuzzer, for the tests of an app',
-  '@oxbow/server/vite': 'the server of the dev loop',
+/** What each entry is for, and the page of the manual that teaches it. */
+const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>> = {
+  '@oxbow/sdk': ['Define an app, open a replica, and read and write its spaces', 'app.md'],
+  '@oxbow/sdk/node': ['Everything in the main entry, plus storage, sockets and peers for Node', 'replica.md'],
+  '@oxbow/sdk/sqlite': ['Store a replica in SQLite, for native apps', 'phones.md'],
+  '@oxbow/sdk/storage': ['Write a storage driver of your own', 'phones.md'],
+  '@oxbow/sdk/peers': ['Sync directly between browsers', 'peers.md'],
+  '@oxbow/sdk/group': ['Share spaces between devices without any server', 'groups.md'],
+  '@oxbow/sdk/workspaces': ['Add members, roles and invitation links', 'workspaces.md'],
+  '@oxbow/sdk/backend': ['Run jobs, locks, the change feed and reports in a backend', 'backends.md'],
+  '@oxbow/sdk/mirror': ['Sync the tables of your own PostgreSQL database', 'mirror.md'],
+  '@oxbow/sdk/files': ['Attach photos, PDFs and videos to rows', 'files.md'],
+  '@oxbow/sdk/watch': ['Find out which rows have changed', 'live-queries.md'],
+  '@oxbow/sdk/search': ['Rank the results of a full-text search', 'search.md'],
+  '@oxbow/sdk/order': ['Let users reorder lists', 'lists.md'],
+  '@oxbow/sdk/calls': ['Run a query over HTTP, for example during server rendering', 'calls.md'],
+  '@oxbow/sdk/queries': ['Query spaces that are not open on the device', 'queries.md'],
+  '@oxbow/sdk/queries/react': ['Run a named query in a React component', 'queries.md'],
+  '@oxbow/sdk/offline': ['Keep spaces available offline without opening them', 'many-documents.md'],
+  '@oxbow/sdk/undo': ['Add an undo stack with redo', 'conflicts.md'],
+  '@oxbow/sdk/text': ['Let several people edit the same text', 'text.md'],
+  '@oxbow/sdk/text/react': ['Open a shared text in a React component', 'text.md'],
+  '@oxbow/sdk/text/codemirror': ['Edit a shared text in CodeMirror', 'text.md'],
+  '@oxbow/sdk/text/prosemirror': ['Edit a shared text in ProseMirror or Tiptap', 'text.md'],
+  '@oxbow/sdk/react': ['Use Oxbow from React components', 'frameworks.md'],
+  '@oxbow/sdk/tanstack': ['Use spaces as TanStack DB collections', 'frameworks.md'],
+  '@oxbow/sdk/inspector': ['See what a replica holds and does', 'dev-loop.md'],
+  '@oxbow/server': ['Run the sync server inside your own program', 'server.md'],
+  '@oxbow/server/in-page': ['Run the server on the primary device of a group', 'groups.md'],
+  '@oxbow/server/testing': ['Test an app with a server and signed-in devices, or with a fuzzer', 'testing.md'],
+  '@oxbow/server/vite': ["Run the server inside Vite's dev server", 'dev-loop.md'],
 };
+
+/** Members that only the SDK itself reads. Those in brackets are named by symbols. */
+const INTERNAL_MEMBER = /\.\[[A-Z_]+\]$|^(Each|Words)\.|^App\.(?!(name|version|tables|schemas)$)/;
+
+/** Apps only spread these into `defineApp`, and their inferred types would fill many screens. */
+const SHORT_TYPES = new Map([
+  ['coordination', '{ tables, mutations }'],
+  ['defineWorkspaces', '{ roles, tables, mutations, access }'],
+]);
 
 const LAYOUT: Partial<PluginOptions> = {
   pageTitleTemplates: { member: '{name}' }, indexFormat: 'table',
@@ -56,41 +71,95 @@ const LAYOUT: Partial<PluginOptions> = {
 
 /** A heading and a section that only repeat the signature. */
 const REPEATED = /^#+ Get Signature\n\n|^#+ Returns\n\n.+\n\n(?=#|\*\*\*)/gm;
+/** A table of type parameters without descriptions, which only repeats the signature too. */
+const TYPE_PARAMETERS = /^#+ Type Parameters\n\n(?!.*Description)(?:\|.*\n)+\n?/gm;
 
 const pageOf = (entry: string): string => entry.replace('@oxbow/', '').replaceAll('/', '-');
 
 export const pagesIn = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.md')).sort();
 
-/** Replaces the folder. Each export gets a page. */
-export async function writeApiPages(out: string): Promise<void> {
+/** Replaces the folder with a page for each export, and returns what the reference is missing. */
+export async function writeApiPages(out: string): Promise<Gaps> {
   const entries = ['sdk', 'server'].flatMap(entriesOf).filter(({ name }) => !FOR_THE_SERVER.includes(name));
   const options: TypeDocOptions = {
     entryPoints: entries.map(({ file }) => file), tsconfig: here('tsconfig.api.json'),
     plugin: ['typedoc-plugin-markdown'], router: 'member', out, readme: 'none',
-    sort: ['alphabetical-ignoring-documents'], groupOrder: ['Functions', 'Variables', 'Classes', '*'],
+    sort: ['alphabetical-ignoring-documents'],
+    groupOrder: ['Functions', 'Variables', 'Classes', 'Constructors', 'Properties', '*'],
     skipErrorChecking: true, disableSources: true, excludeInternal: true, excludeExternals: true,
-    excludeReferences: true, validation: { notExported: false }, logLevel: 'Warn', ...LAYOUT,
+    excludeReferences: true, validation: { notExported: true }, logLevel: 'Warn', ...LAYOUT,
   };
   const typedoc = await Application.bootstrapWithPlugins(options, [new TSConfigReader()]);
+  typedoc.converter.on(Converter.EVENT_CREATE_DECLARATION, takeOwnComment, 1);
   const project = await typedoc.convert();
   if (project === undefined) throw new Error('TypeDoc could not read the entries.');
   for (const module of project.children ?? []) {
     const { name = '' } = entries.find(({ file }) => ['', '/index'].some((end) => file.endsWith(`/${module.name}${end}.ts`))) ?? {};
     module.name = pageOf(name);
   }
-  // Apps construct none of the classes but errors.
-  for (const one of Object.values(project.reflections)) {
-    if (one.name === 'constructor' && !/Error|Store/.test(one.parent?.name ?? '')) project.removeReflection(one);
-  }
+  tidy(project);
+  const gaps = gapsIn(typedoc, project);
   rmSync(out, { recursive: true, force: true });
   await typedoc.generateOutputs(project);
-  for (const file of pagesIn(out)) {
-    const { name } = entries.find((entry) => file === join(pageOf(entry.name), 'README.md')) ?? {};
-    const text = readFileSync(join(out, file), 'utf8').replace(REPEATED, '');
-    writeFileSync(join(out, file), name === undefined ? text : text.replace(/^# .*/, `# \`${name}\``));
+  for (const { name } of entries) {
+    const folder = join(out, pageOf(name));
+    for (const file of pagesIn(folder)) {
+      const path = join(folder, file);
+      writeFileSync(path, finished(readFileSync(path, 'utf8'), name, file === 'README.md'));
+    }
   }
-  writeFileSync(join(out, 'README.md'), overview(entries.map(({ name }) => name)));
+  writeFileSync(join(out, 'README.md'), overview());
+  return gaps;
+}
+
+/** TypeDoc would take the header of an entry's file for the comment of its first export. */
+function takeOwnComment(context: Context, one: DeclarationReflection): void {
+  const symbol = context.getSymbolFromReflection(one);
+  if (symbol === undefined || !one.parent?.kindOf(ReflectionKind.Module)) return;
+  const comment = context.getComment(symbol, one.kind);
+  if (comment === undefined) delete one.comment;
+  else one.comment = comment;
+}
+
+/** Removes what apps never use, and puts the usual form of an overloaded function first. */
+function tidy(project: ProjectReflection): void {
+  for (const one of Object.values(project.reflections)) {
+    // Apps construct none of the classes but errors and stores.
+    const isConstructor = one.name === 'constructor' && !/Error|Store/.test(one.parent?.name ?? '');
+    const isInternal = INTERNAL_MEMBER.test(`${one.parent?.name}.${one.name}`);
+    if (isConstructor || isInternal) project.removeReflection(one);
+    if (one.name === '__namedParameters') one.name = 'options';
+    const shortType = SHORT_TYPES.get(one.name);
+    if (shortType !== undefined && (one.isSignature() || (one.isDeclaration() && one.type))) {
+      one.type = new UnknownType(shortType);
+    }
+    if (!one.isDeclaration() || one.signatures === undefined) continue;
+
+    // `mutation<T>()` must be declared before `mutation(options)`, but is the rarer form.
+    one.signatures.sort((a, b) => Number(!a.parameters?.length) - Number(!b.parameters?.length));
+    const [first, ...others] = one.signatures;
+    for (const other of others) {
+      const [text, firstText] = [other, first].map((signature) => Comment.combineDisplayParts(signature?.comment?.summary));
+      if (text === firstText) delete other.comment;
+    }
+  }
+}
+
+function topicOf(entry: string): readonly [purpose: string, guide: string] {
+  const topic = TOPICS[entry];
+  if (topic === undefined) throw new Error(`Say in test/docs/api-pages.ts what ${entry} is for.`);
+  return topic;
+}
+
+/** Gives a page of TypeDoc its links to the manual, and drops the parts that say nothing. */
+function finished(page: string, entry: string, isIndex: boolean): string {
+  const [purpose, guide] = topicOf(entry);
+  const toDocs = isIndex ? '../../' : '../../../';
+  const text = linked(page.replace(REPEATED, '').replace(TYPE_PARAMETERS, ''), toDocs);
+  return text.replace(/^# .*/, (title) => (isIndex
+    ? `# \`${entry}\`\n\n${purpose}. For a guide, see ${linkToPage(guide, toDocs)}.`
+    : `${title}\n\nExported by [\`${entry}\`](../README.md).`));
 }
 
 function entriesOf(folder: string): { name: string; file: string }[] {
@@ -102,20 +171,22 @@ function entriesOf(folder: string): { name: string; file: string }[] {
     : { name: name + path.slice(1), file: here(`../../packages/${folder}/${target['oxbow-source']}`) }));
 }
 
-function overview(entries: readonly string[]): string {
-  const unknown = entries.find((name) => !(name in TOPICS));
-  if (unknown !== undefined) throw new Error(`Say in test/docs/api-pages.ts what ${unknown} is for.`);
-  const rows = Object.entries(TOPICS).map(([name, topic]) => [`[\`${name}\`](${pageOf(name)}/README.md)`, topic]);
+function overview(): string {
+  const rows = Object.entries(TOPICS).map(([name, [purpose, guide]]) =>
+    [`[\`${name}\`](${pageOf(name)}/README.md)`, purpose, linkToPage(guide, '../')]);
+  const forTheServer = FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ');
   return `# API
 
-Begin with [\`openReplica\`](sdk/functions/openReplica.md). It takes what [\`defineApp\`](sdk/functions/defineApp.md)
-returns, and gives a [\`Replica\`](sdk/interfaces/Replica.md), whose \`open\` gives a [\`Space\`](sdk/interfaces/Space.md).
+Most apps need only a few exports. You describe your app with [\`defineApp\`](sdk/functions/defineApp.md),
+[\`table\`](sdk/functions/table.md) and [\`mutation\`](sdk/functions/mutation.md), and pass it to
+[\`openReplica\`](sdk/functions/openReplica.md). That gives you a [\`Replica\`](sdk/interfaces/Replica.md), whose \`open\`
+method returns the [\`Space\`](sdk/interfaces/Space.md) that you read and write.
 
-${tableOf(['import', 'for'], rows)}
+${tableOf(['import', 'use it to', 'guide'], rows)}
 
-The command has [its flags](../flags.md), and each error [its code](../errors.md).
+For the \`oxbow\` command, see [Commands and flags](../flags.md). For errors, see [Error codes](../errors.md).
 
-${wrapped(`${FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ')} are what the server imports of the SDK. Apps do not need them, and \`@oxbow/sdk/internal\` carries no promise.`)}
+${wrapped(`The SDK has further entries that exist for \`@oxbow/server\` and are not documented here: ${forTheServer}. If your app imports \`defineApp\`, \`table\` or \`mutation\` from \`@oxbow/sdk/model\`, that keeps working, but \`@oxbow/sdk\` exports the same functions and also loads on the server. \`@oxbow/sdk/internal\` can change in any version.`)}
 
 <!-- \`npm run docs\` writes this folder with TypeDoc. Change the doc comments in packages/*/src. -->
 `;

@@ -15,9 +15,9 @@ const LEVELS = ['debug', 'info', 'warn', 'error'];
 
 export const logEventsPage = (): string => `# Log events
 
-Each line of the [server's log](monitoring.md#log) has a \`level\`, a \`time\` and an \`event\`. The names
-of events stay the same in later versions. Most warnings and errors also have a \`message\` with cause
-and cure. An event that is not listed here is the code of an error: see [errors.md](errors.md).
+Each line of the [server's log](monitoring.md#log) has a \`level\`, a \`time\` and an \`event\`. Event names
+stay the same in later versions. Most warnings and errors also have a \`message\` that says what went wrong
+and how to fix it. If an event is not listed here, it is an [error code](errors.md).
 
 ${tableOf(['event', 'level', 'meaning'], eventRows(allLogged(), logEvents))}
 
