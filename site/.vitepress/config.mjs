@@ -1,14 +1,20 @@
 // The site of the manual. scripts/site.mjs fills the folder `pages` from ../docs.
 import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitepress';
+import { miniSearch } from './search.mjs';
 
 const linksIn = (text, folder) => [...text.matchAll(/^(?:\| |- )\[(.*?)\]\(\.\/(.*?)\.md\)/gm)]
   .map(([, title, page]) => ({ text: title.replaceAll(/[`\\]/g, ''), link: `/${folder}${page}` }));
 const read = (page) => readFileSync(new URL(`../pages/${page}.md`, import.meta.url), 'utf8');
 
-/** The sidebar is the page with the contents. */
-const manual = read('README').split(/^## /m).slice(1)
-  .map((part) => ({ text: part.split('\n')[0], collapsed: false, items: linksIn(part, '') }));
+/** The parts of the manual that a newcomer doesn't need yet. */
+const COLLAPSED = ['Scale and repair', 'Reference', 'Contribute'];
+
+/** The sidebar is made from the page with the contents. */
+const manual = read('README').split(/^## /m).slice(1).map((part) => {
+  const [text] = part.split('\n');
+  return { text, collapsed: COLLAPSED.includes(text), items: linksIn(part, '') };
+});
 const api = [{ text: 'API', link: '/api/README', items: linksIn(read('api/README'), 'api/') }];
 
 export default defineConfig({
@@ -30,29 +36,19 @@ export default defineConfig({
       markdown.renderer.rules.code_inline = (...given) => inline(...given).replace('<code', '<code v-pre');
     },
   },
+  transformPageData: ({ relativePath, frontmatter }) => {
+    if (relativePath.startsWith('api/')) frontmatter.pageClass = 'api';
+  },
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {
     nav: [
       { text: 'Quick start', link: '/quick-start' },
+      { text: 'Tutorial', link: '/tutorial' },
       { text: 'Manual', link: '/README' },
       { text: 'API', link: '/api/README', activeMatch: '^/api/' },
     ],
     sidebar: { '/api/': api, '/': manual },
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: {
-        miniSearch: {
-          searchOptions: {
-            boostDocument: (id, term, { title, titles }) => {
-              // A name such as `openReplica` leads to its page. A plain word leads to the manual.
-              if (/^[a-z]+[A-Z]/.test(title) && title.toLowerCase() === `${term}()`) return 10;
-              if (/\/(api|source|internals|decisions)\//.test(id)) return 0.4;
-              return titles.length === 0 ? 3 : 1;
-            },
-          },
-        },
-      },
-    },
+    search: { provider: 'local', options: { miniSearch } },
   },
 });

@@ -6,12 +6,51 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import express from 'express';
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Page } from 'playwright-core';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { findChromium, launchBrowser } from './browser.js';
 
 const root = join(import.meta.dirname, '../..');
 const dist = join(root, 'site/dist');
 const chromium = findChromium();
+
+/** Single words, each with the page that must be the first hit. */
+const WORDS = [
+  ['backup', 'backup'], ['permissions', 'rights'], ['migration', 'upgrades'], ['conflict', 'conflicts'],
+  ['openReplica', 'api/sdk/functions/openReplica'], ['MutationOptions', 'api/sdk/interfaces/MutationOptions'],
+] as const;
+
+/** What a new user might type, each with the page that must be among the first three hits. */
+const QUESTIONS = [
+  ['log out', 'sign-in'],
+  ['how do I sign in a user?', 'sign-in'],
+  ['add a column', 'upgrades'],
+  ['why does nothing sync?', 'troubleshooting'],
+  ['my list is empty', 'troubleshooting'],
+  ['my change disappeared', 'troubleshooting'],
+  ['pagination', 'live-queries'],
+  ['join two tables', 'live-queries'],
+  ['delete a row', 'app'],
+  ['unique constraint', 'app'],
+  ['optimistic update', 'conflicts'],
+  ['last write wins', 'conflicts'],
+  ['undo', 'conflicts'],
+  ['drag and drop', 'lists'],
+  ['upload a photo', 'files'],
+  ['invite a user', 'workspaces'],
+  ['read-only user', 'rights'],
+  ['offline indicator', 'replica'],
+  ['rich text editor', 'text'],
+  ['show who is online', 'presence'],
+  ['cron job', 'backends'],
+  ['REST API', 'calls'],
+  ['Vue', 'frameworks'],
+  ['React Native', 'phones'],
+  ['deploy with Docker', 'deploy'],
+  ['restore a backup', 'backup'],
+  ["delete a user's data", 'erasing'],
+  ['store-in-use', 'errors'],
+] as const;
 
 beforeAll(async () => {
   // Vitest has set NODE_ENV, and VitePress would build for development.
@@ -32,23 +71,63 @@ test('every link and picture of the site leads to a file, and to a place in it',
   expect([...new Set(broken.map(({ page, url }) => `${page} → ${url.pathname}${url.hash}`))]).toEqual([]);
 });
 
-test.skipIf(chromium === undefined)('the search shows the right page first, and the site asks no other host', async () => {
-  const server = express().use(express.static(dist)).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close());
-  await once(server, 'listening');
-  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const browser = await launchBrowser(chromium ?? '');
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage();
+describe.skipIf(chromium === undefined)('in a browser', () => {
   const troubles: string[] = [];
-  page.on('pageerror', (error) => troubles.push(error.message));
-  page.on('request', (request) => void (request.url().startsWith(origin) || troubles.push(request.url())));
-  await page.goto(origin, { waitUntil: 'networkidle' });
-  await page.getByRole('button', { name: 'Search' }).click();
-  const wanted = { backup: 'backup', permissions: 'rights', migration: 'upgrades', conflict: 'conflicts', openReplica: 'api/sdk/functions/openReplica' };
-  for (const [word, first] of Object.entries(wanted)) {
-    await page.getByRole('searchbox').fill(word);
-    await expect.poll(() => page.locator('a.result').first().getAttribute('href'), { message: word }).toContain(`/${first}.html`);
-  }
-  expect(troubles).toEqual([]);
+  let origin: string;
+  let page: Page;
+
+  beforeAll(async () => {
+    const server = express().use(express.static(dist)).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const browser = await launchBrowser(chromium ?? '');
+    page = await browser.newPage();
+    page.on('pageerror', (error) => troubles.push(error.message));
+    page.on('request', (request) => {
+      if (!request.url().startsWith(origin)) troubles.push(request.url());
+    });
+    return async () => {
+      await browser.close();
+      server.close();
+    };
+  }, 60_000);
+
+  describe('the search', () => {
+    beforeAll(async () => {
+      await page.goto(origin, { waitUntil: 'networkidle' });
+      await page.getByRole('button', { name: 'Search' }).click();
+    }, 60_000);
+
+    async function firstHits(text: string, count: number): Promise<string[]> {
+      const results = page.locator('a.result');
+      await page.getByRole('searchbox').fill('');
+      await results.first().waitFor({ state: 'detached' });
+      await page.getByRole('searchbox').fill(text);
+      await results.first().waitFor();
+      const links = await results.evaluateAll((all) => all.map((link) => link.getAttribute('href') ?? ''));
+      return links.slice(0, count).map((link) => link.slice(1).replace(/\.html.*/, ''));
+    }
+
+    test.each(WORDS)('for "%s" shows %s first', async (word, wanted) => {
+      expect(await firstHits(word, 1)).toEqual([wanted]);
+    });
+
+    test.each(QUESTIONS)('for "%s" shows %s among the first three hits', async (question, wanted) => {
+      expect(await firstHits(question, 3)).toContain(wanted);
+    });
+  });
+
+  test.each([1_024, 1_280, 1_440, 1_920])('a line of 80 characters fits an example in a window of %i pixels', async (width) => {
+    await page.setViewportSize({ width, height: 800 });
+    await page.goto(`${origin}/app.html`, { waitUntil: 'networkidle' });
+    const hiddenPixels = await page.locator('.vp-doc pre').first().evaluate((example) => {
+      example.firstElementChild?.replaceChildren('x'.repeat(80));
+      return example.scrollWidth - example.clientWidth;
+    });
+    expect(hiddenPixels).toBe(0);
+  });
+
+  test('the site has raised no error, and has asked no other host', () => {
+    expect(troubles).toEqual([]);
+  });
 });
