@@ -6,6 +6,9 @@ import { generatedPages } from './generated-pages.js';
 
 for (const [page, text] of generatedPages) writeFileSync(new URL(`../../${page}`, import.meta.url), text());
 const gaps = await writeApiPages(fileURLToPath(new URL('../../docs/api', import.meta.url)));
-for (const name of gaps.withoutSummary) console.warn(`${name} needs a doc comment of its own.`);
-for (const name of gaps.withoutPage) console.warn(`${name} has no page. Export it, or list it in test/docs/api-gaps.ts.`);
-for (const name of gaps.needlessExceptions) console.warn(`Remove ${name} from the list in test/docs/api-gaps.ts.`);
+const hints = [
+  ...gaps.withoutSummary.map((name) => `${name} needs a doc comment of its own.`),
+  ...gaps.withoutPage.map((name) => `${name} has no page. Export it, or list it in test/docs/api-gaps.ts.`),
+  ...gaps.needlessExceptions.map((name) => `Remove ${name} from the list in test/docs/api-gaps.ts.`),
+];
+for (const hint of hints) process.stderr.write(`${hint}\n`);
