@@ -1,7 +1,7 @@
 /**
- * `npm run picture` makes the picture in the README. Two people book the same room in the real
- * calendar while both are offline, and then go online. There is a version for light and one for
- * dark pages.
+ * `npm run picture` takes screenshots of the real calendar. In the picture for the README, two
+ * people book the same room while both are offline, and then go online. It has a version for light
+ * and one for dark pages. The other picture shows the inspector, for docs/dev-loop.md.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,6 +20,7 @@ const MORNING = new Date('2027-06-16T08:20:00');
 const SCREEN = { width: 400, height: 540 };
 const TOP = 260;
 const HEIGHT = { offline: 152, online: 200 };
+const INSPECTOR_SCREEN = { width: 1060, height: 800 };
 
 interface Panel {
   readonly caption: string;
@@ -89,6 +90,32 @@ async function scene(browser: Browser, url: string, scheme: 'light' | 'dark'): P
   ];
 }
 
+/** Shows the inspector of a user who has lost a room to a colleague, and has a booking pending. */
+async function inspectorScene(browser: Browser, url: string): Promise<Buffer> {
+  const options = { url: `${url}?space=team-42`, scheme: 'light' } as const;
+  const ann = await arrive(browser, 'Ann', options);
+  await ann.getByTestId('starter-rooms').click();
+  await ann.getByTestId('board').waitFor();
+  const ben = await arrive(browser, 'Ben', options);
+  await ben.getByTestId('board').waitFor();
+  const committed = '[data-testid=booking][data-stage=committed]';
+
+  await ben.getByTestId('offline-switch').click();
+  await book(ann, 'Planning');
+  await ann.locator(committed).waitFor();
+  await book(ben, 'Interview');
+  await ben.getByTestId('offline-switch').click();
+  await ben.getByTestId('toast').waitFor();
+  await ben.getByTestId('offline-switch').click();
+  await book(ben, 'Retro');
+
+  await ben.setViewportSize(INSPECTOR_SCREEN);
+  await ben.getByTestId('inspector').click();
+  const panel = ben.locator('[data-oxbow-inspector]');
+  await panel.locator('summary', { hasText: 'saved' }).waitFor();
+  return panel.screenshot();
+}
+
 const pageOf = (panels: readonly Panel[], scheme: 'light' | 'dark'): string => `<!doctype html>
 <style>
   :root { color-scheme: ${scheme}; font: 600 17px system-ui, sans-serif; color: light-dark(#1f2328, #f0f6fc); }
@@ -122,6 +149,7 @@ try {
     const panels = await scene(browser, pages.url, scheme);
     await writeFile(`${docs}clash-${scheme}.png`, await composed(browser, panels, scheme));
   }
+  await writeFile(`${docs}inspector.png`, await inspectorScene(browser, pages.url));
 } finally {
   await browser.close();
   await pages.stop();
