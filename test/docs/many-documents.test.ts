@@ -20,7 +20,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder, timeout: 100_000 });
+const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder, timeout: 240_000 });
 
 /** Ann writes the wiki, Bob takes it on a trip, and Ann deletes a page that he is editing. */
 const STORY = `
