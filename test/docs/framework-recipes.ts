@@ -91,9 +91,14 @@ export async function bundled(recipe: Recipe, folder: string, entry: string, opt
   return outputFiles.map(({ text }) => text).join('');
 }
 
-/** Bundles `entry`, and loads it into this process. The caller says what it exports. */
+/**
+ * Bundles `entry`, and loads it into this process. The caller says what it exports, and opens its
+ * own replica, because that of the recipes needs a browser's locks and IndexedDB.
+ */
 export async function loaded<T>(recipe: Recipe, entry: string, options?: BuildOptions): Promise<T> {
   const folder = projectOf(recipe);
+  const shared = join(folder, 'team.ts');
+  writeFileSync(shared, readFileSync(shared, 'utf8').replace(/^export const opening = [\s\S]*?^\}\);$/m, ''));
   const file = join(folder, 'bundle.mjs');
   writeFileSync(file, await bundled(recipe, folder, entry, options));
   // reason: the caller has written the exports in `entry`.
