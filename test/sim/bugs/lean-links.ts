@@ -1,4 +1,5 @@
 /** Planted bugs in quiet links and in the compression of busy spaces (../world/lean-links.ts). */
+import { SHARED_MONEY } from '../sharing.js';
 import { inScene, type PlantedBug } from './planted-bug.js';
 
 const server = 'packages/server/src';
@@ -23,7 +24,7 @@ export const LEAN_LINK_BUGS: readonly PlantedBug[] = [
       put: '',
     },
   ]),
-  ...inScene({ lean: 1, servers: 1, browsers: 0, sharing: 1, erasure: 1 }, [
+  ...inScene({ lean: 1, servers: 1, browsers: 0, sharing: 1, erasure: 1, faults: { money: SHARED_MONEY } }, [
     {
       name: 'past-outlives-erasure',
       what: 'the past of a busy space stays after the space was erased',
