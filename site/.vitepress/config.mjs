@@ -37,7 +37,7 @@ export default defineConfig({
     },
   },
   transformPageData: ({ relativePath, frontmatter }) => {
-    if (relativePath.startsWith('api/')) frontmatter.pageClass = 'api';
+    if (/^api\/.*\//.test(relativePath)) frontmatter.pageClass = 'api';
   },
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {

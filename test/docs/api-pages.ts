@@ -61,7 +61,7 @@ const SHORT_TYPES = new Map([
 ]);
 
 const LAYOUT: Partial<PluginOptions> = {
-  pageTitleTemplates: { member: '{name}' }, indexFormat: 'table',
+  pageTitleTemplates: { member: ({ name }) => name.replace(/\\<.*/, '') }, indexFormat: 'table',
   hidePageHeader: true, hideBreadcrumbs: true, useCodeBlocks: true,
   parametersFormat: 'table', interfacePropertiesFormat: 'table', classPropertiesFormat: 'table',
   typeAliasPropertiesFormat: 'table', propertyMembersFormat: 'table', typeDeclarationFormat: 'table',
