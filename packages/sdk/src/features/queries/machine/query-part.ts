@@ -84,8 +84,9 @@ export class QueryPart implements PartFacts {
     const { machine } = queries;
     const known = machine.spaces.get(this.space);
     const open = known?.isDetached === false && !queries.isBarred(known) ? known : undefined;
-    const isHere = open !== undefined &&
-      (open.replica.isLoaded || machine.sessions.all.length === 0);
+    // A page that the user has left has no session either, but its dropped rows are no result.
+    const isHere = open !== undefined && (open.replica.isLoaded ||
+      (machine.sessions.all.length === 0 && !open.replica.insides.state.isDropped));
     const replica = isHere ? open.replica : undefined;
     const device = this.#device;
     if (device !== undefined && (device.replica !== replica || device.user !== machine.user)) {
