@@ -196,3 +196,23 @@ it('a member that has half of an update when it becomes the deputy can take it b
   expect(codesOf(bob)).not.toContain('update-kept-in-part');
   await soon(() => expect(bob.bookings()).toEqual([]));
 });
+
+it('a member that was closed before the primary was lost gives the deputy its commits', { timeout: 120_000 }, async () => {
+  const world = new World({ app });
+  try {
+    const [ann, deputy, member] = await world.groupOf('ann', 'bob', 'cat');
+    await ann.group.nameDeputy('bob');
+    await world.close(deputy);
+    await ann.book('red');
+    await member.book('blue');
+    await world.close(member);
+    await world.close(ann);
+    const bob = await world.device('bob', deputy.disks);
+    await world.link(bob, await world.device('cat', member.disks));
+    await soon(() => expect(bob.bookings()).toEqual(['blue: cat', 'red: ann']));
+    await bob.group.takeOver();
+    expect(await bob.book('green')).toBe('applied');
+  } finally {
+    await world.end();
+  }
+});

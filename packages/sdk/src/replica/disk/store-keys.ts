@@ -15,6 +15,7 @@
  * | meta | space, `doubted`, csn | an own commit that a restored server may have lost |
  * | meta | space, `signed`, number | tentative updates as their authors have signed them |
  * | meta | space, `signed-commits` | the newest commits as the server has signed them |
+ * | meta | space, `signed-commits`, csn | in a group: this signed commit, and earlier ones |
  * | meta | space, `rivals`, replica | two signed updates of that replica under one number |
  * | meta | space, `left`, replica, seq | a carried update that the server cannot settle |
  * | meta | space, `key-proofs` | proofs from imported files that the user owns their ids |
@@ -102,7 +103,7 @@ export const updateRecordKey = (space: string, id: UpdateId): string =>
  * end with the commit they expect. These keys come last, so those builds always delete them.
  */
 export const olderPrefix = (space: string): string => keyOf(space, 'own');
-/** `prefix`: the space, or its `olderPrefix`. */
+/** `prefix`: the space, or the beginning of the keys of other records with commits. */
 export const entryKey = (prefix: string, csn: number): string => keyOf(prefix, padded(csn));
 export const pageKey = (space: string, page: number): string => keyOf(space, padded(page));
 

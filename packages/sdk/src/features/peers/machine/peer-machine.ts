@@ -540,6 +540,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (this.group !== undefined) this.#keepUpWithId();
     for (const [space, signed] of this.#spaces) {
       const isDecided = signed.keepUp();
+      if (this.group !== undefined) signed.commits.saveNew();
       if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
     }
     for (const space of news) for (const { peer } of this.#ends.values()) peer?.changed(space);

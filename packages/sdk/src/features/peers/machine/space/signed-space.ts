@@ -131,6 +131,7 @@ export class SignedSpace {
     this.#certificates.saveAll(this.open);
     this.updates.note(this.updates.all);
     this.commits.save();
+    this.commits.forgetSaved();
     this.rivals.saveAll();
     this.left.saveAll();
     this.keepKeyProofs([]);
