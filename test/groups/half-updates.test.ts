@@ -3,6 +3,7 @@ import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { COLLECTIONS, type Done, type Store, type StoreOp } from '../../packages/sdk/src/drivers/storage/storage.js';
+import { KEPT_CHARS_IN_GROUP } from '../../packages/sdk/src/features/group/machine/kept-for-deputy.js';
 import { beforePrefix, spaceRange } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { nodeLimits } from '../../packages/server/src/clients/limits.js';
 import { primaryCode } from '../../packages/server/src/in-page/primary-code.js';
@@ -102,7 +103,7 @@ describe.concurrent('a deputy that has half of an update', () => {
 
   scene('keeps the commits that it must take back, however large they are', async (_world, _ann, bob) => {
     for (const open of bob.replica[INSIDES].page.present.machine.spaces.values()) {
-      expect(open.keptChars).toBe(nodeLimits.keptCharsMax);
+      expect(open.keptChars).toBe(KEPT_CHARS_IN_GROUP);
       open.trimLog(open.replica.csn - 1);
     }
     await bob.group.takeOver({ force: true });

@@ -16,6 +16,7 @@ import { promised } from '../../host/promised.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
+import { keepingForDeputy } from './machine/kept-for-deputy.js';
 import { descriptionOf } from '../peers/machine/invitation.js';
 import { PeerMachine } from '../peers/machine/peer-machine.js';
 import { PeerTabs } from '../peers/peer-tabs.js';
@@ -231,6 +232,12 @@ export class Group extends GroupTransport {
       throw new OxbowError('bad-argument', 'A replica belongs to one group or one server, and a group() to one replica. Leave the other one out of `sync`.');
     }
     this.#peers = peers;
+    const { extend } = peers;
+    // Spaces with pending updates are opened before the group starts, so this cannot wait for that.
+    peers.extend = extend && ((host) => {
+      extend(host);
+      host.machine.extensions.push(keepingForDeputy(host.machine));
+    });
     return withRoster(app);
   }
 

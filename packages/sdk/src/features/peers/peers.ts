@@ -26,7 +26,8 @@ export interface OpenedPeers {
   readonly files: SignedFiles | undefined;
   /** Makes replica ids that have a key. */
   readonly entropy: Entropy;
-  readonly extend: ((host: ExtendedHost) => void) | undefined;
+  /** A group adds to this before the replica starts. */
+  extend: ((host: ExtendedHost) => void) | undefined;
   readonly close: () => void;
 }
 
