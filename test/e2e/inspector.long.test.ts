@@ -79,7 +79,7 @@ describe.runIf(chromium !== undefined)('the inspector in the calendar', () => {
     const body = panel().locator('details[open] .body');
     await expect.poll(() => body.innerText(), PATIENT).toMatch(/Stamp[\s\S]*Context\s*csn \d+[\s\S]*Board/);
     await open('Rows');
-    await panel().getByRole('tabpanel').getByLabel('Show').selectOption('with tentative writes');
+    await panel().getByRole('tabpanel').getByLabel('Show').selectOption('with pending writes');
     await line('added', 'Retro').first().click();
     await expect.poll(() => panel().locator('details[open] .body:visible').innerText()).toMatch(/\(no row\)/);
     await open('Connections');

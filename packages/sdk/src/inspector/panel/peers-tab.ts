@@ -74,6 +74,6 @@ function tableOf({ devices, group }: PeersView): HTMLElement {
       links.map((other) => names.get(other) ?? replicaWords(other)).join(', ') || 'none',
     ];
   };
-  const heads = ['Device', 'csn', 'Tentative', 'Only there', `Reaches ${group ? 'primary' : 'server'}`, 'Links'];
+  const heads = ['Device', 'csn', 'Pending', 'Only there', `Reaches ${group ? 'primary' : 'server'}`, 'Links'];
   return table('Who has what', heads, devices.map(rowOf));
 }

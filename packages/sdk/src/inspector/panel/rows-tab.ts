@@ -18,7 +18,7 @@ export function rowsTab(inspector: Inspector, changed: () => void): Tab {
   const tables = el('div');
   const none = el('p', { class: 'none' }, 'No such rows.');
   const of = pick<string>('Table', [ALL], changed);
-  const scope = pick('Show', ['all', 'with tentative writes'], changed);
+  const scope = pick('Show', ['all', 'with pending writes'], changed);
   const filter = filterField('Filter by key or value', changed);
   const count = el('p', { class: 'count', role: 'status' });
   const tools = el('div', { class: 'tools' }, of.element, scope.element, filter.element, count);
@@ -99,7 +99,7 @@ function itemOf(pair: RowPair, columns: readonly string[]): Item {
       )),
     ],
     body: () => [
-      table('Both views', ['Field', 'Committed', 'Tentative'], fieldRows(pair)),
+      table('Both views', ['Field', 'Committed', 'Pending'], fieldRows(pair)),
       facts([['Written by', writers.map(({ id, name }) => `${name} ${idWords(id)}`).join(', ')]]),
     ],
   };
