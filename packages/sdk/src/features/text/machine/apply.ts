@@ -133,7 +133,8 @@ function format(rows: TextRows, op: Format): void {
   });
 }
 
-function revive(rows: TextRows, { id, revive: content, marks, block, before }: Revive): void {
+function revive(rows: TextRows, op: Revive): void {
+  const { id, revive: content, marks, block } = op;
   if (block !== undefined) reopenBlock(rows, block, rows.last(id));
   let end = offsetOf(id);
   for (const piece of typeof content === 'string' ? chunksOf(content, ROW_CHARS_MAX) : [content]) {
@@ -141,7 +142,7 @@ function revive(rows: TextRows, { id, revive: content, marks, block, before }: R
     end += sizeOf(piece);
     eachRow(rows, idAt(bunchOf(id), start), sizeOf(piece), (row, from, to) => {
       if (isMarker(piece) && row.remains !== undefined && endOf(row) === offsetOf(row.id) + 1) {
-        return reviveBlock(rows, row, piece, before);
+        return reviveBlock(rows, row, piece, op);
       }
       // Another person has brought them back already.
       if (partsBetween(row, from, to).every((part) => typeof part !== 'number')) return;

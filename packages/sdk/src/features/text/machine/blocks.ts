@@ -8,7 +8,7 @@
  * of a node from the marker that opens it.
  */
 import { sameValue } from '../../../model/index.js';
-import type { Drop, Insert, Line, Replace } from './edit.js';
+import type { Drop, Insert, Line, Replace, Revive } from './edit.js';
 import { mergeContent } from './inline-content.js';
 import { HEAD, isMarker, rowOf, rowsBehind, rowsUpTo, shownIn } from './rows.js';
 import type {
@@ -47,7 +47,7 @@ export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
  * takes over the opening of that node from the next marker.
  */
 function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
-  const { after, before, shares = 0 } = op;
+  const { after, before, shares = 0, depth = 0 } = op;
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
   const isLast = after === null && before === null;
@@ -78,7 +78,11 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   const { row, marker } = next;
   // Behind a deleted sibling, the next marker may begin another cell or list.
   const isRelated = isReached && (row.id === sibling || marker.keep >= shares);
-  if (!isRelated || sharedTypes(add, marker) < shares) return { left: gap ?? next.left, add };
+  // A nested list that others have moved outwards is not the list of the new block.
+  const isOutdented = marker.keep < shares && marker.block.length < depth;
+  if (!isRelated || isOutdented || sharedTypes(add, marker) < shares) {
+    return { left: gap ?? next.left, add };
+  }
   if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
   if (marker.keep < shares || isFirstChild) return { left: next.left, add: { ...marker, block } };
@@ -121,9 +125,14 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(
-  rows: TextRows, row: TextRow, marker: BlockMarker, before: CharId | undefined,
+  rows: TextRows, row: TextRow, seen: BlockMarker, { before, heir }: Revive,
 ): void {
-  const opener = takeOpeningBack(rows, row, marker, before);
+  const opener = takeOpeningBack(rows, row, seen, before);
+  // What others have changed in the nodes that the heir has opened stays with those nodes.
+  const lent = opener === seen ? 0 : row.remains?.heir?.keep ?? 0;
+  const nodes = seen.block.map((node, depth) =>
+    (depth < lent ? withChange(node, heir?.block[depth], opener.block[depth]) : node));
+  const marker = { block: nodes, keep: seen.keep };
   // Others may have made the block open more nodes than its author knew.
   const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
   const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
@@ -228,7 +237,10 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const [other] = later.parts;
   if (later !== row && isMarker(was) && isMarker(set) && isMarker(now) && isMarker(other)) {
     const [line, rest] = divide(was, set, now, other);
-    rows.put({ ...row, parts: [line] });
+    // If the author has changed the block for words that are still here, those are no new line.
+    const isOld = sameValue(was, now) && row.changedFor !== undefined
+      && rowsUpTo(rows, row, row.changedFor)?.every(({ parts }) => !isMarker(parts[0]));
+    rows.put({ ...row, parts: [isOld ? set : line] });
     return rows.put({ ...later, parts: [rest] });
   }
   const atom = mergeAtoms(was, set, now);

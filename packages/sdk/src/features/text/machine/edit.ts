@@ -30,6 +30,8 @@ export interface Insert {
   readonly block?: CharId;
   /** How many ancestors the new block shares with `before`, if that is its later sibling. */
   readonly shares?: number;
+  /** The length of that one's path, if it is nested in the new block rather than its sibling. */
+  readonly depth?: number;
   /** For a marker that ends a line which the author has typed at the start of a block. */
   readonly line?: Line;
 }
@@ -93,6 +95,8 @@ export interface Replace {
 export interface Revive {
   /** For a marker: the next marker. */
   readonly before?: CharId;
+  /** That next marker as the author saw it, if it has opened nodes in this one's stead. */
+  readonly heir?: BlockMarker;
   readonly id: CharId;
   readonly revive: Piece;
   /** For inline content of a rich text: the marker of its block. */
@@ -153,9 +157,11 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   block: isCharId,
   before: (value) => value === null || isCharId(value),
   shares: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
+  depth: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   wants: (value) => isFields(value) && Object.values(value).every(isFields),
   line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
   instead: isMarkerValue,
+  heir: isMarkerValue,
   dropped: (value) => Array.isArray(value) && value.length <= DROPPED_MAX && value.every(isCharId),
   keep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   heirKeep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),

@@ -8,7 +8,7 @@ import { copyValue, keyText, type Reader } from '../../../model/index.js';
 import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
-import { changesBetween, type TextUpdate } from './changes.js';
+import { changesBetween, type TextRange, type TextUpdate } from './changes.js';
 import { DeletedChars, type Found, type Sides } from './deleted-chars.js';
 import { DROPPED_MAX, isInsert } from './edit.js';
 import type { Insert, MarksChange, Operation, TextEdit } from './edit.js';
@@ -202,6 +202,13 @@ export class TextEditor<R> {
     return this.#bringBack(this.#deleted.findAmong(ids, [{ piece: words }]), this.#undo.revived);
   }
 
+  /** True during an undo of edits that have deleted words between these positions. */
+  hasUndoneWords(range: TextRange): boolean {
+    const turns = this.#undo?.turns;
+    return turns !== undefined && idsBetween(this.shown, range).all
+      .some((id) => typeof this.#deleted.deletedIn(turns, id)?.piece === 'string');
+  }
+
   #bringBack(found: readonly Found[] | undefined, revived: Set<CharId>): boolean {
     const ids = new Set<CharId>();
     for (const { id, piece, marks } of found ?? []) {
@@ -224,8 +231,12 @@ export class TextEditor<R> {
     const at = this.shown.positionOf(id, 0) ?? 0;
     const isInBlock = !isMarker(piece) && isMarker(this.shown.spans(0, 1)[0]?.piece);
     const block = isInBlock && this.#blockBefore(at)?.id;
-    const before = isMarker(piece) && nextBlockOf(this.shown.spans(at, at + 1)[0]?.node)?.id;
-    const context = { ...(marks && { marks }), ...(block && { block }), ...(before && { before }) };
+    const next = isMarker(piece) ? nextBlockOf(this.shown.spans(at, at + 1)[0]?.node) : undefined;
+    const heir = this.shown.get(id)?.remains?.heir && next?.row.parts[0];
+    const context = {
+      ...(marks && { marks }), ...(block && { block }), ...(next && { before: next.id }),
+      ...(isMarker(heir) && { heir }),
+    };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
       this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
       offset += sizeOf(revive);
@@ -249,7 +260,11 @@ export class TextEditor<R> {
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
-    this.#insert(at, marker, undefined, { before: idOf(next), ...(isSibling && { shares: most }) });
+    const depth = next.piece.block.length;
+    const isNested = isSibling && next.piece.keep > marker.keep && depth > marker.block.length;
+    this.#insert(at, marker, undefined, {
+      before: idOf(next), ...(isSibling && { shares: most }), ...(isNested && { depth }),
+    });
   }
 
   /**
@@ -367,19 +382,21 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares' | 'line'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'line'>,
   ): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
     const marks = wants && marksChange(left?.marks, wants);
     const seen = left === undefined ? null : idOf(left);
 
-    // Typing goes on in an own bunch, also behind characters that Backspace has deleted.
+    // Typing goes on in an own bunch. In plain text it also does behind characters that Backspace
+    // has deleted. In rich text, a block that somebody adds behind those would take the new words.
     const end = left && this.#ends.get(bunchOf(left.node.id));
     const isContinued = left !== undefined && end === endOf(left.node.row)
       && end + sizeOf(add) <= BUNCH_CHARS_MAX
       && this.#lastRowOf(bunchOf(left.node.id)) === left.node.row
-      && partsBetween(left.node.row, left.offset + 1, end).every((part) => typeof part === 'number');
+      && partsBetween(left.node.row, left.offset + 1, end)
+        .every((part) => typeof part === 'number' && wanted === INHERITED);
     const [bunch, offset] = isContinued
       ? [bunchOf(left.node.id), end] : [this.#newBunch(), 0];
     const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];

@@ -137,10 +137,12 @@ export function eachGap(pairing: Pairing, newLength: number, use: (gap: Gap) => 
 /**
  * Lets each marker stay with the first remaining character of its block. After Enter at the start
  * of a task, ProseMirror regards the empty task as the old one, but what others do to the task is
- * meant for the one with the words.
+ * meant for the one with the words. `isReturning` tells whether an undo brings words back between
+ * two old markers. Those words then begin the block, and keep their marker.
  */
 export function followContent(
   old: readonly Token[], fresh: readonly Token[], known: Pairing,
+  isReturning?: (first: number, second: number) => boolean,
 ): Pairing {
   const pairing = [...known];
   /** For each list: the last marker, unless a paired character has followed it. */
@@ -152,8 +154,11 @@ export function followContent(
     if (isMarker(old[at]?.piece)) {
       [oldMarker, taken] = [at, partner < 0 ? taken : at];
     } else if (partner >= 0) {
-      if (oldMarker >= 0 && freshMarker >= 0) {
-        if (pairing[taken] === freshMarker) pairing[taken] = -1;
+      const isTaken = pairing[taken] === freshMarker;
+      const stays = isTaken && taken < oldMarker && partner > freshMarker + 1
+        && isReturning?.(taken, oldMarker) === true;
+      if (oldMarker >= 0 && freshMarker >= 0 && !stays) {
+        if (isTaken) pairing[taken] = -1;
         pairing[oldMarker] = freshMarker;
       }
       [oldMarker, freshMarker] = [-1, -1];

@@ -58,7 +58,8 @@ export function writeChange(
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
   const similar = pairByDiff(old, fresh, pairing);
-  const paired = followContent(old, fresh, pairEnds(old, fresh, similar));
+  const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
+    editor.hasUndoneWords({ from: at + first + 1, to: at + second }));
   return rewrite(editor, { at, old, fresh, pairing: paired, schema: now.type.schema });
 }
 
