@@ -131,6 +131,17 @@ function format(rows: TextRows, op: Format): void {
       if (shownIn(between) > 0) rows.put(rowOf(between.id, between.parts, between.next, own));
     }
   });
+  if (op.after !== undefined) endMarks(rows, op.after, op);
+}
+
+/** The author lets marks end at `last`, so they do not cover what others have typed behind it. */
+function endMarks(rows: TextRows, last: CharId, { id, marks }: Format): void {
+  const start = rows.last(last);
+  const ended = Object.entries(marks).filter(([name, to]) => to === null && start?.marks?.[name]);
+  for (const row of (start && rowsUpTo(rows, start, id)) ?? []) {
+    const left = changedMarks(row.marks, Object.fromEntries(ended));
+    if (!sameValue(left, row.marks)) rows.put(rowOf(row.id, row.parts, row.next, left));
+  }
 }
 
 function revive(rows: TextRows, op: Revive): void {

@@ -67,6 +67,8 @@ export interface Format {
   readonly marks: MarksChange;
   /** The next character that the author has changed with these, or null if they were the last. */
   readonly before?: CharId | null;
+  /** The character in front of these, if it keeps a mark that they lose. */
+  readonly after?: CharId;
 }
 
 /** How many ids the field `dropped` has at most. */
@@ -178,9 +180,10 @@ function mistakeIn(op: unknown): string | undefined {
   const room = BUNCH_CHARS_MAX - offsetOf(id);
   if ('revive' in op && !isPiece(revive, room)) return 'revive';
   if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
-  if ('set' in op) return !isAtom(set) ? 'set' : after === undefined || isCharId(after) ? undefined : 'after';
+  const isAfterWrong = after !== undefined && !isCharId(after);
+  if ('set' in op) return !isAtom(set) ? 'set' : isAfterWrong ? 'after' : undefined;
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
-  if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
+  if ('count' in op) return !isWhole(count, 1, room) ? 'count' : isAfterWrong ? 'after' : undefined;
   if ('revive' in op) return undefined;
   if (!isPiece(add, room)) return 'add';
   return after === null || isCharId(after) ? undefined : 'after';

@@ -72,6 +72,8 @@ export class TextEditor<R> {
   readonly #oldStarts = new Map<string, CharId>();
   /** For own markers that end a line typed at the start of a block: that block's old marker. */
   readonly #lineEnds = new Map<CharId, CharId>();
+  /** For own markers: the turn of the edit that has added each. */
+  readonly #births = new Map<CharId, number>();
   /** Set if the present edit, or the last one, is an undo or a redo. */
   #undo: {
     turns: ReadonlySet<number>; copies: Set<CharId>; revived: Set<CharId>; deleted: Found[];
@@ -204,9 +206,32 @@ export class TextEditor<R> {
 
   /** True during an undo of edits that have deleted words between these positions. */
   hasUndoneWords(range: TextRange): boolean {
+    return this.#undoneIn(range).some(({ piece }) => !isMarker(piece));
+  }
+
+  /**
+   * True during an undo that can make the runs from what the undone edits have deleted in the range,
+   * if the blocks in that range were added later than the deleted ones.
+   */
+  hasOriginals(range: TextRange, runs: readonly Run[]): boolean {
+    const found = this.#deleted.findAmong(this.#undoneIn(range).map(({ id }) => id), runs) ?? [];
+    const lastBorn = found.reduce((last, { id }) => Math.max(last, this.#births.get(id) ?? 0), 0);
+    return found.length > 0 && this.shown.spans(range.from, range.to)
+      .every((span) => !isMarker(span.piece) || (this.#births.get(idOf(span)) ?? 0) > lastBorn);
+  }
+
+  get isUndoing(): boolean {
+    return this.#undo !== undefined;
+  }
+
+  #undoneIn({ from, to }: TextRange): Found[] {
     const turns = this.#undo?.turns;
-    return turns !== undefined && idsBetween(this.shown, range).all
-      .some((id) => typeof this.#deleted.deletedIn(turns, id)?.piece === 'string');
+    if (turns === undefined) return [];
+    return Array.from({ length: to - from + 1 }, (_, at) => this.shown.deletedAt(from + at)).flat()
+      .flatMap((id) => {
+        const deleted = this.#deleted.deletedIn(turns, id);
+        return deleted === undefined ? [] : { id, piece: deleted.piece };
+      });
   }
 
   #bringBack(found: readonly Found[] | undefined, revived: Set<CharId>): boolean {
@@ -324,8 +349,11 @@ export class TextEditor<R> {
 
   format(from: number, to: number, marks: MarksChange): void {
     const ranges = rangesOf(this.shown.spans(from, to));
+    const [left] = from === 0 ? [] : this.shown.spans(from - 1, from);
+    const isCutting = Object.keys(left?.marks ?? {}).some((name) => marks[name] === null);
     ranges.forEach((range, at) => {
-      this.#run({ ...range, marks, before: ranges[at + 1]?.id ?? null });
+      const edge = at === 0 && left && isCutting && { after: idOf(left) };
+      this.#run({ ...range, marks, before: ranges[at + 1]?.id ?? null, ...edge });
     });
   }
 
@@ -402,6 +430,7 @@ export class TextEditor<R> {
     const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];
     this.#ends.set(bunch, offset + sizeOf(add));
     if (this.#undo !== undefined) addIds(this.#undo.copies, id, add);
+    if (isMarker(add)) this.#births.set(id, this.turn);
     if (place?.line) this.#lineEnds.set(id, this.#lineEnds.get(place.line.id) ?? place.line.id);
 
     const last = this.#draft.at(-1)?.at(-1);

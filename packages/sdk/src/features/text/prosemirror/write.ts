@@ -60,7 +60,32 @@ export function writeChange(
   const similar = pairByDiff(old, fresh, pairing);
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
     editor.hasUndoneWords({ from: at + first + 1, to: at + second }));
-  return rewrite(editor, { at, old, fresh, pairing: paired, schema: now.type.schema });
+  const change = { at, old, fresh, pairing: paired, schema: now.type.schema };
+  return rewrite(editor, editor.isUndoing ? withoutStandIns(editor, change) : change);
+}
+
+/**
+ * An undo may both remove a new block and bring back an old one beside it. That looks as if the old
+ * words had come into the new block, but others know them in their own one, which must return.
+ */
+function withoutStandIns(editor: Editor, change: Rewrite): Rewrite {
+  const { at, old, fresh } = change;
+  const pairing = [...change.pairing];
+  const ofWords = [...pairing];
+  for (let i = old.length - 1, hasWords = false; i >= 0; i--) {
+    const isBlock = isMarker(old[i]?.piece);
+    if (isBlock && !hasWords) ofWords[i] = -1;
+    hasWords = !isBlock && (hasWords || pairing[i] !== -1);
+  }
+  eachGap(ofWords, fresh.length, ({ from, to, start, end }) => {
+    const added = fresh.slice(start, end);
+    const isInDoubt = pairing.slice(from, to).some((partner) => partner >= 0)
+      && added.some(({ piece }) => !isMarker(piece));
+    if (isInDoubt && editor.hasOriginals({ from: at + from, to: at + to }, added)) {
+      pairing.fill(-1, from, to);
+    }
+  });
+  return { ...change, pairing };
 }
 
 /** Exchanges the copies that an undo has made for their originals (machine/originals.ts). */
