@@ -99,12 +99,15 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       const company = merged.get(char)?.boxes['block']?.chars ?? [];
       const own = boxes['block']?.chars ?? [];
       // If the author has joined the two, another person's new block may have come between them.
-      const wereTogether = (one: string): boolean => author.earlier.every((chars) => !chars.has(char) || !chars.has(one) || areTogether(chars, 'block', char, one));
+      const wereTogether = (one: string, other = char): boolean =>
+        author.earlier.every((chars) => !chars.has(other) || !chars.has(one) || areTogether(chars, 'block', other, one));
       const isClear = neighbours.length > 0 && neighbours.every((one) => merged.has(one) && wereTogether(one))
         && (neighbours.length === 2 || !others.some(({ earlier }) => earlier.some((chars) => hasSplitThere(chars, base, { left, right, own }))));
       const isJoinCrossed = left === undefined && right !== undefined && author.hasRemoved
         && others.some(({ chars }) => hasNewBlockBefore(chars, base, right));
-      if (isClear && !isJoinCrossed && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
+      // Words typed where the author has joined two blocks may stay with the author's words on the left.
+      const isAtSeam = right !== undefined && own.slice(0, own.indexOf(char)).some((one) => company.includes(one) && !wereTogether(right, one));
+      if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
 
       // The words of a block that others have deleted do not run into the words of another block.
       const known = new Set(own.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));

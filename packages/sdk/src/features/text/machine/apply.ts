@@ -4,7 +4,9 @@
  */
 import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { dropBlock, joinLine, place, reopenBlock, replaceAtom, reviveBlock } from './blocks.js';
+import {
+  dropBlock, isJoinBlocked, joinLine, place, reopenBlock, replaceAtom, reviveBlock,
+} from './blocks.js';
 import { isInsert } from './edit.js';
 import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
@@ -76,6 +78,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if ('drop' in op) {
     eachRow(rows, op.id, op.drop, (row, from, to) => {
       if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
+      if (isJoinBlocked(rows, row, op)) return;
       if (op.block !== undefined && shownIn(row) > 0) reopenBlock(rows, op.block, row);
       if (op.line !== undefined) joinLine(rows, row, op.line);
       // A block that another person has deleted as well keeps its remains.

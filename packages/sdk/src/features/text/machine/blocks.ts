@@ -38,7 +38,21 @@ export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
   }
   if (!isMarker(add)) return { left, add };
   if (before !== undefined) return placeBlock(rows, start, add, op);
-  return { left: start, add: line === undefined ? add : splitOffLine(rows, add, line, after) };
+  if (line !== undefined) return { left: start, add: splitOffLine(rows, add, line, after) };
+  return { left: endOfFirstHalf(rows, start, op.right), add };
+}
+
+/**
+ * What others have typed at the place of a split stays in the first half. Otherwise, if two people
+ * split there, those words would end up between the two halves, in a block of their own.
+ */
+function endOfFirstHalf(rows: TextRows, start: TextRow, right: CharId | undefined): TextRow {
+  let end = start;
+  for (const row of rowsUpTo(rows, start, right) ?? []) {
+    if (isMarker(row.parts[0]) || row.remains !== undefined) break;
+    if (shownIn(row) > 0) end = row;
+  }
+  return end;
 }
 
 /**
@@ -110,6 +124,20 @@ export function dropBlock(rows: TextRows, row: TextRow, gone: BlockMarker, op: D
   const unmeant = actual < seen && { keep: actual };
   const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }), ...unmeant };
   rows.put({ ...row, parts: [hasWords ? marker : 1], remains });
+}
+
+/**
+ * The author joins the block in `row` to the one before. If others have put a block of another kind
+ * between the two, the words stay where they are, rather than become part of a ticked task, say.
+ */
+export function isJoinBlocked(rows: TextRows, row: TextRow, { id, block, front }: Drop): boolean {
+  const seen = block === undefined ? undefined : rows.get(front ?? block);
+  if (seen === undefined || block === undefined) return false;
+  const [between] = markerOf(rows, seen, id).parts;
+  return isMarker(between) && [seen, rows.get(block), row].every((one) => {
+    const [marker] = one?.parts ?? [];
+    return !isMarker(marker) || !sameValue(marker.block, between.block);
+  });
 }
 
 /** Lets the marker in `row` open those nodes of `gone` that it continues. */

@@ -26,6 +26,8 @@ export interface Insert {
    * the next marker, or null at the end. For words at the start of a block, it is the old start.
    */
   readonly before?: CharId | null;
+  /** For a marker that splits a block: the first character of the second half. */
+  readonly right?: CharId;
   /** For inline content: the marker of its block. */
   readonly block?: CharId;
   /** How many ancestors the new block shares with `before`, if that is its later sibling. */
@@ -56,6 +58,8 @@ export interface Drop {
   readonly heirKeep?: number;
   /** For a marker: the marker of the block that its words join. */
   readonly block?: CharId;
+  /** The last marker that the author saw in front of this one, if that is not `block`. */
+  readonly front?: CharId;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
   readonly line?: Line;
 }
@@ -157,6 +161,8 @@ const isMarkerValue = (value: unknown): boolean => isAtom(value) && 'block' in O
 const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   seen: isCharId,
   block: isCharId,
+  front: isCharId,
+  right: isCharId,
   before: (value) => value === null || isCharId(value),
   shares: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   depth: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),

@@ -281,7 +281,9 @@ export class TextEditor<R> {
   insertBlock(at: number, marker: BlockMarker, shares: number): void {
     const [next] = this.shown.spans(at, at + 1);
     if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
-    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined, this.#lineUpTo(at));
+    if (!isMarker(next.piece)) {
+      return this.#insert(at, marker, undefined, this.#lineUpTo(at) ?? { right: idOf(next) });
+    }
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
@@ -323,7 +325,9 @@ export class TextEditor<R> {
     // The words behind the last marker join the block in which the range begins.
     const isLine = this.#lineEnds.get(idOf(last)) === (this.#lineEnds.get(block) ?? block);
     const line = isLine && { line: { id: block, was: last.piece } };
-    this.#run({ id: idOf(last), drop: 1, ...(this.#firstAt(to) && { block }), ...line });
+    const front = spans.filter(({ piece }) => isMarker(piece)).at(-2);
+    const joins = this.#firstAt(to) && { block, ...(front && { front: idOf(front) }) };
+    this.#run({ id: idOf(last), drop: 1, ...joins, ...line });
     this.#drop(spans.filter((span) => span !== last));
   }
 
@@ -410,7 +414,7 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'line'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'line' | 'right'>,
   ): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
@@ -457,16 +461,16 @@ export class TextEditor<R> {
   }
 
   /** Names the marker of the block, if this editor has typed all that stands before `at` in it. */
-  #lineUpTo(at: number): Pick<Insert, 'line'> {
+  #lineUpTo(at: number): Pick<Insert, 'line'> | undefined {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     let isTypedInFront = false;
     for (let node = left?.node; node !== undefined; node = node.previous) {
       const [was] = node.row.parts;
-      if (isMarker(was)) return isTypedInFront ? { line: { id: node.id, was } } : {};
+      if (isMarker(was)) return isTypedInFront ? { line: { id: node.id, was } } : undefined;
       const oldStart = this.#oldStarts.get(bunchOf(node.id));
       isTypedInFront ||= oldStart !== undefined && (this.shown.positionOf(oldStart, 0) ?? 0) >= at;
     }
-    return {};
+    return undefined;
   }
 
   /** The marker of the block that has the character before the position. */
