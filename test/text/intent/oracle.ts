@@ -178,10 +178,10 @@ function* attributes(round: Round): Generator<string> {
       const mayHaveMoved = ({ chars, hasRemoved }: Author): boolean =>
         hasRemoved && (valueIn(chars) !== valueIn(base) || chars.get(char)?.boxes[kind]?.chars[0] !== char);
       if (kind === 'block' && authors.some(mayHaveMoved)) continue;
-      // A task that an author has joined to the one before is gone. If nobody else knew any words
-      // of that one, it looks like the same task, except that the words have left its first block.
+      // A task or cell that an author has joined to the one before is gone. If nobody else knew any
+      // words of that one, it looks like the same node, except that the words left its first block.
       const isInFirstBlock = (chars: Chars): boolean => chars.get(char)?.boxes[kind]?.node.firstChild?.textContent.includes(char) === true;
-      if (kind === 'task' && authors.some(({ chars, hasRemoved }) => hasRemoved && !isInFirstBlock(chars))) continue;
+      if (['task', 'table_cell'].includes(kind) && authors.some(({ chars, hasRemoved }) => hasRemoved && !isInFirstBlock(chars))) continue;
       if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }

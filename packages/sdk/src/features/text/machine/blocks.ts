@@ -65,6 +65,9 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
   const isLast = after === null && before === null;
+  // Blocks that have taken over an opening from the author's next block belong to that one.
+  const [known] = (typeof before === 'string' && rows.get(before)?.parts) || [];
+  const lent = isMarker(known) && known.keep > (op.keep ?? Infinity) ? op.keep ?? 0 : 0;
   let next: Found | undefined;
   let left = start;
   let isReached = false;
@@ -79,7 +82,7 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
     const heir = row.id === sibling && !isMarker(marker) ? row.remains?.heir : undefined;
     if (heir !== undefined && heir.keep >= shares) sibling = rows.prefix + heir.id;
     if (isMarker(marker) && !isLast) {
-      const isSibling = marker.keep <= Math.max(add.keep, shares);
+      const isSibling = marker.keep <= Math.max(add.keep, shares, lent);
       if (isSibling || (isReached && !isFirstChild)) next = { left, row, marker };
       if (isReached || (isSibling && !isFirstChild)) break;
     }
@@ -178,9 +181,12 @@ function takeOpeningBack(
   let heir = row.remains?.heir;
   for (const one of rowsBehind(rows, row)) {
     if (heir === undefined) break;
-    const { id, keep } = heir;
+    const { id } = heir;
     const [next] = one.parts;
     const isHeir = one.id === rows.prefix + id;
+    // A new first child has taken the opening from the heir, as far as that continues its nodes.
+    const [named] = rows.get(id)?.parts ?? [];
+    const keep = isHeir ? heir.keep : Math.min(heir.keep, isMarker(named) ? named.keep : 0);
     const isUnseen = isHeir && one.remains !== undefined && id !== before;
     const hasOpening = isMarker(next) && next.keep < keep && sharedTypes(marker, next) >= keep;
     if (!isMarker(next) || (isUnseen && !hasOpening)) {
@@ -188,7 +194,7 @@ function takeOpeningBack(
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
       continue;
     }
-    if (!isHeir || !hasOpening) break;
+    if (!hasOpening) break;
     rows.put({ ...one, parts: [{ ...next, keep }] });
     const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
     return { block, keep: Math.min(marker.keep, next.keep) };

@@ -34,6 +34,8 @@ export interface Insert {
   readonly shares?: number;
   /** The length of that one's path, if it is nested in the new block rather than its sibling. */
   readonly depth?: number;
+  /** The `keep` of `before`, if that continues nodes which the new block closes or opens. */
+  readonly keep?: number;
   /** For a marker that ends a line which the author has typed at the start of a block. */
   readonly line?: Line;
 }

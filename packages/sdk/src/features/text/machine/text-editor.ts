@@ -287,10 +287,11 @@ export class TextEditor<R> {
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
-    const depth = next.piece.block.length;
-    const isNested = isSibling && next.piece.keep > marker.keep && depth > marker.block.length;
+    const { keep, block: { length: depth } } = next.piece;
+    const isNested = isSibling && keep > marker.keep && depth > marker.block.length;
     this.#insert(at, marker, undefined, {
       before: idOf(next), ...(isSibling && { shares: most }), ...(isNested && { depth }),
+      ...(keep > marker.keep && { keep }),
     });
   }
 
@@ -414,7 +415,7 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'line' | 'right'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'keep' | 'line' | 'right'>,
   ): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
