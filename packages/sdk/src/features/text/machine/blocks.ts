@@ -94,7 +94,8 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
 
   const { row, marker } = next;
   // Behind a deleted sibling, the next marker may begin another cell or list.
-  const isRelated = isReached && (row.id === sibling || marker.keep >= shares);
+  const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
+  const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isOpener);
   // A nested list that others have moved outwards is not the list of the new block.
   const isOutdented = marker.keep < shares && marker.block.length < depth;
   if (!isRelated || isOutdented || sharedTypes(add, marker) < shares) {
