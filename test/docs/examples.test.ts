@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { EXAMPLE_COLUMNS, examplesOf, withFormattedExamples, writtenPages } from './examples.js';
 
 const root = new URL('../../', import.meta.url);
 const pages = [
@@ -25,4 +26,11 @@ test('every example in the docs that opens a replica in a web page uses tabs()',
   expect(examples.length).toBeGreaterThan(3);
   const alone = examples.filter(({ code }) => !/sync: \[.*tabs\(\)/.test(code));
   expect(alone.map(({ page }) => page)).toEqual([]);
+});
+
+test.each(writtenPages())('the examples of %s are formatted, and fit the column of the site', async (page) => {
+  const text = readFileSync(new URL(page, root), 'utf8');
+  expect(text, 'Run `npm run format`.').toBe(await withFormattedExamples(page, text));
+  const lines = examplesOf(text).flatMap((code) => code.split('\n'));
+  expect(lines.filter((line) => line.length > EXAMPLE_COLUMNS)).toEqual([]);
 });

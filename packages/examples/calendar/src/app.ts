@@ -16,7 +16,7 @@
  * Nothing here may touch a clock, the DOM or the network, because every replica must compute the
  * same result from the same data.
  */
-import { defineApp, mutation, reject, table, type CheckTx, type Tx } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, type CheckTx, type Tx } from '@oxbow/sdk';
 import { deleteText, textMutation, textOf, textTable } from '@oxbow/sdk/text';
 import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
 import {

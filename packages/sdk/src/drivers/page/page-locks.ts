@@ -20,8 +20,8 @@ export const tabs = new Set<() => void>();
 
 /** The locks that this page must use. Undefined if the platform has none. */
 export const pageLocks = (): LockManager | undefined =>
-  // reason: Node 20 has no `navigator`.
-  page.locks ?? (globalThis as Partial<typeof globalThis>).navigator?.locks;
+  // reason: Node 20 has no `navigator`. In simulated DOMs such as happy-dom, `locks` is null.
+  page.locks ?? (globalThis as Partial<typeof globalThis>).navigator?.locks ?? undefined;
 
 /**
  * Requests a lock, and holds it until the returned function is called. Events come in a later turn,
