@@ -105,7 +105,8 @@ function* places({ base, authors, merged }: Round): Generator<string> {
         && (neighbours.length === 2 || !others.some(({ earlier }) => earlier.some((chars) => hasSplitThere(chars, base, { left, right, own }))));
       const isJoinCrossed = left === undefined && right !== undefined && author.hasRemoved
         && others.some(({ chars }) => hasNewBlockBefore(chars, base, right));
-      // Words typed where the author has joined two blocks may stay with the author's words on the left.
+      // Words typed where the author has joined two blocks may stay with the author's words on the
+      // left.
       const isAtSeam = right !== undefined && own.slice(0, own.indexOf(char)).some((one) => company.includes(one) && !wereTogether(right, one));
       if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
 

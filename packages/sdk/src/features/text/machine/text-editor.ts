@@ -210,8 +210,8 @@ export class TextEditor<R> {
   }
 
   /**
-   * True during an undo that can make the runs from what the undone edits have deleted in the range,
-   * if the blocks in that range were added later than the deleted ones.
+   * True during an undo that can make the runs from what the undone edits have deleted in the
+   * range, if the blocks in that range were added later than the deleted ones.
    */
   hasOriginals(range: TextRange, runs: readonly Run[]): boolean {
     const found = this.#deleted.findAmong(this.#undoneIn(range).map(({ id }) => id), runs) ?? [];
