@@ -22,6 +22,8 @@ interface DeviceOptions {
   readonly isHidden?: boolean;
   /** A proxy closes the link if no frame has passed for this time. */
   readonly proxyIdleMs?: number;
+  /** The speed towards the device. A frame that is still on its way ends with the link. */
+  readonly charsPerMs?: number;
 }
 
 interface Passed {
@@ -49,7 +51,7 @@ async function startWorld() {
     for (let second = 0; second < seconds; second++) await clock.nextSecond();
   }
 
-  async function device({ features = TODAY, isHidden = false, proxyIdleMs }: DeviceOptions = {}) {
+  async function device({ features = TODAY, isHidden = false, proxyIdleMs, charsPerMs }: DeviceOptions = {}) {
     const wire = { links: 0, loses: (_frame: Passed): boolean => false };
     const transport = memoryTransport({
       clock, token: 'ann',
@@ -63,7 +65,13 @@ async function startWorld() {
           if (proxyIdleMs !== undefined) stopProxy = clock.after(proxyIdleMs, () => link.close());
           if (!wire.loses(frame)) deliver(text);
         };
-        const events = server.accept({ send: carry('client', (text) => link.send(text)), close: () => link.close() });
+        let freeAtMs = 0;
+        const toClient = (text: string): void => {
+          if (charsPerMs === undefined) return link.send(text);
+          freeAtMs = Math.max(freeAtMs, clock.now()) + Math.floor(text.length / charsPerMs);
+          clock.after(freeAtMs - clock.now(), () => link.send(text));
+        };
+        const events = server.accept({ send: carry('client', toClient), close: () => link.close() });
         return { opened: () => undefined, closed: events.closed, received: carry('server', events.received) };
       },
     });
@@ -79,7 +87,7 @@ async function startWorld() {
     }));
     onTestFinished(() => clock.during(replica.close()));
     const space = await clock.during(replica.open('team'));
-    await clock.during(space.read(() => undefined));
+    await pass(2);
     isThrottled = isHidden;
     let written = 0;
     const write = (text = 'a'): void => void space.mutate.write({ id: `${written++}`, text });
@@ -164,6 +172,18 @@ test('much data is acknowledged within a second', async () => {
   expect(frames.filter(({ kind, to }) => kind === 'ack' && to === 'server')).toHaveLength(2);
 });
 
+test.each([40, 60, 100])('a frame that takes %i s on a slow network arrives, and the client stops reconnecting', async (seconds) => {
+  const { pass, device } = await startWorld();
+  const [writer, reader] = [await device(), await device({ charsPerMs: 2 })];
+  await pass(19);
+  // The commit has the text twice: in the row, and in the arguments.
+  writer.write('a'.repeat(seconds * 1_000));
+  await pass(480);
+  const { links } = reader.wire;
+  await pass(240);
+  expect([reader.count(), reader.wire.links]).toEqual([1, links]);
+});
+
 describe('on a quiet link that breaks silently', () => {
   test.each([['an idle client', 45, false], ['a client with a pending update', 30, true]])(
     '%s connects again within %i s', async (_who, seconds, writes) => {
@@ -182,6 +202,17 @@ describe('on a quiet link that breaks silently', () => {
     reader.wire.loses = ({ to }) => to === 'server' && reader.wire.links === 1;
     writer.write();
     await pass(31);
+    expect(frames.filter(({ kind }) => kind === 'fail')).toMatchObject([{ code: 'link-stalled' }]);
+  });
+
+  test('the server gives up after 120 s if the client still sends pings, but does not acknowledge a long frame', async () => {
+    const { frames, pass, device } = await startWorld();
+    const [writer, reader] = [await device(), await device()];
+    reader.wire.loses = ({ to, kind }) => to === 'server' && kind === 'ack';
+    writer.write('a'.repeat(20_000));
+    await pass(119);
+    expect(frames.filter(({ kind }) => kind === 'fail')).toEqual([]);
+    await pass(2);
     expect(frames.filter(({ kind }) => kind === 'fail')).toMatchObject([{ code: 'link-stalled' }]);
   });
 

@@ -55,6 +55,7 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #replica: ReplicaId;
   readonly #version: number;
   readonly #takesRowsFirst: boolean;
+  readonly #isQuiet: boolean;
   #claims: Claims;
   readonly #connection: ClientConnection;
   readonly #node: GroupContext;
@@ -99,6 +100,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#replica = replica;
     this.#version = version;
     this.#takesRowsFirst = features?.includes(ROWS_FIRST) === true;
+    this.#isQuiet = features?.includes(QUIET) === true;
     this.#claims = claims;
     this.#connection = connection;
     this.#node = node;
@@ -126,7 +128,7 @@ export class ServedClient implements ClientHandler, PastReader {
       send: (frame) => connection.send(frame),
       encode: (message) => this.#certified?.encode(message) ?? encodeMessage(message),
       messageChars,
-      isQuiet: features?.includes(QUIET),
+      isQuiet: this.#isQuiet,
       wanted: (space) => this.#onWanted(space),
       failed: ({ code, space }) => this.#onFailed(space, code),
       refused: ({ code, space }) => this.#onRefused(space, code),
@@ -686,7 +688,7 @@ export class ServedClient implements ClientHandler, PastReader {
 
   tick(): void {
     const { elapsedMs } = this.#node.turn;
-    if (this.#exchanges.tick(elapsedMs) === 'stalled') {
+    if (this.#exchanges.tick(elapsedMs) === 'stalled' && !this.#mayBeReading) {
       return this.#connection.refuse({ code: 'link-stalled', message: 'What was sent is not acknowledged.' });
     }
     if (this.#certified?.takeRenewal() === true) {
@@ -695,6 +697,14 @@ export class ServedClient implements ClientHandler, PastReader {
     if (elapsedMs - this.#beatMs < protocolLimits.pingIntervalMs) return;
     this.#beatMs = elapsedMs;
     this.#exchanges.beat(elapsedMs);
+  }
+
+  /** See `limits.longFrameMs`. A client that is gone is still noticed by its silence. */
+  get #mayBeReading(): boolean {
+    const { window } = this.#exchanges;
+    const earlierMs = this.#node.turn.elapsedMs - protocolLimits.longFrameMs;
+    return this.#isQuiet && window.inFlightChars >= protocolLimits.lateAckChars &&
+      window.stalledSince(earlierMs) === undefined;
   }
 
   get restsUntilMs(): number {

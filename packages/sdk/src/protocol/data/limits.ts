@@ -142,6 +142,11 @@ export const lateAckChars = 16 * KI;
  */
 export const stallMs = 30_000;
 /**
+ * On a quiet link, a server waits this much longer for the ack of `lateAckChars` or more, because a
+ * client can acknowledge nothing while one long frame crawls through a slow network.
+ */
+export const longFrameMs = 90_000;
+/**
  * The slowest link that is expected, about 5 kB/s. An ack may wait behind other frames for as long
  * as such a link needs for them.
  */

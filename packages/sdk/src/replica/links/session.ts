@@ -509,9 +509,9 @@ export class Session {
     }
     if (this.#isToMove(link)) return this.renew(now);
     this.#maybeTrustAgain();
-    const isSuspect = this.#patienceMs(link) < limits.pingIntervalMs
-      && !this.#config.owner.isFetching(link);
-    this.#ping(isSuspect ? limits.suspectAnswerMs : limits.pongTimeoutMs, now);
+    const isFetching = this.#config.owner.isFetching(link);
+    const isSuspect = this.#patienceMs(link) < limits.pingIntervalMs && !isFetching;
+    this.#ping(isSuspect ? limits.suspectAnswerMs : limits.pongTimeoutMs, now, isFetching);
   }
 
   /** True if the leader of our spaces is another server, and nothing is under way. */
@@ -534,11 +534,15 @@ export class Session {
 
   /**
    * The server may be sending us a long message. Nothing is heard of it before its end, and the
-   * answer to the ping comes after it. So slow links get more time to answer.
+   * answer to the ping comes after it. So slow links get more time to answer. If commits are
+   * missing after a quiet link was cut for its silence, the time doubles, or each link would end
+   * within the same long message.
    */
-  #ping(leastMs: number, now: number): void {
+  #ping(leastMs: number, now: number, isFetching?: boolean): void {
     const usualMs = Math.max(leastMs, 4 * this.#slowMs, 4 * (this.#roundTripMs ?? 0));
-    this.#answerByMs = now + Math.min(usualMs * 2 ** this.#suspicions, limits.pongTimeoutMs);
+    const factor = 2 ** this.#suspicions;
+    const mostMs = limits.pongTimeoutMs * (isFetching && this.isQuiet ? Math.min(factor, 8) : 1);
+    this.#answerByMs = now + Math.min(usualMs * factor, mostMs);
     this.#askedMs = now;
     this.send({ kind: 'ping' });
   }
