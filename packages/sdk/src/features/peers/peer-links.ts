@@ -143,7 +143,7 @@ export class PeerLinks {
     try {
       const problem = await Promise.race([ended, end.accept(description).then(() => ended)]);
       if (problem === undefined) return;
-      throw new OxbowError('peer-failed', `Cannot connect: ${problem}. Check that both devices are in the same network, and make a new invitation.`);
+      throw new OxbowError('peer-failed', `Cannot connect: ${problem}. Make a new invitation. If that fails too, check that both devices are in the same network.`);
     } finally {
       this.#connecting.delete(end);
     }

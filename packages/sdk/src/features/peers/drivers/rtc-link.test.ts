@@ -170,3 +170,15 @@ it('an answer that nobody takes waits as long as it may, although it has failed,
   await vi.advanceTimersByTimeAsync(2_000);
   expect(closed).toEqual(['the other device does not answer']);
 });
+
+it('a link that cannot take the description of the other side says why', async () => {
+  const connection = new Connection();
+  connection.setRemoteDescription = () => Promise.reject(new Error('no ICE transport'));
+  const reasons: string[] = [];
+  const end = new RtcEnd(connection, {
+    opened: () => undefined, received: () => undefined, closed: (reason) => reasons.push(reason),
+  });
+  await end.offer();
+  await expect(end.accept({ type: 'answer', sdp: 'theirs' })).rejects.toMatchObject({ code: 'peer-failed' });
+  expect(reasons).toEqual([expect.stringContaining('no ICE transport')]);
+});

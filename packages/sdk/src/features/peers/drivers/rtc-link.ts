@@ -6,7 +6,7 @@
  * a connection at once, and the end that has answered is kept waiting (`#keepWaiting`). An open
  * connection that fails is tried again for long (`#keepTrying`).
  */
-import { OxbowError } from '../../../protocol/index.js';
+import { errorMessage, OxbowError } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { Link, LinkEvents } from '../../../drivers/transport/transport.js';
 
@@ -197,7 +197,7 @@ export class RtcEnd {
     try {
       return await task();
     } catch (error) {
-      this.#closed('the connection cannot be prepared');
+      this.#closed(`the connection cannot be prepared (${errorMessage(error)})`);
       throw error instanceof OxbowError ? error : failed(error);
     }
   }
