@@ -9,18 +9,19 @@ import { fileURLToPath } from 'node:url';
 import { SignJWT } from 'jose';
 import { Nodes } from '../cluster/nodes.js';
 import { bundle } from './bundle.js';
-import { runLoad } from './load.js';
-import { metricAt } from './server-metrics.js';
-import { median } from './statistics.js';
+import { Load } from './load.js';
+import { median, quantile } from './statistics.js';
 
 const scratch = fileURLToPath(new URL('../../.tmp/bench', import.meta.url));
-const ROUNDS = 5;
-const LOAD = { what: 'commits', writers: 64, connections: 16, warmUpMs: 0, measureMs: 3_000 } as const;
+const ROUNDS = 15;
+const LOAD = { what: 'commits', writers: 64, connections: 16 } as const;
+const WARM_UP = { warmUpMs: 0, measureMs: 60_000, total: 40_000 };
+const ROUND = { warmUpMs: 100, measureMs: 60_000, total: 5_000 };
 const SIDES = [['token', 'bench-app.ts', 'rw'], ['access', 'access-app.ts', 'ask']] as const;
 
 interface Side {
   readonly nodes: Nodes;
-  readonly token: string;
+  readonly load: Load;
   readonly usedUs: number[];
 }
 
@@ -40,29 +41,32 @@ export async function measureAccess(): Promise<Record<string, number>> {
         auth: ['--jwt-secret-file', secretFile],
         execArgv: ['--max-semi-space-size=128'], env: { NODE_ENV: 'production' },
       });
-      sides.push({ nodes, token, usedUs: [] });
+      const load = new Load({ ...LOAD, url: nodes.url(0), token, pids: [nodes.pid(0) ?? NaN] });
+      sides.push({ nodes, load, usedUs: [] });
     }
     // Servers are slower when they have just started.
-    for (const side of sides) await cpuUsPerCommit(side);
+    for (const { load } of sides) await load.run(WARM_UP);
     for (let round = 0; round < ROUNDS; round++) {
-      for (const side of sides) side.usedUs.push(await cpuUsPerCommit(side));
+      for (const side of sides) side.usedUs.push(await mainUsPerCommit(side));
     }
-    const [tokenUs = NaN, accessUs = NaN] = sides.map(({ usedUs }) => median(usedUs));
+    const [tokenUs = [], accessUs = []] = sides.map(({ usedUs }) => usedUs);
+    const ratios = accessUs.map((us, round) => us / (tokenUs[round] ?? NaN));
     return {
-      'token.cpu_us_per_commit': tokenUs,
-      'access.cpu_us_per_commit': accessUs,
-      'access.cpu_to_token': accessUs / tokenUs,
+      'token.main_us': median(tokenUs),
+      'access.main_us': median(accessUs),
+      'access.main_to_token': median(ratios),
+      'access.main_to_token_q1': quantile(ratios, 0.25),
+      'access.main_to_token_q3': quantile(ratios, 0.75),
     };
   } finally {
+    for (const { load } of sides) load.close();
     for (const { nodes } of sides) await nodes.stop();
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-async function cpuUsPerCommit({ nodes, token }: Side): Promise<number> {
-  const usedS = (): Promise<number> =>
-    metricAt(nodes.http(0, '/metrics'), 'process_cpu_seconds_total');
-  const beforeS = await usedS();
-  const { count } = await runLoad({ ...LOAD, url: nodes.url(0), token });
-  return (await usedS() - beforeS) * 1e6 / count;
+/** Rules run in the main thread. The other threads do the same work on both sides. */
+async function mainUsPerCommit({ load }: Side): Promise<number> {
+  const { count, used: [time] } = await load.run(ROUND);
+  return (time?.mainUs ?? NaN) / count;
 }

@@ -64,7 +64,7 @@ const benches: Readonly<Record<string, Bench>> = {
   mirror: documented('mirror', measureMirror),
   neighbours: documented('neighbours', measureNeighbours),
   queries: documented('queries', measureQueries),
-  access: measureAccess,
+  access: documented('access', measureAccess),
   calls: measureCalls,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
@@ -101,7 +101,7 @@ const bench = benches[name];
 if (bench === undefined || values.help) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
-commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, peers, processes and transactions also take:
+commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Order } from './end-to-end/clients.js';
-import { contenders, type Running } from './end-to-end/contenders.js';
+import { clientWeight, contenders, type Running } from './end-to-end/contenders.js';
 import { scratch } from './own-server.js';
 
 const NODE_MIN = 22;
@@ -34,11 +34,12 @@ export async function measureEndToEnd({ isQuick, peers, profile }: Options): Pro
   process.env['NODE_ENV'] = 'production';
   mkdirSync(scratch, { recursive: true });
   if (profile !== undefined) mkdirSync(profile, { recursive: true });
+  // An idle server pings every 20 s, so a shorter look would see all of the pings or none.
   const size = isQuick
-    ? { teams: 3, warmUpS: 1, measureS: 3, writesPerS: 20, rows: 1_000, commits: 50 }
-    : { teams: 100, warmUpS: 20, measureS: 30, writesPerS: 20, rows: 10_000, commits: 1_000 };
+    ? { teams: 3, warmUpS: 1, measureS: 3, idleS: 1, writesPerS: 20, rows: 1_000, commits: 50 }
+    : { teams: 100, warmUpS: 20, measureS: 30, idleS: 20, writesPerS: 20, rows: 10_000, commits: 1_000 };
   // A saturated server shows only its queue. The calm part shows the delay without one.
-  const calm = isQuick ? {} : { teams: 10, warmUpS: 5, measureS: 15 };
+  const calm = isQuick ? {} : { teams: 10, warmUpS: 5, measureS: 20, idleS: 0 };
   const parts = [
     { ...size, part: 'teams' }, { ...size, part: 'bytes' },
     { ...size, ...calm, writesPerS: 5, part: 'calm' },
@@ -50,6 +51,7 @@ export async function measureEndToEnd({ isQuick, peers, profile }: Options): Pro
     try {
       running = await start(folder, profile && resolve(profile, `${name}.cpuprofile`));
       const { url, client, pids, profiledPid } = running;
+      metrics[`${name}.gzip_kib`] = await clientWeight(name);
       // Each part has its own process, so its clients have left when the next part begins.
       for (const part of parts) {
         console.error(`${name}: ${part.part} …`);

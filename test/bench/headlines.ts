@@ -20,9 +20,11 @@ const ETCD = { section: 'Beside etcd', others: ['etcd'] };
 const HEADLINES: readonly Headline[] = [
   { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC },
   { what: 'processor time of the server per write', row: 'processor time', ...SYNC },
+  { what: 'the same at a light load', row: 'the same with only', ...SYNC },
   { what: 'memory of the server', row: 'their memory', ...SYNC },
   { what: 'bytes of a first load, with the default settings', row: 'first load', ...SYNC },
   { what: 'the same if the others compress, too', row: 'the same with WebSocket', ...SYNC },
+  { what: 'weight of the client', row: 'weight of the client', ...SYNC },
   { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'] },
   { what: 'time to open one day of 50,000', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'] },
   { what: 'time of a rebase', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'] },

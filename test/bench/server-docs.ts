@@ -70,13 +70,16 @@ export const TABLES = {
     ofAll('the same, p99, ms', 'delay_p99_ms'),
     ofAll('the median with only 100 clients and 5 writes a second, ms', 'calm.delay_p50_ms'),
     ofAll('processor time of server and database per write, ms', 'cpu_ms_per_write'),
+    ofAll('the same with only 100 clients and 5 writes a second, ms', 'calm.cpu_ms_per_write'),
     ofAll('their memory, MiB', 'memory_mib'),
     ofAll('cores that they keep busy', 'server_cores'),
+    ofAll('the same while nobody writes', 'idle_cores'),
     ofAll('cores that the clients keep busy', 'clients_cores'),
     ofAll('first load of 10,000 rows, kB', 'first_load_kb'),
     ofAll('the same with WebSocket compression, kB', 'first_load_deflate_kb'),
     ofAll('catch-up of 1,000 commits, kB', 'catch_up_kb'),
     ofAll('the same with WebSocket compression, kB', 'catch_up_deflate_kb'),
+    ofAll('weight of the client on a first page, KiB gzip', 'gzip_kib'),
   ]],
   bytes: ([['first load of 10,000 rows', 'first_load_kb'], ['catch-up of 1,000 commits', 'catch_up_kb']] as const)
     .map(([title, figure]): Table => [
@@ -133,6 +136,10 @@ export const TABLES = {
     ofText('the longest pause of that', 'meet_5_pause_ms', 'meet_ms'),
     ofText('its traffic, MB', 'meet_5_mb', 'meet_mb'),
     ofText('the same with an update for each keystroke: ms', 'meet_1_ms', 'meet_ms'),
+  ], [
+    ['a `file()` store after the typing, kB', 'rows', 'all other records', 'its files'],
+    ...['author', 'reader'].map((who): [string, ...Cell[]] =>
+      [`of the ${who}`, `${who}.rows_kb`, `${who}.records_kb`, `${who}.file_kb`]),
   ], [
     ['a keystroke with an update, offline', 'in 10,000 characters', 'in 100,000', 'ratio'],
     ['time in the call, µs', 'at_10000.us', 'at_100000.us', ['at_100000.us', 'at_10000.us']],
@@ -227,6 +234,10 @@ export const TABLES = {
     ofProcesses('small updates: busiest process, µs per commit', 'cpu_us_per_commit_busiest_process_small_updates'),
     ofProcesses('slow updates: commits per second', 'commits_per_s_slow_updates'),
     ofProcesses('slow updates: busiest process, µs per commit', 'cpu_us_per_commit_busiest_process_slow_updates'),
+  ]],
+  access: [[
+    ['64 writers', 'rights from rows', 'rights in the token', 'ratio', 'lower quartile', 'upper quartile'],
+    ['main thread for a commit, µs', 'access.main_us', 'token.main_us', ...['', '_q1', '_q3'].map((end) => `access.main_to_token${end}`)],
   ]],
   transactions: [[
     ['', 'median, ms', 'ratio to one space'],

@@ -12,6 +12,7 @@ import { socketTransport } from '../../packages/sdk/src/drivers/transport/transp
 import { withServer, type OwnServer } from './own-server.js';
 import { heapBytes, ownMs, startClock } from './processor-time.js';
 import { median } from './statistics.js';
+import { storedSizes } from './text/stored.js';
 import { app } from './text/text-app.js';
 import { after, generated, recorded, type Keystroke, type Typing } from './text/typing.js';
 import { loadYjs, meetInYjs, replayInYjs } from './text/yjs.js';
@@ -22,6 +23,8 @@ type Figures = Record<string, number>;
 const BURST = 500;
 /** The last keystrokes wait for their commits, as those of a person do. */
 const SLOW = 400;
+/** The stores are measured after at most so many keystrokes. */
+const STORED_KEYS_MAX = 30_000;
 
 export function measureText({ isQuick, trace }: { readonly isQuick: boolean; readonly trace?: string | undefined }): Promise<Figures> {
   const scale = isQuick ? 0.02 : 1;
@@ -29,7 +32,7 @@ export function measureText({ isQuick, trace }: { readonly isQuick: boolean; rea
   const Y = loadYjs();
   return withServer(new URL('text/text-app.ts', import.meta.url), async (site) => {
     const figures = {
-      ...replayInYjs(Y, typing), ...await replay(site, typing),
+      ...replayInYjs(Y, typing), ...await replay(site, typing), ...await storesAfter(site, typing),
       'oxbow.collected_us': await typeOffline(site, [], typing.keys, 5).then(({ us }) => us),
     };
     for (const chars of [10_000, 100_000]) Object.assign(figures, await atLength(site, chars, scale));
@@ -128,6 +131,23 @@ async function replay(site: OwnServer, { keys, end }: Typing): Promise<Figures> 
     ...figures, keys: keys.length, chars: end.length, 'oxbow.rows': rows.length,
     'oxbow.text_kb': Buffer.byteLength(JSON.stringify(rows)) / 1_000, 'oxbow.open_ms': median(opens),
   };
+}
+
+/** What the author and a reader who was online have on disk after the typing. */
+async function storesAfter(site: OwnServer, { keys }: Typing): Promise<Figures> {
+  const name = `s${spaces++}`;
+  const pathOf = (who: string): string => join(site.folder, `${name}-${who}`);
+  const ann = await device(site, name, file(pathOf('author')));
+  const bob = await device(site, name, file(pathOf('reader')));
+  const typed = keys.slice(0, STORED_KEYS_MAX);
+  for (let at = 0; at < typed.length; at += BURST) await type(ann.text, typed.slice(at, at + BURST), 1)();
+  await bob.current();
+  await Promise.all([ann.replica.close(), bob.replica.close()]);
+  const figures: Figures = {};
+  for (const who of ['author', 'reader']) {
+    for (const [size, kb] of Object.entries(await storedSizes(pathOf(who)))) figures[`${who}.${size}`] = kb;
+  }
+  return figures;
 }
 
 /**

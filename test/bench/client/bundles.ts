@@ -14,7 +14,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
  * The fewest imports with which an app can write and store data, and show live queries. Sync is
  * included if it is part of the package.
  */
-const LEAST: Readonly<Partial<Record<PeerName, string>>> = {
+export const LEAST: Readonly<Partial<Record<PeerName, string>>> = {
   oxbow: `import { defineApp, indexedDb, mutation, openReplica, server, table } from '@oxbow/sdk';
     globalThis.used = [defineApp, indexedDb, mutation, openReplica, server, table];`,
   replicache: `import { Replicache } from 'replicache'; globalThis.used = [Replicache];`,
@@ -49,25 +49,31 @@ export class Bundles {
   /** Returns the sizes of the library. IndexedDB has none, because it is part of the browser. */
   async weights(peer: PeerName): Promise<Partial<Record<MetricName, number>>> {
     const least = LEAST[peer];
-    if (least === undefined) return {};
-    const { outputFiles, metafile } = await build({
-      ...optionsOf(least, here, this.#modules),
-      splitting: true, outdir: '.', absWorkingDir: here, metafile: true,
-    });
-    // A first page loads the entry, and all files that are reached from it without `import()`.
-    const first = new Set(['stdin.js']);
-    for (const file of first) {
-      for (const { kind, path } of metafile.outputs[file]?.imports ?? []) {
-        if (kind === 'import-statement') first.add(path);
-      }
-    }
-    const kib = (files: readonly OutputFile[]): number =>
-      gzipKib(files.map(({ text }) => text).join(''));
-    return {
-      gzip_kib: kib(outputFiles.filter(({ path }) => first.has(basename(path)))),
-      gzip_all_kib: kib(outputFiles),
-    };
+    return least === undefined ? {} : weightsOf(least, this.#modules);
   }
+}
+
+/** The sizes of a script with these imports: what a first page loads, and all of it. */
+export async function weightsOf(
+  least: string, modules: string,
+): Promise<{ readonly gzip_kib: number; readonly gzip_all_kib: number }> {
+  const { outputFiles, metafile } = await build({
+    ...optionsOf(least, here, modules),
+    splitting: true, outdir: '.', absWorkingDir: here, metafile: true,
+  });
+  // A first page loads the entry, and all files that are reached from it without `import()`.
+  const first = new Set(['stdin.js']);
+  for (const file of first) {
+    for (const { kind, path } of metafile.outputs[file]?.imports ?? []) {
+      if (kind === 'import-statement') first.add(path);
+    }
+  }
+  const kib = (files: readonly OutputFile[]): number =>
+    gzipKib(files.map(({ text }) => text).join(''));
+  return {
+    gzip_kib: kib(outputFiles.filter(({ path }) => first.has(basename(path)))),
+    gzip_all_kib: kib(outputFiles),
+  };
 }
 
 export const gzipKib = (script: string): number => gzipSync(script, { level: 9 }).length / 1024;

@@ -35,9 +35,9 @@ export function pageOf(run: ClientRun): string {
   ].join('\n');
   return `${FIRST_LINE}
 
-\`npm run bench -- client --write-docs\` writes this section; do not edit it.
+\`npm run bench -- client --write-docs\` writes this section, so don't edit it by hand.
 ${howOften(run)}
-The best value of a row is bold. *IndexedDB alone* is no competitor: it shows what a plain store with one
+The best value in each row is bold. *IndexedDB alone* is not a competitor, but shows what a plain store with one
 record per row needs.
 ${warning(run)}
 ![Each row's figures as multiples of the best](benchmarks.svg)
@@ -51,7 +51,7 @@ ${table}
 ${metrics.map((metric) => row([`${metricFacts[metric].title} (\`${metric}\`)`, metricFacts[metric].better, metricFacts[metric].meaning])).join('\n')}
 
 The data are calendar events of 325 bytes as JSON (\`test/bench/client/document.ts\`): 50 a day, with random
-ids and an index on their start.
+IDs and an index on their start.
 
 ### Missing figures
 
@@ -79,28 +79,29 @@ ${NOTES}
 const QUIET_CORES = 0.25;
 const RUNS_MIN = 3;
 
-const NOTES = `- **Durable** means what each library does by default: its IndexedDB transaction is complete. Chromium then
-  hands the data to the operating system without an fsync. It survives a crash of the browser, but not
-  always a power failure.
-- **Applied** means that reads see the write. Dexie, RxDB, PouchDB and IndexedDB write to disk first, so
-  applied and durable are the same work. The others write to memory first, and to disk in the background.
-  TinyBase writes to disk when it is told to save.
-- **First load.** Oxbow and Replicache sync from a server within the page. Oxbow reads text frames, and
-  creating them is not measured. Replicache receives objects.
-- **TinyBase** saves a whole table at a time. This is slow for single writes and fast for many. Its pipelined
-  figure is one save after all writes.
-- **Yjs** has no queries. Its live figure is a callback that looks only at the changed map.
+const NOTES = `- **Durable** means what each library does by default, which is to wait until its IndexedDB transaction is complete.
+  Chromium has then handed the data to the operating system without an fsync, so the data survives a crash of the
+  browser, but not always a power failure.
+- **Applied** means that reads see the write. Dexie, RxDB, PouchDB and IndexedDB write to disk first, so for them
+  applied and durable are the same work. The others write to memory first and to disk in the background.
+- **First load.** Oxbow and Replicache sync from a server within the page. Oxbow reads text frames, whose creation is
+  not measured, while Replicache receives objects.
+- **TinyBase** writes to disk when it is told to save, and then saves a whole table. That is slow for single writes and
+  fast for many. Its pipelined figure is one save after all the writes.
+- **Yjs** has no queries, so its live figure is a callback that looks only at the changed map.
 - **Rebase.** Replicache and Oxbow run 1,000 pending edits again on top of what arrives. RxDB and PouchDB resolve
-  conflicts between revisions, and Yjs merges a CRDT. These cannot reject an edit. Yjs receives only the changed
-  titles, in a binary format. Oxbow receives whole rows and their updates as JSON: parsing and checking them takes a
-  quarter of its time. The rest is spread over many small steps, which the engine has not yet compiled after a restart.
-- **One day of 50,000.** Queries of Oxbow are synchronous, so it reads all rows of a space when it opens, and Dexie only
-  those of the day. Most of the time is the browser's reading. With [a space for each month](#queries-over-many-spaces),
-  Oxbow reads only that month.
-- **Weight** includes sync for RxDB, Oxbow and Replicache. \`tabs()\` and \`peers()\` are not counted.
-  [What a page carries](decisions/what-a-page-carries.md) says what Oxbow loads when, and why not less.
-- **Memory.** Libraries that read from disk keep nothing in memory. Those that answer at once keep the rows.
-- **Noise.** Three runs resolve differences of about 30 % and more.`;
+  conflicts between revisions and Yjs merges a CRDT, so those three can't reject an edit. Yjs receives only the changed
+  titles in a binary format. Oxbow receives whole rows and their updates as JSON, and spends a quarter of its time
+  parsing and checking them. The rest is spread over many small steps, which the JavaScript engine has not yet compiled
+  after a restart.
+- **One day of 50,000.** Because Oxbow's queries are synchronous, it reads all rows of a space when the space opens,
+  whereas Dexie reads only those of the day. Most of that time is spent in the browser's own reading. With
+  [a space for each month](#queries-over-many-spaces), Oxbow reads only that month.
+- **Weight** includes sync for RxDB, Oxbow and Replicache, but not \`tabs()\` and \`peers()\`.
+  [What a page carries](decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
+  [Sync servers](#sync-servers) has the weight of Zero.
+- **Memory.** Libraries that read from disk keep nothing in memory, while those that answer at once keep all rows.
+- **Noise.** Three runs are enough to show differences of about 30 % or more.`;
 
 function cellsOf(run: ClientRun, metric: MetricName): string[] {
   const best = bestOf(run, metric);

@@ -21,6 +21,8 @@ export interface Order {
   readonly teams: number;
   readonly warmUpS: number;
   readonly measureS: number;
+  /** For how long the server is watched after the writes, with all clients connected. */
+  readonly idleS: number;
   readonly writesPerS: number;
   /** The size of the first load, and of the catch-up. */
   readonly rows: number;
@@ -40,6 +42,8 @@ export type Connect = (url: string, team: string, heard: (id: string) => void) =
 const TEAM_SIZE = 10;
 const WARM_UP_WRITES_PER_S = 20;
 const PATIENCE_MS = 120_000;
+/** By then, most of what the last write has caused is over. */
+const SETTLE_MS = 3_000;
 /** The server starts its profiler, or writes the profile, within this time. */
 const PROFILER_MS = 1_000;
 
@@ -125,7 +129,15 @@ async function measureTeams(): Promise<Record<string, number>> {
     delay_p50_ms: quantile(delaysMs, 0.5), delay_p99_ms: quantile(delaysMs, 0.99),
     cpu_ms_per_write: serverMs / sent.size, memory_mib: memory,
     server_cores: serverMs / tookMs, clients_cores: clientsMs / tookMs,
+    ...(order.idleS > 0 && { idle_cores: await idleCores() }),
   };
+}
+
+async function idleCores(): Promise<number> {
+  await sleep(SETTLE_MS);
+  const [beforeUs, startMs] = [processorUs(order.pids), performance.now()];
+  await sleep(order.idleS * 1_000);
+  return (processorUs(order.pids) - beforeUs) / 1_000 / (performance.now() - startMs);
 }
 
 async function toggleProfile(): Promise<void> {

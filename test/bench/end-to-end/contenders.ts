@@ -11,6 +11,7 @@ import { pathToFileURL } from 'node:url';
 import { Nodes } from '../../cluster/nodes.js';
 import { fetchedPackages } from '../../install/fetched-packages.js';
 import { bundle } from '../bundle.js';
+import { LEAST, weightsOf } from '../client/bundles.js';
 import { freePorts } from '../free-ports.js';
 import { scratch } from '../own-server.js';
 import { MISSING, Postgres } from '../postgres.js';
@@ -26,9 +27,28 @@ export interface Running {
 
 const VERSIONS = {
   '@hocuspocus/provider': '4.8.0', '@hocuspocus/server': '4.8.0', '@rocicorp/zero': '1.11.3',
-  pg: '8.16.3', yjs: '13.6.33',
+  pg: '8.16.3', 'y-indexeddb': '9.0.12', yjs: '13.6.33',
 };
 const RIVALS = join(scratch, 'sync-servers');
+
+/** The fewest imports with which an app can sync and show rows, as in client/bundles.ts. */
+const LEAST_OF_RIVALS: Readonly<Record<string, string>> = {
+  zero: `import {
+      createBuilder, createSchema, defineMutator, defineMutators, defineQueries, defineQuery, string, table, Zero,
+    } from '@rocicorp/zero';
+    globalThis.used = [
+      createBuilder, createSchema, defineMutator, defineMutators, defineQueries, defineQuery, string, table, Zero,
+    ];`,
+  hocuspocus: `import { HocuspocusProvider } from '@hocuspocus/provider'; import { Doc } from 'yjs';
+    import { IndexeddbPersistence } from 'y-indexeddb';
+    globalThis.used = [HocuspocusProvider, Doc, IndexeddbPersistence];`,
+};
+
+/** What a first page loads for the product's client, in KiB with gzip. */
+export async function clientWeight(name: string): Promise<number> {
+  const least = LEAST_OF_RIVALS[name] ?? LEAST.oxbow ?? '';
+  return (await weightsOf(least, join(RIVALS, 'node_modules'))).gzip_kib;
+}
 
 /** `profile` is the file for a CPU profile. Only Oxbow writes one. */
 type Start = (folder: string, profile: string | undefined) => Promise<Running>;

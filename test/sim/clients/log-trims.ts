@@ -71,7 +71,9 @@ export class LogTrims {
     const { history, csn } = open.replica.head;
     const written = this.#written.get(open.space);
     if (written?.history !== history || open.damage !== undefined) return;
-    if (truthOf(this.#setting, open.space).wasErased) return;
+    // A group also has a space of its own, which is never erased.
+    const isOfApp = this.#setting.swarm.spaces.includes(open.space);
+    if (isOfApp && truthOf(this.#setting, open.space).wasErased) return;
     this.#mustHave(open, [...written.own].flatMap(([key, at]) => (at <= csn ? key : [])));
   }
 
