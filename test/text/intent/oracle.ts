@@ -1,6 +1,6 @@
 /**
- * Says whether a merged document is what its authors meant. It sees only documents: the one that
- * all began with, the one that each author made of it, and the merged one. Each character occurs
+ * Says whether a merged document is what its authors meant. It sees only documents: those that the
+ * rounds began with, the one that each author made, and the merged one. Each character occurs
  * once, so it can be followed without knowing how a library names it.
  */
 import type { Node } from 'prosemirror-model';
@@ -38,6 +38,8 @@ interface Round {
   readonly base: Chars;
   readonly authors: readonly Author[];
   readonly merged: Chars;
+  /** The documents with which the earlier rounds began. */
+  readonly past: readonly Node[];
 }
 
 function charsOf(doc: Node): Chars {
@@ -57,9 +59,9 @@ function charsOf(doc: Node): Chars {
 }
 
 /** One sentence for each thing that has gone against an author's intent. */
-export function faultsOfMerge(base: Node, versions: readonly Version[], merged: Node): string[] {
+export function faultsOfMerge(base: Node, versions: readonly Version[], merged: Node, past: readonly Node[]): string[] {
   const authors = versions.map((version) => ({ ...version, chars: charsOf(version.doc), earlier: version.steps.map(charsOf) }));
-  const round = { base: charsOf(base), authors, merged: charsOf(merged) };
+  const round = { base: charsOf(base), authors, merged: charsOf(merged), past };
   const doubled = merged.textContent.length > round.merged.size && versions.every(({ doc }) => doc.textContent.length === charsOf(doc).size);
   return [...doubled ? ['words: some are doubled'] : [], ...words(round), ...places(round), ...tables(round), ...attributes(round), ...marks(round)];
 }
@@ -89,7 +91,7 @@ const areTogether = (chars: Chars, kind: string, a: string, b: string): boolean 
   chars.get(a)?.boxes[kind] === chars.get(b)?.boxes[kind];
 
 /** New words stay with the words beside which they were typed, and do not join other blocks. */
-function* places({ base, authors, merged }: Round): Generator<string> {
+function* places({ base, authors, merged, past }: Round): Generator<string> {
   for (const author of authors) {
     const others = authors.filter((one) => one !== author);
     for (const [char, { boxes }] of author.chars) {
@@ -108,7 +110,10 @@ function* places({ base, authors, merged }: Round): Generator<string> {
       // Words typed where the author has joined two blocks may stay with the author's words on the
       // left.
       const isAtSeam = right !== undefined && own.slice(0, own.indexOf(char)).some((one) => company.includes(one) && !wereTogether(right, one));
-      if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one))) yield `place: ${char} has left its block`;
+      // Words that an undo has brought back may rejoin their old block, if another undo restores it.
+      const isHome = (): boolean => past.map(charsOf).some((chars) => chars.has(char)
+        && company.some((one) => !author.chars.has(one) && areTogether(chars, 'block', char, one)));
+      if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one)) && !isHome()) yield `place: ${char} has left its block`;
 
       // The words of a block that others have deleted do not run into the words of another block.
       const known = new Set(own.flatMap((one) => base.get(one)?.boxes['block']?.chars ?? []));

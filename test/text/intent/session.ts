@@ -43,6 +43,7 @@ export function play(team: Team, seed: number, isReversed: boolean): Played {
     team.sync(order);
   }
   let focus = random.unit();
+  const past: Node[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     if (random.chance(0.4)) focus = random.unit();
     const base = docOf(0);
@@ -72,8 +73,9 @@ export function play(team: Team, seed: number, isReversed: boolean): Played {
     });
     team.sync(order);
     story.push(`merged: ${JSON.stringify(sketch(docOf(0)))}`);
-    faults.push(...faultsOfMerge(base, versions, docOf(0)), ...faultsOfState(team, docOf(0)));
+    faults.push(...faultsOfMerge(base, versions, docOf(0), past), ...faultsOfState(team, docOf(0)));
     if (faults.length > 0) return { faults, story };
+    past.push(base);
   }
   return undoAll(team, order, typists);
 }

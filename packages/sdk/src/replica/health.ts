@@ -123,7 +123,7 @@ export function stallOf(facts: StallFacts): Stall | undefined {
 
 const CLONED: Stall = {
   code: 'replica-cloned',
-  message: 'A copy of this store is in use elsewhere. Waiting updates are sent under a new id.',
+  message: 'A copy of this store is in use elsewhere. Pending updates are sent under a new id.',
 };
 
 const LOSSES: Readonly<Record<IdentityLoss, Stall>> = {

@@ -1030,6 +1030,19 @@ describe('tabs of one profile', () => {
     expect(b.conflicts()).toEqual([open]);
   });
 
+  test('can read right after the first commit of a space', async () => {
+    const { start, pass } = profile();
+    const [one, two] = [await start(), await start()];
+    const [a] = [await one.open(), await two.open()];
+    await pass(500);
+    a.mutate('put', put('x'), 1);
+    await pass(500);
+    let isRead = false;
+    two.host.machine.read(ROOM, () => { isRead = true; });
+    await pass(500);
+    expect(isRead).toBe(true);
+  });
+
   test('cause no requests to the server after they have crashed', async () => {
     const { start, settle, pass, server } = profile();
     const [one, two] = [await start(), await start()];

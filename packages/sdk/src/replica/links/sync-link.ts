@@ -261,9 +261,11 @@ export class SyncLink {
     if (message.kind === 'open' && message.right) this.#setRight(message.space, message.right);
     if (message.kind === 'opened' && !this.#exchanges.isLate(message)) this.#onOpened(message);
     this.#exchanges.onMessage(message, chars, now);
-    if (message.kind !== 'transferred') return;
     const talk = this.#talks.get(message.space);
     if (talk === undefined) return;
+    // A peer that had no commits has named no history in its `opened`, but reads need to know it.
+    if (talk.theirs && 'history' in message) talk.history ||= message.history;
+    if (message.kind !== 'transferred') return;
     if (talk.isDeaf) talk.retryAtMs = now;
     else talk.isRebased = true;
   }

@@ -65,6 +65,6 @@ function impossible<A extends AppDefinition>(
   }
   return new OxbowError(
     'undo-unknown',
-    'Cannot undo this update: its mutation declares no inverse, that needs rows which this device lacks, or it was undone or settled long ago.',
+    'Cannot undo this update: it has no inverse, needs rows that this device lacks, is too old, or was undone.',
   );
 }
