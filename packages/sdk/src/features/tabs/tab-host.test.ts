@@ -1031,11 +1031,14 @@ describe('tabs of one profile', () => {
   });
 
   test('can read right after the first commit of a space', async () => {
-    const { start, pass } = profile();
+    const clock = new ManualClock();
+    const { start, pass, server } = profile({ clock });
     const [one, two] = [await start(), await start()];
-    const [a] = [await one.open(), await two.open()];
+    await one.open();
+    await two.open();
     await pass(500);
-    a.mutate('put', put('x'), 1);
+    const otherDevice = await profile({ clock, server, seed: 10 }).start();
+    (await otherDevice.open()).mutate('put', put('x'), 1);
     await pass(500);
     let isRead = false;
     two.host.machine.read(ROOM, () => { isRead = true; });

@@ -289,7 +289,7 @@ test('an app with wrong migrations is refused with a reason', () => {
   });
   expect(bad({ 3: () => ({}) })).toThrow(/migrates to version 3/);
   expect(bad({ 1: () => ({}) })).toThrow(/migrates to version 1/);
-  expect(bad({ 2: 7 })).toThrow(/not a function/);
+  expect(bad({ 2: 7 })).toThrow(/must be a function/);
 });
 
 test('the app sees the same rows if a commit deletes or garbles the record of their version', () => {
