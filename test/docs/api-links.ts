@@ -3,7 +3,7 @@
  * because a relative link would lead nowhere in an editor.
  */
 import { readFileSync } from 'node:fs';
-import { sectionOfCode } from './error-codes.js';
+import { sectionsOfCode } from './error-codes.js';
 
 const contents = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8');
 const titles = new Map([...contents.matchAll(/^\| \[(.*?)\]\((.*?)\) \|/gm)].map(([, title, page]) => [page, title]));
@@ -16,9 +16,18 @@ export const linkToPage = (page: string, toDocs: string): string =>
   `[${titles.get(page) ?? page}](${toDocs}${page})`;
 
 export function linked(text: string, toDocs: string): string {
-  return text.replace(EXAMPLE_PAGE_OR_CODE, (found, page?: string, code?: string) => {
+  return text.replace(EXAMPLE_PAGE_OR_CODE, (found, page: string | undefined, code: string | undefined, at: number) => {
     if (page !== undefined) return linkToPage(page, toDocs);
-    const section = sectionOfCode.get(code ?? '');
-    return section === undefined ? found : `[${found}](${toDocs}errors.md#${section})`;
+    const section = code && sectionFor(code, text.slice(Math.max(0, at - 30), at));
+    return section ? `[${found}](${toDocs}errors.md#${section})` : found;
   });
+}
+
+/** The words before a code tell whether it is an error at all, and which of its rows is meant. */
+function sectionFor(code: string, before: string): string | undefined {
+  // An item of a list defines a value of a union, even if an error has the same name.
+  if (before.endsWith('\n- ')) return undefined;
+  const sections = sectionsOfCode(code);
+  const isRejection = /reject(ed|s\s+them)\s+with\s+$/.test(before);
+  return isRejection && sections.includes('rejection-codes') ? 'rejection-codes' : sections[0];
 }

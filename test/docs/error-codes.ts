@@ -7,11 +7,11 @@ const page = readFileSync(new URL('../../docs/errors.md', import.meta.url), 'utf
 export const errorCodes: readonly (readonly [code: string, meaning: string])[] =
   [...page.matchAll(/^\| `([^`]+)` \| (.*?) \| .* \|$/gm)].map(([, code = '', meaning = '']) => [code, meaning]);
 
-/** The anchor of the first section of the page that explains each code. */
-export const sectionOfCode: ReadonlyMap<string, string> = new Map(
-  page.split(/^## /m).slice(1).reverse().flatMap((section) => {
-    const heading = section.slice(0, section.indexOf('\n'));
-    const anchor = heading.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
-    return [...section.matchAll(/^\| `([^`]+)` \|/gm)].map(([, code = '']) => [code, anchor] as const);
-  }),
-);
+const sections = page.split(/^## /m).slice(1).map((text) => ({
+  anchor: text.slice(0, text.indexOf('\n')).toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-'),
+  text,
+}));
+
+/** Returns the anchors of the sections that have a row for this code. */
+export const sectionsOfCode = (code: string): string[] =>
+  sections.filter(({ text }) => text.includes(`\n| \`${code}\` |`)).map(({ anchor }) => anchor);
