@@ -49,6 +49,14 @@ const QUESTIONS = [
   ['deploy with Docker', 'deploy'],
   ['restore a backup', 'backup'],
   ["delete a user's data", 'erasing'],
+  ['upload an image', 'files'],
+  ['two people edit the same thing', 'how-it-works'],
+  ['share a list with another user', 'rights'],
+  ['clear local data', 'replica'],
+  ['write from my backend', 'backends'],
+  ['deploy to production', 'deploy'],
+  ['CORS error', 'server'],
+  ['remove a column', 'upgrades'],
   ['store-in-use', 'errors'],
 ] as const;
 
