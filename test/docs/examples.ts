@@ -1,6 +1,7 @@
 /**
- * Finds the code examples in the pages of the docs, and formats them with Prettier. The site's column
- * holds 80 characters. Only the examples are formatted, because Prettier would pad every table.
+ * Finds the code examples in the pages of the docs, and formats them with Prettier. The site's
+ * column holds 80 characters. Only the examples are formatted, because Prettier would pad every
+ * table.
  */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -22,7 +23,7 @@ export const writtenPages = (): string[] => [
 export const examplesOf = (text: string): string[] =>
   [...text.matchAll(EXAMPLE)].map(([, , , code = '']) => code);
 
-/** Returns the text of a page with formatted examples. It throws if an example has a syntax error. */
+/** Returns the text of a page with formatted examples. It throws if one has a syntax error. */
 export async function withFormattedExamples(page: string, text: string): Promise<string> {
   let result = '';
   let end = 0;

@@ -110,7 +110,8 @@ function* places({ base, authors, merged, past }: Round): Generator<string> {
       // Words typed where the author has joined two blocks may stay with the author's words on the
       // left.
       const isAtSeam = right !== undefined && own.slice(0, own.indexOf(char)).some((one) => company.includes(one) && !wereTogether(right, one));
-      // Words that an undo has brought back may rejoin their old block, if another undo restores it.
+      // Words that an undo has brought back may rejoin their old block, if another undo restores
+      // it.
       const isHome = (): boolean => past.map(charsOf).some((chars) => chars.has(char)
         && company.some((one) => !author.chars.has(one) && areTogether(chars, 'block', char, one)));
       if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one)) && !isHome()) yield `place: ${char} has left its block`;
