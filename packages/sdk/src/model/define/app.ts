@@ -129,7 +129,7 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   if (schema !== undefined) mustBeSchema(schema, `the schema of ${where}`);
   const steps = Object.entries(migrate).map(([to, step]) => {
     const isFitting = Number(to) > 1 && Number(to) <= version;
-    must(isFitting, `${where} migrates to version ${to}, which is not between 2 and the app's version`);
+    must(isFitting, `${where} migrates to version ${to}, but steps go from 2 to the app's version`);
     must(typeof step === 'function', `the step of ${where} to version ${to} must be a function`);
     return [Number(to), step] as const;
   });
