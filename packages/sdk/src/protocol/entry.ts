@@ -3,6 +3,7 @@
  * that code from its files. If index.ts exported it, esbuild would put it into the first page.
  */
 export * from './index.js';
+export { decodeEffects, encodeEffects } from './wire/effects-codec.js';
 export { encodePastPage, readPastPage, readPastQuestion } from './wire/past.js';
 export {
   decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,

@@ -16,7 +16,7 @@ export { wholeMs, withWholeTimes } from './data/whole-time.js';
 export { decodeMessage, encodeMessage } from './wire/codec.js';
 export type { PastPage, PastQuestion } from './wire/past.js';
 export {
-  bareEntry, decodeEffects, decodeEntry, decodeRows, decodeUpdate, encodeEffects, encodeEntry,
+  bareEntry, decodeEntry, decodeRows, decodeUpdate, encodeEntry,
   encodeRow, encodeRows, encodeUpdate,
 } from './wire/record-codec.js';
 export { decodeBatch, encodeBatch, readBatch } from './wire/batch-codec.js';

@@ -8,7 +8,7 @@ import { encodeMessage } from './codec.js';
 import { OxbowError } from '../data/error.js';
 import * as limits from '../data/limits.js';
 import type { BarrierAt } from './message.js';
-import { decodeEffects, encodeEffects } from './record-codec.js';
+import { decodeEffects, encodeEffects } from './effects-codec.js';
 import type { Effect, Row } from '../data/update.js';
 
 export interface PastQuestion {

@@ -97,15 +97,6 @@ export const decodeEntry = (string: string): CommitEntry =>
 export const decodeRows = (string: string): PageRow[] =>
   parsed(string, 'rows', limits.frameCharsMax, (value) => readRows(value, ''));
 
-/** The text of single rows, each with its table and key. Errors: `bad-value`. */
-export const encodeEffects = (effects: readonly Effect[]): string =>
-  `[${effects.map(effectText).join(',')}]`;
-
-/** Reads the text of `encodeEffects`. Errors: `bad-message`, `message-too-large`. */
-export const decodeEffects = (string: string): readonly Effect[] =>
-  parsed(string, 'effects', limits.frameCharsMax, (value) =>
-    list(value, '', limits.effectsPerEntryMax, readEffect));
-
 /** Parses and reads a text. Any mistake becomes one `bad-message` that says where it is. */
 export function parsed<T>(
   string: string, what: string, charsMax: number, read: (value: unknown) => T,
@@ -240,7 +231,7 @@ export function outcomeText(outcome: Outcome): string {
     `${valueFields('detail', outcome.detail)}}`;
 }
 
-function effectText(effect: Effect): string {
+export function effectText(effect: Effect): string {
   return `{"table":${JSON.stringify(effect.table)},"key":${JSON.stringify(effect.key)}` +
     `${valueFields('row', effect.row)}}`;
 }
@@ -377,7 +368,7 @@ export function readOutcome(value: unknown): Outcome {
   }
 }
 
-function readEffect(value: unknown): Effect {
+export function readEffect(value: unknown): Effect {
   const fields = fieldsOf(value, '');
   const table = name(fields.table, 'table', limits.tableCharsMax);
   const key = keyString(fields.key, 'key', limits.keyCharsMax);

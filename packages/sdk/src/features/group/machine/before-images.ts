@@ -6,7 +6,7 @@
  * together, and writes nothing.
  */
 import type { Effect, SpaceId } from '../../../protocol/index.js';
-import { decodeEffects, encodeEffects } from '../../../protocol/wire/record-codec.js';
+import { decodeEffects, encodeEffects } from '../../../protocol/wire/effects-codec.js';
 import {
   beforeKey, beforePrefix, sealed, unsealed, type Records,
 } from '../../../replica/disk/store-keys.js';
