@@ -118,7 +118,8 @@ describe.concurrent('from the database to the devices', () => {
       await equal();
       await idle();
     }
-    context.expect(said('mirror-write-missed')).toMatch(/row "1" of 'product' \(products\).*without a note/);
+    // Both rows have changed, and the report names either one.
+    context.expect(said('mirror-write-missed')).toMatch(/row "[12]" of 'product' \(products\).*without a note/);
   });
 
   test('a row that does not fit is reported with its table and key, blocks no other, and goes when it is corrected', async (context) => {

@@ -189,6 +189,14 @@ function* attributes(round: Round): Generator<string> {
       // words of that one, it looks like the same node, except that the words left its first block.
       const isInFirstBlock = (chars: Chars): boolean => chars.get(char)?.boxes[kind]?.node.firstChild?.textContent.includes(char) === true;
       if (['task', 'table_cell'].includes(kind) && authors.some(({ chars, hasRemoved }) => hasRemoved && !isInFirstBlock(chars))) continue;
+      // The same holds if that one has only the author's own words. And an undo of the join brings
+      // the node back as its author knew it, like an undo of a deletion.
+      const hasJoinedNode = ({ earlier, hasRemoved }: Author): boolean => hasRemoved && earlier.some((chars, at) => {
+        const [first = char] = chars.get(char)?.boxes[kind]?.chars ?? [];
+        const before = earlier[at - 1] ?? base;
+        return before.has(first) && before.has(char) && !areTogether(before, kind, first, char);
+      });
+      if (kind === 'task' && authors.some(hasJoinedNode)) continue;
       if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }
