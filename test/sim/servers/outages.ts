@@ -16,6 +16,8 @@ export interface OutageParts {
   readonly links: NodeNetwork<Uint8Array>;
   /** The nodes that belong to the cluster. */
   readonly nodes: readonly SimNode[];
+  /** The other nodes. Those that run may relay between two members whose link is cut. */
+  readonly outsiders: readonly SimNode[];
   /** The voters of each group, by its number. */
   readonly configurations: ReadonlyMap<number, Configuration>;
   readonly groupOf: (space: string) => number;
@@ -185,9 +187,10 @@ export class ClusterOutage implements Service {
   }
 
   #leadsToMajority(from: SimNode, group: number): boolean {
+    const relays = [...this.#running, ...this.#parts.outsiders.filter(({ process }) => process.isAlive)];
     const reached = new Set([from]);
     for (const node of reached) {
-      for (const other of this.#running) if (this.#areLinked(node, other)) reached.add(other);
+      for (const other of relays) if (this.#areLinked(node, other)) reached.add(other);
     }
     return this.#votersOf(group).filter((node) => reached.has(node)).length >= this.#quorumOf(group);
   }

@@ -284,6 +284,7 @@ export class Servers implements Part {
     if (zero === undefined || nodes.length < 2) return undefined;
     return this.#outage = new ClusterOutage({
       setting: this.#setting, links: this.#links, nodes, clients: this.#clients(),
+      outsiders: this.#nodes.filter((node) => !nodes.includes(node)),
       configurations: new Map([[0, zero], ...this.#groups.configurations]),
       groupOf: (space) => this.#groups.groupOf(space),
     });
