@@ -44,7 +44,7 @@ test('files in the database are served by each node, move to a folder by a backu
   await space.mutate.put({ id: 'photo', title: id }).until('committed');
   await files(space).stored(id);
   const isServedBy = async (url: string) =>
-    bytes.equals(Buffer.from(await (await files(await open(url)).blob(id)).arrayBuffer()));
+    bytes.equals(Buffer.from(await (await files(await open(url)).blob(id, { timeoutMs: 60_000 })).arrayBuffer()));
   expect(await isServedBy(nodes.url(1))).toBe(true);
 
   const engine = ['--engine', database.url];

@@ -65,7 +65,9 @@ test.each([
     const title = await files(space).add(Buffer.from(id));
     expect(await endsOf([space.mutate.put({ id, title })])).toEqual(['applied']);
     await files(space).stored(title);
-    expect(await (await files(await other.open(space.id)).blob(title)).text()).toBe(id);
+    // The space may be on its way to another node, which takes seconds on a busy machine.
+    const blob = await files(await other.open(space.id)).blob(title, { timeoutMs: PATIENT.timeout });
+    expect(await blob.text()).toBe(id);
     expect(await ask(values, rounds)).toBe(200);
     await Promise.all([one.close(), other.close()]);
     rounds += 1;

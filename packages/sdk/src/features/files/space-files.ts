@@ -188,7 +188,8 @@ export class Files<A extends AppDefinition = AppDefinition> {
    *
    * If nothing arrives for `timeoutMs` (default 5,000), it rejects with `file-missing` if the
    * server doesn't have the file, or `files-unavailable` if the server is unreachable. Other
-   * errors: `file-hash-wrong`, `forbidden`, `files-off`, `replica-closed`, or the signal's reason.
+   * errors: `not-leader` while the space moves to another node, `server-busy`, `file-hash-wrong`,
+   * `forbidden`, `files-off`, `replica-closed`, or the signal's reason.
    */
   async blob(id: string, options: FileReadOptions = {}): Promise<Blob> {
     const next = this.#reader(id, options);
