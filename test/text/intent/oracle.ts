@@ -17,6 +17,8 @@ export interface Version {
 interface Box {
   readonly node: Node;
   readonly chars: string[];
+  /** The nodes of the same type around this one. */
+  readonly outer: readonly Node[];
 }
 
 interface Char {
@@ -38,7 +40,7 @@ interface Round {
   readonly base: Chars;
   readonly authors: readonly Author[];
   readonly merged: Chars;
-  /** The documents with which the earlier rounds began. */
+  /** All documents of the earlier rounds. */
   readonly past: readonly Node[];
 }
 
@@ -51,7 +53,8 @@ function charsOf(doc: Node): Chars {
       chars.set(char, { boxes, followsEmpty, marks: node.marks.map((mark) => JSON.stringify(mark)) });
       for (const box of all) box.chars.push(char);
     }
-    const box = { node, chars: [] };
+    const around = boxes[node.type.name];
+    const box = { node, chars: [], outer: around === undefined ? [] : [...around.outer, around.node] };
     node.forEach((child) => visit(child, { ...boxes, [node.isTextblock ? 'block' : node.type.name]: box }, [...all, box]));
   };
   visit(doc, {}, []);
@@ -111,9 +114,12 @@ function* places({ base, authors, merged, past }: Round): Generator<string> {
       // left.
       const isAtSeam = right !== undefined && own.slice(0, own.indexOf(char)).some((one) => company.includes(one) && !wereTogether(right, one));
       // Words that an undo has brought back may rejoin their old block, if another undo restores
-      // it.
-      const isHome = (): boolean => past.map(charsOf).some((chars) => chars.has(char)
-        && company.some((one) => !author.chars.has(one) && areTogether(chars, 'block', char, one)));
+      // it. And if they have never shared a block with their neighbours, nobody has put them there.
+      const isHome = (): boolean => {
+        const lives = past.map(charsOf).filter((chars) => chars.has(char));
+        const wasWith = (one: string): boolean => lives.some((chars) => areTogether(chars, 'block', char, one));
+        return company.some((one) => !author.chars.has(one) && wasWith(one)) || (lives.length > 0 && !neighbours.some(wasWith));
+      };
       if (isClear && !isJoinCrossed && !isAtSeam && !neighbours.some((one) => company.includes(one)) && !isHome()) yield `place: ${char} has left its block`;
 
       // The words of a block that others have deleted do not run into the words of another block.
@@ -197,7 +203,12 @@ function* attributes(round: Round): Generator<string> {
         return before.has(first) && before.has(char) && !areTogether(before, kind, first, char);
       });
       if (kind === 'task' && authors.some(hasJoinedNode)) continue;
-      if (!isMeant(round, valueIn)) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
+      // Words that an author has moved out of a nested list are in an outer one now, which may have
+      // no earlier words by which to tell the two apart.
+      const outerIn = (chars: Chars): readonly Node[] => chars.get(char)?.boxes[kind]?.outer ?? [];
+      const isInOuterList = kind === 'tasks' && authors.some(({ chars }) => outerIn(chars).length < outerIn(base).length)
+        && views.flatMap(outerIn).some(({ attrs }) => attrs[attribute] === valueIn(merged));
+      if (!isMeant(round, valueIn) && !isInOuterList) yield `attribute: ${attribute} of the ${kind} of ${char} is ${String(valueIn(merged))}`;
     }
   }
 }

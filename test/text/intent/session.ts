@@ -75,7 +75,7 @@ export function play(team: Team, seed: number, isReversed: boolean): Played {
     story.push(`merged: ${JSON.stringify(sketch(docOf(0)))}`);
     faults.push(...faultsOfMerge(base, versions, docOf(0), past), ...faultsOfState(team, docOf(0)));
     if (faults.length > 0) return { faults, story };
-    past.push(base);
+    past.push(base, ...versions.flatMap(({ steps }) => steps));
   }
   return undoAll(team, order, typists);
 }
