@@ -6,6 +6,7 @@ import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
 import {
   dropBlock, isJoinBlocked, joinLine, place, reopenBlock, replaceAtom, reviveBlock,
+  withValidKeep,
 } from './blocks.js';
 import { isInsert } from './edit.js';
 import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
@@ -173,7 +174,9 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const { id, after } = op;
   const [bunch, start] = [bunchOf(id), offsetOf(id)];
   const last = rows.last(idAt(bunch, start + sizeOf(op.add) - 1));
-  if (last !== undefined && endOf(last) > start) return reject('text-id-taken', { id });
+  if (last !== undefined && endOf(last) > start) {
+    return op.isRepair ? undefined : reject('text-id-taken', { id });
+  }
   const isNext = last !== undefined && endOf(last) === start && after === idAt(bunch, start - 1);
   const named = isNext ? last : rowBehind(rows, after);
   if (named === undefined) return reject('text-deleted');
@@ -184,7 +187,7 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const isFilled = isNext && left.id === named.id && typeof add === 'string' && typeof left.parts[0] !== 'object'
     && sameValue(marks, left.marks);
   const [first = '', ...pieces]: Piece[] = typeof add === 'string'
-    ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', add];
+    ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', withValidKeep(add)];
   let offset = start + sizeOf(first);
   const nextAt = (at: number): CharId | null =>
     (at < pieces.length ? idAt(bunch, offset) : left.next);

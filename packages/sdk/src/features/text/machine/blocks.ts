@@ -10,9 +10,9 @@
 import { sameValue } from '../../../model/index.js';
 import type { Drop, Insert, Line, Replace, Revive } from './edit.js';
 import { mergeContent } from './inline-content.js';
-import { HEAD, isMarker, rowOf, rowsBehind, rowsUpTo, shownIn } from './rows.js';
+import { HEAD, isMarker, rowOf, ROWS_AHEAD_MAX, rowsBehind, rowsUpTo, shownIn } from './rows.js';
 import type {
-  Atom, BlockMarker, CharId, NodeSpec, Piece, Remains, TextRow, TextRows,
+  Atom, BlockMarker, CharId, NodeSpec, Part, Piece, Remains, TextRow, TextRows,
 } from './rows.js';
 
 /** A marker in its row, and the row before that. */
@@ -27,6 +27,18 @@ interface Placed {
   readonly left: TextRow;
   readonly add: Piece;
 }
+
+/**
+ * A merge may take a marker's `keep` from one author and its path from another. If the marker then
+ * continued more nodes than it has, no editor could name it in a valid operation.
+ */
+export function withValidKeep<P extends Part>(part: P): P | BlockMarker {
+  return isMarker(part) && part.keep >= part.block.length
+    ? { block: part.block, keep: part.block.length - 1 } : part;
+}
+
+const put = (rows: TextRows, row: TextRow): void =>
+  rows.put({ ...row, parts: row.parts.map(withValidKeep) });
 
 /** `start` is the row that ends with `op.after`. */
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
@@ -61,13 +73,18 @@ function endOfFirstHalf(rows: TextRows, start: TextRow, right: CharId | undefine
  * takes over the opening of that node from the next marker.
  */
 function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
-  const { after, before, shares = 0, depth = 0 } = op;
+  const { after, before, shares = 0, was } = op;
+  const seen = typeof before === 'string' ? rows.get(before) : undefined;
+  // Others have joined the next block to the one before, but the author has cut their node there.
+  if (was && seen && !seen.remains && sameValue(seen.parts, [1])) {
+    put(rows, { ...seen, parts: [was] });
+  }
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
   const isLast = after === null && before === null;
   // Blocks that have taken over an opening from the author's next block belong to that one.
-  const [known] = (typeof before === 'string' && rows.get(before)?.parts) || [];
-  const lent = isMarker(known) && known.keep > (op.keep ?? Infinity) ? op.keep ?? 0 : 0;
+  const known = seen?.parts[0];
+  const lent = isMarker(known) && was && known.keep > was.keep ? was.keep : 0;
   let next: Found | undefined;
   let left = start;
   let isReached = false;
@@ -97,11 +114,13 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
   const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isOpener);
   // A nested list that others have moved outwards is not the list of the new block.
-  const isOutdented = marker.keep < shares && marker.block.length < depth;
+  const depth = was?.block.length ?? 0;
+  const isOutdented = marker.keep < shares
+    && Math.max(marker.block.length, add.block.length) < depth;
   if (!isRelated || isOutdented || sharedTypes(add, marker) < shares) {
     return { left: gap ?? next.left, add };
   }
-  if (marker.keep < shares) rows.put({ ...row, parts: [{ ...marker, keep: shares }] });
+  if (marker.keep < shares) put(rows, { ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
   if (marker.keep < shares || isFirstChild) return { left: next.left, add: { ...marker, block } };
   return { left: gap ?? next.left, add: { ...add, block } };
@@ -111,30 +130,46 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
  * Deletes a block whose author has deleted all the words that they saw in it. If others have typed
  * there, their words keep a block of their own instead of running into the block before.
  */
-export function dropBlock(rows: TextRows, row: TextRow, gone: BlockMarker, op: Drop): void {
+export function dropBlock(rows: TextRows, row: TextRow, now: BlockMarker, op: Drop): void {
   const { instead } = op;
-  let next: TextRow | undefined;
-  let hasWords = false;
+  let nextId: CharId | undefined;
+  let [hasWords, isOwn] = [false, true];
   for (const one of rowsBehind(rows, row)) {
-    if (isMarker(one.parts[0])) next = one;
-    hasWords ||= next === undefined && shownIn(one) > 0;
-    if (next !== undefined) break;
+    const [marker] = one.parts;
+    isOwn &&= !isMarker(marker);
+    hasWords ||= isOwn && shownIn(one) > 0;
+    // What is left of another deleted cell must not become a cell by inheriting from this one.
+    if (isMarker(marker) && !(instead && one.remains && marker.keep === marker.block.length - 1)) {
+      nextId = one.id.slice(rows.prefix.length);
+      break;
+    }
   }
   if (hasWords && instead === undefined) return;
+  const { continues = 0, opener } = op;
+  const gone = { ...now, keep: Math.max(now.keep, keepBehind(rows, opener, row, continues)) };
+  const next = nextId === undefined ? undefined : rows.get(nextId);
   const heir = next && handOnOpening(rows, gone, next);
   const { block, keep } = instead ?? gone;
   const marker = { block: block.map(({ type }) => ({ type })), keep };
-  const [actual, seen = 0] = heir === undefined ? [gone.keep, op.keep] : [heir.keep, op.heirKeep];
-  const unmeant = actual < seen && { keep: actual };
-  const remains = { marker, isInPlace: instead === undefined, ...(heir && { heir }), ...unmeant };
-  rows.put({ ...row, parts: [hasWords ? marker : 1], remains });
+  const remains = {
+    marker, isInPlace: instead === undefined, ...(heir && { heir }),
+    ...(instead && { keep: gone.keep }),
+  };
+  put(rows, { ...row, parts: [hasWords ? marker : 1], remains });
 }
 
 /**
  * The author joins the block in `row` to the one before. If others have put a block of another kind
  * between the two, the words stay where they are, rather than become part of a ticked task, say.
+ * They also stay if others have changed a type or an attribute that the join would delete.
  */
-export function isJoinBlocked(rows: TextRows, row: TextRow, { id, block, front }: Drop): boolean {
+export function isJoinBlocked(rows: TextRows, row: TextRow, op: Drop): boolean {
+  const { id, block, front, was } = op;
+  const [now] = row.parts;
+  if (was && isMarker(now) && haveSameTypes(was.block.slice(0, -1), now.block.slice(0, -1))) {
+    const opened = Math.max(was.keep, now.keep);
+    if (!sameValue(was.block.slice(opened), now.block.slice(opened))) return true;
+  }
   const seen = block === undefined ? undefined : rows.get(front ?? block);
   if (seen === undefined || block === undefined) return false;
   const [between] = markerOf(rows, seen, id).parts;
@@ -151,24 +186,31 @@ function handOnOpening(rows: TextRows, gone: BlockMarker, row: TextRow): Remains
   const shared = Math.min(marker.keep, sharedTypes(gone, marker));
   if (shared <= gone.keep) return undefined;
   const block = [...gone.block.slice(0, shared), ...marker.block.slice(shared)];
-  rows.put({ ...row, parts: [{ block, keep: gone.keep }] });
+  put(rows, { ...row, parts: [{ block, keep: gone.keep }] });
   return { id: row.id.slice(rows.prefix.length), keep: shared };
 }
 
 /** Puts a marker back into the row of a deleted block, and takes the opening back from its heir. */
 export function reviveBlock(
-  rows: TextRows, row: TextRow, seen: BlockMarker, { before, heir }: Revive,
+  rows: TextRows, row: TextRow, seen: BlockMarker, op: Revive,
 ): void {
+  const { before, heir } = op;
   const opener = takeOpeningBack(rows, row, seen, before);
   // What others have changed in the nodes that the heir has opened stays with those nodes.
   const lent = opener === seen ? 0 : row.remains?.heir?.keep ?? 0;
-  const nodes = seen.block.map((node, depth) =>
-    (depth < lent ? withChange(node, heir?.block[depth], opener.block[depth]) : node));
-  const marker = { block: nodes, keep: seen.keep };
+  // So does what they have changed in the block that has stayed for their words.
+  const [now] = row.parts;
+  const bare = row.remains?.marker.block.at(-1);
+  const stayed = isMarker(now) ? now.block.at(-1) : undefined;
+  const nodes = seen.block.map((node, depth) => {
+    if (depth < lent) return withChange(node, heir?.block[depth], opener.block[depth]);
+    return depth === seen.block.length - 1 ? withChange(node, bare, stayed) : node;
+  });
+  const marker = { block: nodes, keep: keepBehind(rows, op.opener, row, seen.keep) };
   // Others may have made the block open more nodes than its author knew.
   const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
   const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
-  rows.put(rowOf(row.id, [revived], row.next, undefined));
+  put(rows, rowOf(row.id, [revived], row.next, undefined));
 }
 
 /**
@@ -188,7 +230,7 @@ function takeOpeningBack(
     // A new first child has taken the opening from the heir, as far as that continues its nodes.
     const [named] = rows.get(id)?.parts ?? [];
     const keep = isHeir ? heir.keep : Math.min(heir.keep, isMarker(named) ? named.keep : 0);
-    const isUnseen = isHeir && one.remains !== undefined && id !== before;
+    const isUnseen = one.remains !== undefined && (!isHeir || id !== before);
     const hasOpening = isMarker(next) && next.keep < keep && sharedTypes(marker, next) >= keep;
     if (!isMarker(next) || (isUnseen && !hasOpening)) {
       const later = one.remains?.heir;
@@ -196,7 +238,7 @@ function takeOpeningBack(
       continue;
     }
     if (!hasOpening) break;
-    rows.put({ ...one, parts: [{ ...next, keep }] });
+    put(rows, { ...one, parts: [{ ...next, keep }] });
     const block = [...next.block.slice(0, keep), ...marker.block.slice(keep)];
     return { block, keep: Math.min(marker.keep, next.keep) };
   }
@@ -212,8 +254,8 @@ export function reopenBlock(rows: TextRows, id: CharId, place: TextRow | undefin
   if (row?.remains === undefined || !sameValue(row.parts, [1])) return;
   if (markerOf(rows, row, place?.id.slice(rows.prefix.length)) !== row) return;
   const { marker, isInPlace } = row.remains;
-  if (!isInPlace) return rows.put({ ...row, parts: [marker] });
-  rows.put(rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
+  if (!isInPlace) return put(rows, { ...row, parts: [marker] });
+  put(rows, rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
 }
 
 /**
@@ -241,7 +283,7 @@ function splitOffLine(
   const words = [...rowsUpTo(rows, row, after) ?? [], last];
   if (seen !== undefined && words.some((one) => one?.id === seen.id)) return add;
   const [first, rest] = divide(was, now, was, add);
-  if (!sameValue(first, now)) rows.put({ ...row, parts: [first] });
+  if (!sameValue(first, now)) put(rows, { ...row, parts: [first] });
   return rest;
 }
 
@@ -252,7 +294,7 @@ export function joinLine(rows: TextRows, row: TextRow, { id, was }: Line): void 
   if (first === undefined || !isMarker(now) || !isMarker(line) || sameValue(was, now)) return;
   if (line.block.at(-1)?.type !== was.block.at(-1)?.type) return;
   const { block } = mergeMarkers(was, now, line);
-  rows.put({ ...first, parts: [{ block, keep: Math.min(line.keep, block.length - 1) }] });
+  put(rows, { ...first, parts: [{ block, keep: Math.min(line.keep, block.length - 1) }] });
 }
 
 /** Applies the change of a marker or of an inline node, which is in `row`. */
@@ -265,8 +307,9 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
     return;
   }
   const { was = now } = op;
-  const set = withLostOpenings(rows, op);
-  if (op.isRepair && (!sameValue(was, now) || isOpenedMeanwhile(rows, op))) return;
+  if (op.isRepair && !sameValue(was, now)) return;
+  const set = isMarker(op.set)
+    ? { ...op.set, keep: keepBehind(rows, op.opener, row, op.set.keep) } : op.set;
   updateOpeners(rows, row, isMarker(now) ? atPresentDepth(op, now) : op);
   const later = markerOf(rows, row, op.before);
   const [other] = later.parts;
@@ -275,33 +318,42 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
     // If the author has changed the block for words that are still here, those are no new line.
     const isOld = sameValue(was, now) && row.changedFor !== undefined
       && rowsUpTo(rows, row, row.changedFor)?.every(({ parts }) => !isMarker(parts[0]));
-    rows.put({ ...row, parts: [isOld ? set : line] });
-    return rows.put({ ...later, parts: [rest] });
+    put(rows, { ...row, parts: [isOld ? set : line] });
+    return put(rows, { ...later, parts: [rest] });
   }
   const atom = mergeAtoms(was, set, now);
   // An author who has not seen the last change says nothing about the words for which it was meant.
   const changedFor = sameValue(was, now) ? op.before : row.changedFor;
   const changed = rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks);
-  rows.put({ ...changed, ...(changedFor && { changedFor }) });
+  const { remains } = row;
+  put(rows, { ...changed, ...(changedFor && { changedFor }), ...(remains && { remains }) });
 }
 
 /**
- * The author has deleted blocks, and lets the next one continue the nodes before them. If others
- * have made one of the deleted blocks open such a node, the next one must do that now.
+ * The author lets the block in `target` continue `keep` nodes, and saw the marker `opener` open the
+ * innermost of them. If others have deleted all earlier blocks of such a node, the block must open
+ * it, or else its cells would join another row. Returns how many nodes it can continue.
  */
-function withLostOpenings(rows: TextRows, { was, set, dropped = [] }: Replace): Atom {
-  if (!isMarker(was) || !isMarker(set) || set.keep <= was.keep) return set;
-  const lost = dropped.flatMap((id) => rows.get(id)?.remains?.keep ?? []);
-  return { ...set, keep: Math.min(set.keep, ...lost) };
-}
-
-/** True if the marker shall open its nodes, but a block that has come in front of it does that. */
-function isOpenedMeanwhile(rows: TextRows, { id, was, set, after }: Replace): boolean {
-  if (!isMarker(was) || !isMarker(set) || set.keep >= was.keep) return false;
-  const start = after === undefined ? undefined : rows.last(after);
-  const between = (start && rowsUpTo(rows, start, id)) ?? [];
-  const before = between.map(({ parts }) => parts[0]).findLast(isMarker);
-  return before !== undefined && sharedTypes(before, was) > set.keep;
+function keepBehind(
+  rows: TextRows, opener: CharId | undefined, target: TextRow, keep: number,
+): number {
+  let [id, alive] = [opener, keep];
+  let gone: Remains | undefined;
+  for (let count = 0; id !== undefined && count < ROWS_AHEAD_MAX; count++) {
+    const row = rows.get(id);
+    if (row?.id === target.id) break;
+    const [marker] = row?.parts ?? [];
+    if (row?.remains !== undefined && !(isMarker(marker) && marker.keep < alive)) {
+      gone = row.remains;
+      [id, alive] = [gone.heir?.id, Math.min(alive, gone.heir?.keep ?? 0)];
+      continue;
+    }
+    if (!row || !gone?.heir || !isMarker(marker) || !rowsUpTo(rows, target, id)) return alive;
+    // The opening has passed to a later block.
+    put(rows, { ...row, parts: [{ ...marker, keep: Math.max(marker.keep, gone.heir.keep) }] });
+    break;
+  }
+  return gone === undefined ? keep : Math.min(keep, gone.keep ?? gone.marker.keep);
 }
 
 /**
@@ -346,7 +398,7 @@ function updateOpeners(rows: TextRows, target: TextRow, op: Replace): void {
     if (!isMarker(marker)) continue;
     const block = marker.block.map((node, depth) => (was.keep <= depth && depth < shared
       ? withChange(node, was.block[depth], set.block[depth]) : node));
-    if (!sameValue(block, marker.block)) rows.put({ ...row, parts: [{ ...marker, block }] });
+    if (!sameValue(block, marker.block)) put(rows, { ...row, parts: [{ ...marker, block }] });
     shared = Math.min(shared, marker.keep);
   }
 }

@@ -119,15 +119,22 @@ export class DeletedChars {
   findAmong(ids: readonly CharId[], runs: readonly Run[]): readonly Found[] | undefined {
     const wanted = ids.values();
     const found: Found[] = [];
+    let lastPiece: Piece | undefined;
     for (const { piece: whole, marks } of runs) {
       for (let at = 0; at < sizeOf(whole); at++) {
         const piece = charOf(whole, at);
         let id = wanted.next().value;
         while (id !== undefined && !isAlike(this.#chars.get(id)?.piece, piece)) {
+          // A block that comes back is the one in which its first character was.
+          const skipped = this.#chars.get(id);
+          if (isMarker(lastPiece) && isMarker(skipped?.piece)) {
+            found[found.length - 1] = withHidden({ id, piece: lastPiece }, skipped);
+          }
           id = wanted.next().value;
         }
         if (id === undefined) return undefined;
         found.push(withHidden({ id, piece, marks }, this.#chars.get(id)));
+        lastPiece = piece;
       }
     }
     return joinRuns(found);

@@ -32,12 +32,12 @@ export interface Insert {
   readonly block?: CharId;
   /** How many ancestors the new block shares with `before`, if that is its later sibling. */
   readonly shares?: number;
-  /** The length of that one's path, if it is nested in the new block rather than its sibling. */
-  readonly depth?: number;
-  /** The `keep` of `before`, if that continues nodes which the new block closes or opens. */
-  readonly keep?: number;
+  /** The marker `before`, if that continues nodes which the new block closes or opens. */
+  readonly was?: BlockMarker;
   /** For a marker that ends a line which the author has typed at the start of a block. */
   readonly line?: Line;
+  /** This is a block that the schema demands. Each editor adds it under the same id. */
+  readonly isRepair?: true;
 }
 
 /** The marker of a block, as the author saw it. */
@@ -54,14 +54,16 @@ export interface Drop {
   readonly isWhole?: true;
   /** The marker for words of others in that block, if the block itself must not stay. */
   readonly instead?: BlockMarker;
-  /** The `keep` of that block's marker, as the author saw it. */
-  readonly keep?: number;
-  /** The same for the next marker, if that takes over openings. */
-  readonly heirKeep?: number;
+  /** The next block shall not inherit so many of the nodes that this marker opens. */
+  readonly continues?: number;
+  /** The marker that opens the innermost of the nodes which it continues instead. */
+  readonly opener?: CharId;
   /** For a marker: the marker of the block that its words join. */
   readonly block?: CharId;
   /** The last marker that the author saw in front of this one, if that is not `block`. */
   readonly front?: CharId;
+  /** This marker as the author saw it, if the words behind it join `block`. */
+  readonly was?: BlockMarker;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
   readonly line?: Line;
 }
@@ -77,9 +79,6 @@ export interface Format {
   readonly after?: CharId;
 }
 
-/** How many ids the field `dropped` has at most. */
-export const DROPPED_MAX = 16;
-
 /** Changes a marker or an inline node, as when a paragraph becomes a heading. */
 export interface Replace {
   readonly id: CharId;
@@ -92,8 +91,8 @@ export interface Replace {
   readonly after?: CharId;
   /** The first character of a marker's block, if it had any. */
   readonly before?: CharId;
-  /** The last markers that the author has just deleted in front of a marker. */
-  readonly dropped?: readonly CharId[];
+  /** If a marker comes to continue more nodes: the marker that opens the innermost of them. */
+  readonly opener?: CharId;
 }
 
 /**
@@ -105,6 +104,8 @@ export interface Revive {
   readonly before?: CharId;
   /** That next marker as the author saw it, if it has opened nodes in this one's stead. */
   readonly heir?: BlockMarker;
+  /** For a marker: the marker that opens the innermost node which it continues. */
+  readonly opener?: CharId;
   readonly id: CharId;
   readonly revive: Piece;
   /** For inline content of a rich text: the marker of its block. */
@@ -167,14 +168,12 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   right: isCharId,
   before: (value) => value === null || isCharId(value),
   shares: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
-  depth: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   wants: (value) => isFields(value) && Object.values(value).every(isFields),
   line: (value) => isFields(value) && isCharId(value['id']) && isMarkerValue(value['was']),
   instead: isMarkerValue,
   heir: isMarkerValue,
-  dropped: (value) => Array.isArray(value) && value.length <= DROPPED_MAX && value.every(isCharId),
-  keep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
-  heirKeep: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
+  opener: isCharId,
+  continues: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   was: isAtom,
 };
 

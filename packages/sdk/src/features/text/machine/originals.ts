@@ -53,17 +53,20 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
   const blockCount = copies.length - letters.length;
   const hasBlocks = wanted.filter(({ deletion }) => isMarker(deletion.piece)).length >= blockCount;
   let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
-  const originals = wanted.flatMap(({ char: { id }, deletion }): Found | [] => {
-    const { piece } = deletion;
-    if (isMarker(piece)) return blocksLeft-- > 0 ? withHidden({ id, piece }, deletion) : [];
-    const copy = letters[next];
-    if (copy?.piece === undefined || !isAlike(piece, copy.piece)) return [];
-    next++;
-    return withHidden({ id, piece: copy.piece, marks: copy.row.marks }, deletion);
-  });
+  /** By their position, because others may have put the start of a block among them. */
+  const originals: Found[][] = [];
+  for (const { char: { id, position }, deletion } of wanted) {
+    const [{ piece }, copy, here] = [deletion, letters[next], originals[position] ??= []];
+    if (isMarker(piece)) {
+      if (blocksLeft-- > 0) here.push(withHidden({ id, piece }, deletion));
+    } else if (copy?.piece !== undefined && isAlike(piece, copy.piece)) {
+      next++;
+      here.push(withHidden({ id, piece: copy.piece, marks: copy.row.marks }, deletion));
+    }
+  }
   if (next < letters.length) return undefined;
   const ranges = rangesOf(hasBlocks ? copies : letters);
-  return { copies: ranges.reverse(), originals: joinRuns(originals) };
+  return { copies: ranges.reverse(), originals: originals.flatMap(joinRuns) };
 }
 
 /** Where nobody else has worked, the editor's own history knows best what an undo must give. */

@@ -68,7 +68,7 @@ export interface Remains {
   readonly marker: BlockMarker;
   /** The marker that has taken over the opening of the block's ancestors, and its `keep` before. */
   readonly heir?: { readonly id: CharId; readonly keep: number };
-  /** The `keep` of the block or of its heir, if that opened more nodes than the deleter knew. */
+  /** The `keep` that the block had, unless `marker` has its place. */
   readonly keep?: number;
   /** True if `marker` has the place of the deleted block among its ancestors. */
   readonly isInPlace: boolean;
@@ -139,7 +139,7 @@ export function rowOf(
 }
 
 /** How far an operation looks ahead. That bounds what it reads, also in a chain with a loop. */
-const ROWS_AHEAD_MAX = 1_000;
+export const ROWS_AHEAD_MAX = 1_000;
 
 /** The rows that follow `start` in the text. */
 export function* rowsBehind(rows: TextRows, start: TextRow): Generator<TextRow> {

@@ -6,17 +6,19 @@
  */
 import { copyValue, keyText, type Reader } from '../../../model/index.js';
 import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
+import { checksum } from '../../../protocol/wire/page.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText } from './apply.js';
+import { sharedTypes } from './blocks.js';
 import { changesBetween, type TextRange, type TextUpdate } from './changes.js';
 import { DeletedChars, type Found, type Sides } from './deleted-chars.js';
-import { DROPPED_MAX, isInsert } from './edit.js';
+import { isInsert } from './edit.js';
 import type { Insert, MarksChange, Operation, TextEdit } from './edit.js';
 import { idsBetween, type Undo } from './originals.js';
 import type { RowNode } from './row-tree.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
-  sizeOf,
+  ROWS_AHEAD_MAX, sizeOf,
 } from './rows.js';
 import type {
   Atom, BlockMarker, CharId, Marks, Piece, Run, TextContent, TextRow, TextRows,
@@ -250,17 +252,17 @@ export class TextEditor<R> {
     this.#deleted.noteShown(spans, runs);
   }
 
-  /** Gives deleted characters of one bunch their content again. */
+  /** Gives deleted characters of one bunch and one block their content again. */
   revive(id: CharId, piece: Piece, marks: Marks | undefined): void {
     let offset = offsetOf(id);
     const at = this.shown.positionOf(id, 0) ?? 0;
-    const isInBlock = !isMarker(piece) && isMarker(this.shown.spans(0, 1)[0]?.piece);
+    const isInBlock = !isMarker(piece) && isMarker(this.#charAt(0)?.piece);
     const block = isInBlock && this.#blockBefore(at)?.id;
-    const next = isMarker(piece) ? nextBlockOf(this.shown.spans(at, at + 1)[0]?.node) : undefined;
+    const next = isMarker(piece) ? nextBlockOf(this.#charAt(at)?.node) : undefined;
     const heir = this.shown.get(id)?.remains?.heir && next?.row.parts[0];
     const context = {
       ...(marks && { marks }), ...(block && { block }), ...(next && { before: next.id }),
-      ...(isMarker(heir) && { heir }),
+      ...(isMarker(heir) && { heir }), ...(isMarker(piece) && this.#openerBefore(at, piece.keep)),
     };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
       this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
@@ -277,9 +279,12 @@ export class TextEditor<R> {
     }
   }
 
-  /** `shares`: how many ancestors the new block will share with the one that follows it. */
-  insertBlock(at: number, marker: BlockMarker, shares: number): void {
-    const [next] = this.shown.spans(at, at + 1);
+  /**
+   * `shares`: how many ancestors the new block will share with the one that follows it. `isRepair`:
+   * the schema demands the block, so other editors may add it, too.
+   */
+  insertBlock(at: number, marker: BlockMarker, shares: number, isRepair = false): void {
+    const next = this.#charAt(at);
     if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
     if (!isMarker(next.piece)) {
       return this.#insert(at, marker, undefined, this.#lineUpTo(at) ?? { right: idOf(next) });
@@ -287,31 +292,38 @@ export class TextEditor<R> {
     // The new block is a first child only if the next one was that so far.
     const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
     const isSibling = most > 0 && most >= marker.keep;
-    const { keep, block: { length: depth } } = next.piece;
-    const isNested = isSibling && keep > marker.keep && depth > marker.block.length;
-    this.#insert(at, marker, undefined, {
-      before: idOf(next), ...(isSibling && { shares: most }), ...(isNested && { depth }),
-      ...(keep > marker.keep && { keep }),
-    });
+    const place = {
+      before: idOf(next), ...(isSibling && { shares: most }),
+      ...(next.piece.keep > marker.keep && { was: next.piece }),
+    };
+    if (!isRepair) return this.#insert(at, marker, undefined, place);
+    const name = JSON.stringify([place.before, marker.block.map(({ type }) => type)]);
+    const bunch = this.#unusedBunch((count) => `fill-${checksum(name + count)}`);
+    const after = this.#sidesOf(at, at).left ?? null;
+    this.#run({ id: idAt(bunch, 0), add: marker, after, ...place, isRepair });
   }
 
   /**
    * Deletes a range that ends where a block ends, so it joins no blocks. `instead` is the marker
-   * for words that others type in the deleted blocks, if those must not stay even then.
+   * for words that others type in the deleted blocks, if those must not stay even then. `nextKeep`
+   * is the `keep` that the marker behind the range will have.
    */
-  deleteBlocks(from: number, to: number, instead: BlockMarker | undefined): void {
+  deleteBlocks(
+    from: number, to: number, instead: BlockMarker | undefined, nextKeep: number,
+  ): void {
     const spans = this.shown.spans(from, to);
     this.#deleted.add(spans, this.#sidesOf(from, to));
     this.#drop(spans.filter(({ piece }) => !isMarker(piece)));
     for (const span of spans.filter(({ piece }) => isMarker(piece))) {
-      // The block before may have handed its openings on to this one.
+      // The next block must not inherit the opening of a node that it will not open.
       const [now] = this.shown.get(idOf(span))?.parts ?? [];
-      const next = this.shown.spans(from + 1, from + 2)[0]?.piece;
-      const keep = isMarker(now) ? now.keep : 0;
+      const next = this.#charAt(from + 1)?.piece;
+      const continues = isMarker(now) && isMarker(next)
+        ? Math.min(nextKeep, next.keep, sharedTypes(now, next)) : 0;
+      const closing = isMarker(now) && continues > now.keep
+        && { continues, ...this.#openerBefore(from, continues) };
       this.#run({
-        id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }),
-        ...(keep > 0 && { keep }),
-        ...(isMarker(next) && next.keep > keep && { heirKeep: next.keep }),
+        id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }), ...closing,
       });
     }
   }
@@ -324,17 +336,24 @@ export class TextEditor<R> {
     if (block === undefined || !isMarker(last?.piece)) return this.#drop(spans);
 
     // The words behind the last marker join the block in which the range begins.
-    const isLine = this.#lineEnds.get(idOf(last)) === (this.#lineEnds.get(block) ?? block);
+    // A line whose words stay is a block like any other, once the others know it.
+    const isLine = this.#lineEnds.get(idOf(last)) === (this.#lineEnds.get(block) ?? block)
+      && (this.#sidesOf(from, to).left === block || this.#lineUpTo(from) !== undefined);
     const line = isLine && { line: { id: block, was: last.piece } };
     const front = spans.filter(({ piece }) => isMarker(piece)).at(-2);
-    const joins = this.#firstAt(to) && { block, ...(front && { front: idOf(front) }) };
+    const joins = this.#firstAt(to)
+      && { block, ...(front && { front: idOf(front) }), ...(!line && { was: last.piece }) };
     this.#run({ id: idOf(last), drop: 1, ...joins, ...line });
     this.#drop(spans.filter((span) => span !== last));
   }
 
+  #charAt(at: number): Span | undefined {
+    return at < 0 ? undefined : this.shown.spans(at, at + 1)[0];
+  }
+
   #sidesOf(from: number, to: number): Sides {
-    const [left] = from === 0 ? [] : this.shown.spans(from - 1, from);
-    const [right] = this.shown.spans(to, to + 1);
+    const left = this.#charAt(from - 1);
+    const right = this.#charAt(to);
     return { left: left && idOf(left), right: right && idOf(right) };
   }
 
@@ -354,7 +373,7 @@ export class TextEditor<R> {
 
   format(from: number, to: number, marks: MarksChange): void {
     const ranges = rangesOf(this.shown.spans(from, to));
-    const [left] = from === 0 ? [] : this.shown.spans(from - 1, from);
+    const left = this.#charAt(from - 1);
     const isCutting = Object.keys(left?.marks ?? {}).some((name) => marks[name] === null);
     ranges.forEach((range, at) => {
       const edge = at === 0 && left && isCutting && { after: idOf(left) };
@@ -362,17 +381,28 @@ export class TextEditor<R> {
     });
   }
 
-  /** `removed`: what the present edit has deleted in front of the atom. */
-  replaceAtom(at: number, set: Atom, isRepair = false, removed: readonly Span[] = []): void {
-    const [span] = this.shown.spans(at, at + 1);
+  replaceAtom(at: number, set: Atom, isRepair = false): void {
+    const span = this.#charAt(at);
     if (typeof span?.piece !== 'object') return;
-    const [left] = at > 0 && isMarker(set) ? this.shown.spans(at - 1, at) : [];
+    const left = this.#charAt(at - 1);
     const place = isMarker(set) && { ...(left && { after: idOf(left) }), ...this.#firstAt(at + 1) };
-    const dropped = removed.filter(({ piece }) => isMarker(piece)).slice(-DROPPED_MAX).map(idOf);
-    this.#run({
-      id: idOf(span), set, was: span.piece, ...place, ...(isRepair && { isRepair }),
-      ...(dropped.length > 0 && { dropped }),
-    });
+    const was = span.piece;
+    // An indented task may as well go below another one, if others have deleted its new parent.
+    const opener = isMarker(set) && isMarker(was) && set.keep > was.keep
+      && (was.keep === 0 || set.block.length <= was.block.length)
+      && this.#openerBefore(at, set.keep);
+    this.#run({ id: idOf(span), set, was, ...place, ...opener, ...(isRepair && { isRepair }) });
+  }
+
+  /** Names the marker that opens the innermost of the nodes which a block here would continue. */
+  #openerBefore(at: number, keep: number): { readonly opener: CharId } | undefined {
+    let node = keep === 0 ? undefined : this.#blockBefore(at);
+    for (let count = 0; node !== undefined && count < ROWS_AHEAD_MAX; count++) {
+      const [marker] = node.row.parts;
+      if (isMarker(marker) && marker.keep < keep) return { opener: node.id };
+      node = node.previous;
+    }
+    return undefined;
   }
 
   /**
@@ -415,9 +445,9 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares' | 'depth' | 'keep' | 'line' | 'right'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'was' | 'line' | 'right'>,
   ): void {
-    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    const left = this.#charAt(at - 1);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
     const marks = wants && marksChange(left?.marks, wants);
     const seen = left === undefined ? null : idOf(left);
@@ -457,13 +487,13 @@ export class TextEditor<R> {
 
   /** Names the character that begins the content of a block, unless that block is empty. */
   #firstAt(at: number): { readonly before: CharId } | undefined {
-    const [first] = this.shown.spans(at, at + 1);
+    const first = this.#charAt(at);
     return first === undefined || isMarker(first.piece) ? undefined : { before: idOf(first) };
   }
 
   /** Names the marker of the block, if this editor has typed all that stands before `at` in it. */
   #lineUpTo(at: number): Pick<Insert, 'line'> | undefined {
-    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    const left = this.#charAt(at - 1);
     let isTypedInFront = false;
     for (let node = left?.node; node !== undefined; node = node.previous) {
       const [was] = node.row.parts;
@@ -481,14 +511,18 @@ export class TextEditor<R> {
   }
 
   #blockBefore(at: number): RowNode | undefined {
-    const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
+    const left = this.#charAt(at - 1);
     return left && blockOf(left.node);
   }
 
-  /** Any writer can use any id, including those that this editor would take next. */
   #newBunch(): string {
-    for (;;) {
-      const bunch = this.#parts.session + (this.#bunchCount++).toString(36);
+    return this.#unusedBunch(() => this.#parts.session + (this.#bunchCount++).toString(36));
+  }
+
+  /** Any writer can use any id, including those that this editor would take next. */
+  #unusedBunch(nameOf: (count: number) => string): string {
+    for (let count = 0; ; count++) {
+      const bunch = nameOf(count);
       if (this.#lastRowOf(bunch) === undefined) return bunch;
     }
   }

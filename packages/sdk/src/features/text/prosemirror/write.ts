@@ -177,16 +177,17 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
     if (from < to || start < end) {
       endFormat();
       const added = fresh.slice(start, end);
-      remove(editor, range, schema);
+      const nextKeep = isMarker(wanted) ? wanted.keep : 0;
+      remove(editor, range, schema, added.some(({ piece }) => isMarker(piece)) ? 0 : nextKeep);
       if (!readable(removed, schema).isKnown) editor.noteShown(removed, old.slice(from, to));
       if (isRepair && start < end) mendKeep(editor, at + start);
-      insert(editor, at + start, added, isMarker(wanted) ? wanted.keep : 0);
+      insert(editor, at + start, added, { nextKeep, isRepair });
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
     // Also if the other operations have done it already, because a replica of 0.4 needs this one.
     const isChanged = wanted !== undefined && !sameValue(wanted, stored);
     if (wanted && (isChanged || !sameValue(wanted, atomAt(editor, at + end)))) {
-      editor.replaceAtom(at + end, wanted, isChanged && isRepair, removed);
+      editor.replaceAtom(at + end, wanted, isChanged && isRepair);
     }
     if (was === undefined || is === undefined) return;
     const marks = was.marks === is.marks ? undefined : marksChange(was.marks, is.marks);
@@ -216,7 +217,7 @@ function withoutFormer(stored: Atom, was: Atom, is: Atom, schema: Schema): Atom 
  * Words that others type in a deleted block keep that block. A cell must not stay, because it would
  * shift the columns of its row. Its words become a paragraph behind the block before it.
  */
-function remove(editor: Editor, { from, to }: TextRange, schema: Schema): void {
+function remove(editor: Editor, { from, to }: TextRange, schema: Schema, nextKeep = 0): void {
   const next = atomAt(editor, to);
   if (!isMarker(next) && to < editor.shown.length) return editor.delete(from, to);
   const cellIn = ({ block }: BlockMarker): number =>
@@ -226,7 +227,8 @@ function remove(editor: Editor, { from, to }: TextRange, schema: Schema): void {
   const isCellGone = cell !== undefined && (!isMarker(next) || next.keep <= cellIn(cell));
   const ancestors = (isCellGone && editor.markerBefore(from)?.block.slice(0, -1)) || [];
   const block = [...ancestors, ...cell?.block.slice(-1) ?? []].map(({ type }) => ({ type }));
-  editor.deleteBlocks(from, to, isCellGone ? { block, keep: ancestors.length } : undefined);
+  const instead = isCellGone ? { block, keep: ancestors.length } : undefined;
+  editor.deleteBlocks(from, to, instead, nextKeep);
 }
 
 /**
@@ -250,7 +252,10 @@ function ensureAtom(editor: Editor, at: number, atom: Atom): void {
 }
 
 /** `nextKeep`: the `keep` that the marker behind the tokens will have. */
-function insert(editor: Editor, at: number, tokens: readonly Token[], nextKeep: number): void {
+function insert(
+  editor: Editor, at: number, tokens: readonly Token[],
+  { nextKeep, isRepair }: { readonly nextKeep: number; readonly isRepair: boolean | undefined },
+): void {
   if (editor.undelete(at, tokens)) {
     // A block that comes back may have taken over openings which the editor does not show.
     return tokens.forEach(({ piece }, i) => {
@@ -269,7 +274,7 @@ function insert(editor: Editor, at: number, tokens: readonly Token[], nextKeep: 
   let text = '';
   tokens.forEach(({ piece, marks }, i) => {
     if (isMarker(piece)) {
-      editor.insertBlock(at + i, piece, shares.get(i) ?? 0);
+      editor.insertBlock(at + i, piece, shares.get(i) ?? 0, isRepair);
       return ensureAtom(editor, at + i, piece);
     }
     if (typeof piece !== 'string') return editor.insert(at + i, piece, marks);
