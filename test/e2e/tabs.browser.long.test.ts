@@ -117,6 +117,9 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`tabs of one profile
   test('after the site\'s data was cleared, open tabs and new ones share one replica', async () => {
     const [one, two] = [await openTab(), await openTab()];
     await pages.clearSiteData(one);
+    // A tab that opened at once could take the number of one that has not noticed the loss yet.
+    const seats = async () => (await one.evaluate(() => tabsPage.locks())).filter((lock) => lock.includes(':seat:'));
+    await expect.poll(seats).toHaveLength(2);
     const three = await openTab();
     const tabs = [one, two, three];
     const words = ['a', 'b', 'c', 'd', 'e', 'f'].map(name);

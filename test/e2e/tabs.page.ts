@@ -70,8 +70,13 @@ const tabsPage = {
       return error instanceof OxbowError ? error.code : String(error);
     }
   },
-  locks: async (): Promise<string[]> =>
-    ((await navigator.locks.query()).held ?? []).map(({ name }) => name ?? '').sort(),
+  /** The locks that a new tab would see. After the site's data was cleared, only a frame sees them. */
+  locks: async (): Promise<string[]> => {
+    const frame = document.documentElement.appendChild(document.createElement('iframe'));
+    const { held = [] } = await (frame.contentWindow ?? window).navigator.locks.query();
+    frame.remove();
+    return held.map(({ name }) => name ?? '').sort();
+  },
 };
 
 export type TabsPage = typeof tabsPage;
