@@ -4,6 +4,7 @@ import { inspect } from 'node:util';
 import { cleanup } from 'node-datachannel';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { NodeWebRtc } from './node-webrtc.js';
+import { RtcEnd } from './rtc-link.js';
 
 // Its threads would keep the process alive.
 afterAll(() => cleanup());
@@ -72,4 +73,28 @@ it('the error for a wrong address of a TURN server does not contain the password
   const error: unknown = await Promise.resolve().then(() => webRtc.connection()).catch((thrown) => thrown);
   expect(error).toMatchObject({ code: 'bad-argument' });
   expect(inspect(error)).not.toContain('sesame');
+});
+
+it('a program that answers another one tries its addresses late, but does try them', async () => {
+  const webRtc = await NodeWebRtc.load({ host: '127.0.0.1', iceServers: [] });
+  const events: string[] = [];
+  const endOf = (name: string): RtcEnd => {
+    const end = new RtcEnd(webRtc.connection(), {
+      opened: (link) => link.send('hello'),
+      received: (frame) => events.push(`${name} gets ${frame}`),
+      closed: (reason) => events.push(`${name} ends: ${reason}`),
+    });
+    onTestFinished(() => end.close());
+    return end;
+  };
+  const [inviter, guest] = [endOf('the inviter'), endOf('the guest')];
+  const offer = await inviter.offer();
+  const answering = guest.answer(offer);
+  expect([offer.sdp, guest.descriptions[1]].map((sdp) => sdp?.includes('a=candidate:')))
+    .toEqual([true, false]);
+
+  // Only the guest can find the other side, as if it were behind a firewall.
+  const { sdp } = await answering;
+  await inviter.accept({ type: 'answer', sdp: sdp.replace(/^a=candidate:.*\r\n/gm, '') });
+  await expect.poll(() => events).toEqual(['the guest gets hello', 'the inviter gets hello']);
 });

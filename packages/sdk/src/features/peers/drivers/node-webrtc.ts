@@ -42,6 +42,9 @@ const ports = new Map<string, Listening>();
 
 /** So many former calls are remembered. Their packets may still come for a while. */
 const CALLS_KEPT = 4_096;
+/** How long a program that has answered another one leaves the first packet to it. */
+const FIRST_PACKET_MS = 3_000;
+const CANDIDATE = /^a=(candidate:.*)\r?\n/gm;
 
 export class NodeWebRtc {
   readonly #package: Package;
@@ -67,7 +70,7 @@ export class NodeWebRtc {
       const iceServers = given.map(({ urls, username = '', credential = '' }) => ({
         urls, username: encodeURIComponent(username), credential: encodeURIComponent(credential),
       }));
-      return new this.#package.RTCPeerConnection({ iceServers, ...this.#bound });
+      return waitingForInviter(new this.#package.RTCPeerConnection({ iceServers, ...this.#bound }));
     } catch (error) {
       throw given.length > 0 ? badIceServers() : error;
     }
@@ -137,6 +140,29 @@ export class NodeWebRtc {
       throw inUse(port, cause);
     }
   }
+}
+
+/**
+ * The package starts connecting a moment before it has stored the answer. If the answering side has
+ * sent packets by then, a busy computer may get that side's certificate first, and refuses it for
+ * good. So a program that answers another program tries its addresses late. By then the inviter has
+ * usually connected, unless a person carries the answer or the network needs packets from both.
+ */
+function waitingForInviter(connection: RtcConnection): RtcConnection {
+  const set = connection.setRemoteDescription.bind(connection);
+  const tryAddresses = (sdp: string): void => {
+    if (!['new', 'connecting'].includes(connection.connectionState)) return;
+    for (const [, candidate = ''] of sdp.matchAll(CANDIDATE)) {
+      // An invalid address ends the connection, which its owner then reports.
+      connection.addIceCandidate?.({ candidate, sdpMid: '0' }).catch(() => connection.close());
+    }
+  };
+  connection.setRemoteDescription = async ({ type, sdp }) => {
+    if (type !== 'offer' || !/^o=rtc /m.test(sdp)) return set({ type, sdp });
+    await set({ type, sdp: sdp.replace(CANDIDATE, '') });
+    setTimeout(tryAddresses, FIRST_PACKET_MS, sdp).unref();
+  };
+  return connection;
 }
 
 const inUse = (port: number, cause?: unknown): OxbowError => new OxbowError(
