@@ -3,7 +3,7 @@ import type { Node, Schema } from 'prosemirror-model';
 import type { Mappable } from 'prosemirror-transform';
 import { sameValue } from '../../../model/index.js';
 import { marksChange } from '../machine/apply.js';
-import { mergeAtoms, sharedTypes } from '../machine/blocks.js';
+import { mergeAtoms } from '../machine/blocks.js';
 import type { TextChange, TextRange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
 import type { Exchange } from '../machine/originals.js';
@@ -180,7 +180,6 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
       const nextKeep = isMarker(wanted) ? wanted.keep : 0;
       remove(editor, range, schema, added.some(({ piece }) => isMarker(piece)) ? 0 : nextKeep);
       if (!readable(removed, schema).isKnown) editor.noteShown(removed, old.slice(from, to));
-      if (isRepair && start < end) mendKeep(editor, at + start);
       insert(editor, at + start, added, { nextKeep, isRepair });
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
@@ -229,17 +228,6 @@ function remove(editor: Editor, { from, to }: TextRange, schema: Schema, nextKee
   const block = [...ancestors, ...cell?.block.slice(-1) ?? []].map(({ type }) => ({ type }));
   const instead = isCellGone ? { block, keep: ancestors.length } : undefined;
   editor.deleteBlocks(from, to, instead, nextKeep);
-}
-
-/**
- * After a merge, a marker may claim to continue nodes that the block before it lacks. It must open
- * them, so that the blocks which two editors add in front of it do not each open their own.
- */
-function mendKeep(editor: Editor, at: number): void {
-  const [marker, before] = [atomAt(editor, at), editor.markerBefore(at)];
-  if (!isMarker(marker) || before === undefined) return;
-  const keep = sharedTypes(before, marker);
-  if (keep < marker.keep) editor.replaceAtom(at, { ...marker, keep }, true);
 }
 
 function atomAt(editor: Editor, at: number): Atom | undefined {
