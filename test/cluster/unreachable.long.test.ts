@@ -5,9 +5,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cleanup } from 'node-datachannel';
 import { RTCPeerConnection } from 'node-datachannel/polyfill';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { keysFile, memory, openReplica, server } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { createServer } from '@oxbow/server';
@@ -20,9 +19,6 @@ const NAMES = ['a', 'b', 'c'];
 const SPACES = ['hall', 'quay', 'harbour'];
 /** Generous, because a busy machine is slow. Without the mends, each wait would last for ever. */
 const WAIT = { timeout: 90_000 };
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 /** A connection that uses only this machine. */
 const connection = (): RTCPeerConnection =>

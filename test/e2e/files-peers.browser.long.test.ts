@@ -3,11 +3,10 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cleanup } from 'node-datachannel';
 import { files } from '@oxbow/sdk/files';
 import { memory, nodePeers, openReplica, server } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { bytesFrom, randomFor } from '../chance.js';
 import { album as app } from '../files/album-app.js';
@@ -23,9 +22,6 @@ declare const album: FilesPage;
 const chromium = chromiumFor('files between a browser and the office');
 const PATIENCE = { timeout: 60_000 };
 const SIZE = 1_200_000;
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest().join();
 

@@ -3,14 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { group } from '@oxbow/sdk/group';
 import { file, memory, nodePeers, openReplica } from '@oxbow/sdk/node';
-import { cleanup } from 'node-datachannel';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { fillable } from '../../packages/sdk/src/drivers/testing/fillable.js';
 import { freePort } from '../e2e/processes.js';
 import { app, eventually, newWorld } from './world.js';
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 const ALL = { '*': 'rw' } as const;
 

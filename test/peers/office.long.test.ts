@@ -5,16 +5,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cleanup } from 'node-datachannel';
 import { file, nodePeers, openReplica, server, type Storage } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { notes } from '../e2e/notes-app.js';
 import { freePort } from '../e2e/processes.js';
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 /** An attempt to connect may take 15 seconds, and on a busy machine the first one may fail. */
 const PATIENCE = { timeout: 60_000 };

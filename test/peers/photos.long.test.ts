@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cleanup } from 'node-datachannel';
 import { files } from '@oxbow/sdk/files';
 import {
   file, keysFile, memory, nodePeers, openReplica, server, tabs,
@@ -10,7 +9,7 @@ import {
 } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { createServer } from '@oxbow/server';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { NodeWebRtc } from '../../packages/sdk/src/features/peers/drivers/node-webrtc.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
@@ -19,9 +18,6 @@ import { freePort } from '../e2e/processes.js';
 import { album as app, type Album } from '../files/album-app.js';
 
 const random = randomFor('photos');
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 /** An attempt to connect may take 15 seconds, and on a busy machine the first one may fail. */
 const PATIENCE = { timeout: 60_000 };

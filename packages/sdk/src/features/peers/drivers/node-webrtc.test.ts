@@ -1,13 +1,10 @@
+// The threads of node-datachannel never end, so this file has a process of its own.
 import { createHash, createHmac } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { inspect } from 'node:util';
-import { cleanup } from 'node-datachannel';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { NodeWebRtc } from './node-webrtc.js';
 import { RtcEnd } from './rtc-link.js';
-
-// Its threads would keep the process alive.
-afterAll(() => cleanup());
 
 // Attributes of STUN (RFC 8489 §18.3).
 const [USERNAME, INTEGRITY, ERROR_CODE, REALM, NONCE] = [0x06, 0x08, 0x09, 0x14, 0x15];
