@@ -70,7 +70,7 @@ const tabsPage = {
       return error instanceof OxbowError ? error.code : String(error);
     }
   },
-  /** The locks that a new tab would see. After the site's data was cleared, only a frame sees them. */
+  /** The locks that a new tab would see. Once the site's data is cleared, that needs a frame. */
   locks: async (): Promise<string[]> => {
     const frame = document.documentElement.appendChild(document.createElement('iframe'));
     const { held = [] } = await (frame.contentWindow ?? window).navigator.locks.query();
