@@ -149,6 +149,22 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
     expectAll('paragraph(one) paragraph(three)');
   });
 
+  it('a join by deleting a range gives way to a tick that has come before it', async () => {
+    const { team, ann, bob, act, expectAll } = await page(tasks('rent', 'call'));
+    act(ann, behind('rent'), change((tr) => tr.delete(tr.selection.from, tr.selection.from + 4)));
+    act(bob, behind('call'), tick);
+    team.sync(order);
+    expectAll(order[0] === 0 ? 'tasks(task(paragraph(rentcall)))' : 'tasks(task(paragraph(rent)) task:true(paragraph(call)))');
+  });
+
+  it('a tick stays when Backspace joins its task to the one above, and is undone', async () => {
+    const { team, ann, bob, act, expectAll } = await page(tasks('rent', 'call'));
+    act(ann, before('call'), run(joinBackward), run(undo));
+    act(bob, behind('call'), tick);
+    team.sync(order);
+    expectAll('tasks(task(paragraph(rent)) task:true(paragraph(call)))');
+  });
+
   it('a list stays whole if both editors store the paragraph that its first task lacks', async () => {
     const { team, ann, bob, act } = await page(p('old'));
     const block = ['tasks', 'task', 'heading'].map((name) => ({ type: name }));
@@ -318,4 +334,33 @@ describe('whatever blocks and marks a writer stores,', () => {
     }
     expect(reports).toEqual([]);
   });
+});
+
+it.each(seeds(runs(100)))('whatever a writer claims to have seen, the text stays readable (seed %i)', async (seed) => {
+  const random = new Random(seed);
+  const replica = await openReplica({ app: notes, storage: memory() });
+  onTestFinished(() => replica.close());
+  const space = await replica.open('team');
+  const text = openText(space, 'write', 'n');
+  const marker = () => {
+    const types = random.pick([['paragraph'], ['tasks', 'task', 'paragraph'], ['table', 'table_row', 'table_cell', 'paragraph']]);
+    return { block: types.map((name) => ({ type: name })), keep: random.int(0, types.length) };
+  };
+  const ids: string[] = [];
+  const some = () => random.pick(ids);
+  for (let step = 0; step < 40; step++) {
+    const fresh = `odd-${step}/000`;
+    const op = step < 6 ? { id: fresh, add: marker(), after: ids.at(-1) ?? null } : random.pick([
+      { id: fresh, add: 'a', after: some(), block: some() },
+      { id: fresh, add: marker(), after: some(), before: some(), shares: random.int(0, 6), was: marker() },
+      { id: some(), drop: 1, isWhole: true, continues: random.int(0, 6), opener: some(), ...(random.chance(0.5) && { instead: marker() }) },
+      { id: some(), drop: 1, block: some(), was: marker() },
+      { id: some(), set: marker(), was: marker(), opener: some() },
+      { id: some(), revive: marker(), opener: some(), before: some() },
+    ]);
+    if (op.id === fresh) ids.push(fresh);
+    expect(space.mutate.write({ text: 'n', ops: [op] } as TextEdit).outcome?.kind).not.toBe('rejected');
+    text.flush();
+    expect(() => docOf(text, wikiSchema).check()).not.toThrow();
+  }
 });
