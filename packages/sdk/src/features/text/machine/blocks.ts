@@ -198,7 +198,7 @@ export function reviveBlock(
   const opener = takeOpeningBack(rows, row, seen, before);
   // What others have changed in the nodes that the heir has opened stays with those nodes.
   const lent = opener === seen ? 0 : row.remains?.heir?.keep ?? 0;
-  // So does what they have changed in the block that has stayed for their words.
+  // If the block has survived because others typed in it, it keeps the attributes that they set.
   const [now] = row.parts;
   const bare = row.remains?.marker.block.at(-1);
   const stayed = isMarker(now) ? now.block.at(-1) : undefined;

@@ -53,7 +53,7 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
   const blockCount = copies.length - letters.length;
   const hasBlocks = wanted.filter(({ deletion }) => isMarker(deletion.piece)).length >= blockCount;
   let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
-  /** By their position, because others may have put the start of a block among them. */
+  // Grouped by position, so that no revived run spans a block that others have begun within it.
   const originals: Found[][] = [];
   for (const { char: { id, position }, deletion } of wanted) {
     const [{ piece }, copy, here] = [deletion, letters[next], originals[position] ??= []];
