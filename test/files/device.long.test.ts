@@ -320,6 +320,22 @@ test.concurrent('an upload does not begin anew when its space is deleted on the 
   expect(world.requests).toEqual(['POST list']);
 });
 
+test.concurrent('an upload does not begin anew with a ticket from after the deletion of its space', async ({ expect, onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  const { photos, replica, team } = await world.filled(1);
+  world.requests.length = 0;
+  world.meddle = async (_what, pass) => {
+    world.meddle = undefined;
+    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+    // The old ticket is refused only when the space is open again, so the device gets a new one.
+    await until(() => expect(team.query((tx) => tx.page.get('0'))).toBeUndefined());
+    return pass();
+  };
+  await photos.add(content(7));
+  await until(() => expect(replica.health.files?.hereBytes).toBe(0));
+  expect(world.requests).toEqual(['POST list']);
+});
+
 test.concurrent('each tab adds, reads and keeps files, and the next leader tab goes on with an upload', async ({ expect, onTestFinished }) => {
   const world = await deviceWorld({ onTestFinished });
   const { ids: [kept = '', read = ''], contents, photos: bobs } = await world.filled(150, 150);

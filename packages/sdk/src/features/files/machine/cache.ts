@@ -199,6 +199,13 @@ export class Cache {
     });
   }
 
+  /** Like `sendable`, for a file whose upload has begun. It does not wait for `judge`. */
+  maySend(copy: NamedCopy): boolean {
+    const replica = this.#parts.machine.space(copy.space);
+    return replica !== undefined && !this.#isErased(replica, copy)
+      && this.sendable([copy]).length > 0;
+  }
+
   /** The app has forgotten the space, or the user's right to it has ended. */
   dropSpace({ space, replica }: OpenSpace): void {
     const { copies } = this.#parts;

@@ -122,7 +122,7 @@ export class FileMachine implements Extension {
       isConfirmed: (place) => this.#uploads.isConfirmed(place),
     });
     this.#uploads = new Uploads({
-      out, copies, server, chunkBytes, wake,
+      out, copies, server, chunkBytes, wake, maySend: (copy) => this.#cache.maySend(copy),
       progress: (place, progress) => this.#tell({ kind: 'progress', place, progress }),
     });
     const downloads = this.#downloads = new Downloads({

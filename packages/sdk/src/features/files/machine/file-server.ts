@@ -78,13 +78,18 @@ export class FileServer {
     return this.#slots[method].use(task);
   }
 
-  /** Errors: `files-unavailable`, `server-outdated`, and the server's own codes. */
+  /**
+   * `isStillDue` is asked when the request has its ticket, which may be newer than the decision to
+   * make the request. Errors: `files-unavailable`, `server-outdated`, and the server's own codes.
+   */
   *request(
     method: FileHttpRequest['method'], { space, id, piece }: FilePiece, body?: Bytes,
+    isStillDue?: () => boolean,
   ): Task<Bytes> {
     const slots = this.#slots[method];
     for (let isLast = false; ; isLast = true) {
       const { url } = yield* this.url(method, space, { id, piece });
+      if (isStillDue?.() === false) throw unavailable('the space has changed');
       const startMs = this.#out.now();
       const { status, bytes } = yield* call<FileHttpAnswer>((done) => {
         this.#send({ method, url, body }, (result) => {
@@ -96,10 +101,7 @@ export class FileServer {
       if (status < 300) return bytes;
       const isTicketBad = status === 401 || status === 403;
       if (isTicketBad) this.#tickets.delete(space);
-      // The ticket may have ended with the deletion of the space, and a list would begin the file
-      // anew. The next attempt of the upload knows.
-      const mayBeDeleted = status === 401 && method === 'POST' && piece === 'list';
-      if (isTicketBad && !isLast && !mayBeDeleted) continue;
+      if (isTicketBad && !isLast) continue;
       const { code, message } = jsonOf(bytes);
       throw typeof code === 'string' ? new OxbowError(code, String(message))
         : unavailable(`HTTP status ${status}`);

@@ -21,6 +21,8 @@ export interface UploadParts {
   readonly copies: Copies;
   readonly server: FileServer;
   readonly chunkBytes: number;
+  /** See `Cache.maySend`. */
+  maySend(copy: NamedCopy): boolean;
   progress(place: string, progress: Partial<Progress>): void;
   /** `plan` should be called after this time. */
   wake(delayMs: number): void;
@@ -91,12 +93,14 @@ export class Uploads {
   }
 
   *#upload(copy: NamedCopy, sent: { bytes: number; chunks: number }): Task<void> {
-    const { server, chunkBytes, progress } = this.#parts;
+    const { server, chunkBytes, maySend, progress } = this.#parts;
     const { place, space, id } = copy;
     const list = yield* this.#read(copy, 'list');
     let before = '';
     while (this.#wanted.has(place)) {
-      const answer = yield* server.request('POST', { space, id, piece: 'list' }, list);
+      // With a ticket from after the deletion of the space, the list would begin the file anew.
+      const answer = yield* server.request(
+        'POST', { space, id, piece: 'list' }, list, () => maySend(copy));
       const { state, missing } = jsonOf(answer);
       if (!Array.isArray(missing)) throw unavailable('an answer that is not from Oxbow');
       const queue = missing.filter((chunk): chunk is number =>
