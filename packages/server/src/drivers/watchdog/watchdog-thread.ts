@@ -72,6 +72,8 @@ const ASLEEP_MS = LOOK_MS / 4;
 const HOPELESS_MS = 2_500;
 /** A main thread that has used no processor for this long is blocked, or at a breakpoint. */
 const IDLE_MS = 300;
+/** A thread that sleeps at so many looks in a row waits for more than the garbage collector. */
+const PAUSED_LOOKS = 3;
 /** A call that takes this long is logged. */
 const SLOW_MS = 1_000;
 /** Pulses begin well before the other nodes lose their patience, which takes a second. */
@@ -130,7 +132,7 @@ function watchCall(count, look) {
       const fields = { ...call.fields, ms: Math.round(call.ms), processorMs: Math.round(call.usedMs) };
       parentPort.postMessage({ file: call.file, fields });
     }
-    call = { count, ms: 0, seenAtMs: performance.now(), usedMs: 0, spentMs: 0, dueMs: Infinity };
+    call = { count, ms: 0, seenAtMs: performance.now(), usedMs: 0, spentMs: 0, asleepLooks: 0, dueMs: Infinity };
     if (count % 2 !== 0) call.firstBytes = process.memoryUsage.rss();
     return;
   }
@@ -139,8 +141,11 @@ function watchCall(count, look) {
   if (call.fields === undefined) Object.assign(call, lastCall());
   const isBySignal = Atomics.load(cells, CELL.isBySignal) === 1;
   const isDebugged = cells[CELL.isDebugged] === 1;
+  // A thread that gets no processor is idle, too. Linux can tell it from one that sleeps.
+  call.asleepLooks = look.isAsleep && look.usedMs === 0 ? call.asleepLooks + 1 : 0;
+  const isWaiting = statFile === undefined ? look.idleMs >= ${IDLE_MS} : call.asleepLooks >= ${PAUSED_LOOKS};
   // What a developer does at a breakpoint also takes time and memory of the main thread.
-  call.wasPaused ||= isDebugged && look.idleMs >= (look.isAsleep ? ${LOOK_MS} : ${IDLE_MS});
+  call.wasPaused ||= isDebugged && isWaiting;
   if (call.wasPaused) return;
   call.ms += look.ms;
   call.usedMs += look.usedMs;
