@@ -1,9 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { isLeftOut } from '../../../../../../scripts/programs.mjs';
 import type { Lineage } from '../database.js';
 import { ask } from '../laws/trial.js';
 import { PostgresServer, query, type PostgresOptions } from '../testing/postgres-server.js';
-import { joined, open, PASSWORD, refusal, SPACE, write } from '../testing/sql-nodes.js';
+import { joined, open, overdueWrite, PASSWORD, refusal, SPACE, write } from '../testing/sql-nodes.js';
 import { Connection } from './connection.js';
 import type { SqlDatabase } from './sql-database.js';
 import { readDatabaseUrl } from './url.js';
@@ -75,11 +75,14 @@ test('a batch does not count as written if its wait for the standby was cancelle
 });
 
 test('a batch whose answer is overdue is not cancelled, and its repeat finds it written', async () => {
-  const { url } = await started();
-  const [patient, hasty] = [await joined(url), await open(url, 1_000)];
+  const server = await started();
+  const { url } = server;
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const [patient, hasty] = [await joined(url), await open(url, 100)];
   await Connection.using(readDatabaseUrl(url, {}), async (slow) => {
     await slow.query('begin; update oxbow.fence set us = 0');
-    expect(await refusal(write(hasty, 0))).toMatch(/^passing database-away: .*not answered for 1 s/);
+    expect(await overdueWrite(server, hasty, 100)).toMatch(/^passing database-away: .*not answered for 0.1 s/);
     await slow.query('commit');
   });
   await expect.poll(() => ask<unknown>((done) => patient.settle('term', done))).toBe(1);

@@ -1,13 +1,13 @@
 /** A node beside other programs, operators' timeouts and a second primary, in a real PostgreSQL. */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { chunkStoreLaws, folderOf, promised } from '../../../files/testing/chunk-store-laws.js';
 import type { Look, Written } from '../database.js';
 import { ask, commitOf, EMPTY, rowOf } from '../laws/trial.js';
 import { PostgresServer, query } from '../testing/postgres-server.js';
-import { joined, metaOf, open, PASSWORD, refusal, SPACE, write } from '../testing/sql-nodes.js';
+import { joined, metaOf, open, overdueWrite, PASSWORD, refusal, SPACE, write } from '../testing/sql-nodes.js';
 import { checkUp } from './checkup.js';
 import { ChunkTable } from './chunk-table.js';
 import { Connection } from './connection.js';
@@ -49,9 +49,11 @@ test('a batch names the space whose row is locked, and the one whose trigger wai
 });
 
 test('statements that were given up do not pile up behind a locked table, and the doctor names its holder', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const node = await joined(fresh(), 300);
   const lock = await holding(`lock table ${node.url.schema}.row`);
-  for (let attempt = 0; attempt < 4; attempt++) expect(await refusal(write(node, 0))).toMatch(/^passing/);
+  for (let attempt = 0; attempt < 4; attempt++) expect(await overdueWrite(server, node, 300)).toMatch(/^passing/);
   await expect.poll(async () => (await server.admin("select from pg_stat_activity where wait_event_type = 'Lock'")).length).toBe(1);
   expect(await checkUp(node.url, new AbortController().signal, true))
     .toMatchObject({ activity: { blockers: [{ pid: lock.pid, user: 'oxbow' }], standbys: 0, awaitsStandby: false } });

@@ -1,12 +1,13 @@
 /** The real `Database`, as tests of the driver use it. */
 import { inspect } from 'node:util';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { Batch, Fencing, Meta, Written } from '../database.js';
 import { ask, commitOf, EMPTY, memberOf, rowOf } from '../laws/trial.js';
 import { failureOf } from '../sql/failures.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 import { readDatabaseUrl } from '../sql/url.js';
+import type { PostgresServer } from './postgres-server.js';
 
 export const PASSWORD = 's3cret:/@ü';
 // reason: the text is a valid id.
@@ -47,4 +48,21 @@ export async function refusal(attempt: Promise<unknown>): Promise<string> {
   const { kind, error } = await attempt.then(() => expect.fail('It has succeeded.'), failureOf);
   expect(inspect(error, { depth: null, showHidden: true })).not.toContain('s3cret');
   return `${kind} ${error.code}: ${error.message}`;
+}
+
+/**
+ * Returns the refusal of a batch that waits at a lock. It needs fake timers, and advances them when
+ * the batch has waited for `silenceMs`. With real timers, a busy machine would also be silent.
+ */
+export async function overdueWrite(
+  server: PostgresServer, database: SqlDatabase, silenceMs: number,
+): Promise<string> {
+  const since = new Date().toISOString();
+  const refused = refusal(write(database, 0));
+  await Promise.race([refused, server.admin(`do $$ begin
+    while not exists (select from pg_stat_activity where wait_event_type = 'Lock'
+      and query_start between '${since}' and clock_timestamp() - interval '${silenceMs} ms')
+    loop perform pg_sleep(0.02), pg_stat_clear_snapshot(); end loop; end $$`)]);
+  vi.advanceTimersByTime(silenceMs);
+  return refused;
 }
