@@ -5,8 +5,9 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
@@ -71,16 +72,23 @@ export async function serveCommand(data: string): Promise<string> {
 export const serveInto = (output: number, data: string): Promise<ChildProcess> =>
   spawnCommand(['serve', '--app', APP, '--data', data, '--port', '0', '--dev-auth'], output);
 
+/** Replaces the file in one step, because the process of another test file may be loading it. */
 async function bundle(entry: URL, outfile: string): Promise<void> {
-  await build({
+  const { outputFiles } = await build({
     entryPoints: [fileURLToPath(entry)],
     outfile,
+    write: false,
     bundle: true,
     platform: 'node',
     format: 'esm',
     conditions: ['oxbow-source'],
     external: ['lmdb', 'ws', 'pino', 'prom-client', 'jose', 'commander'],
   });
+  for (const { path, contents } of outputFiles) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.${process.pid}`, contents);
+    renameSync(`${path}.${process.pid}`, path);
+  }
 }
 
 /** Runs a command to its end. */
