@@ -33,7 +33,7 @@ it('a cluster keeps its leader while other programs use every core', async () =>
       await writer.write();
       await sleep(20);
     }
-    expect(await nodes.leader()).toBe(leader);
+    expect(await nodes.mustLeader()).toBe(leader);
     expect(await changes(nodes), 'changes of leadership, by node').toEqual(before);
     await writer.close();
   } finally {

@@ -144,7 +144,7 @@ it('a process that cannot start tells why, while the others serve', async () => 
   await served.until('the log calls it an error', () => served.log.some(({ event, level, name }) =>
     event === 'process-ended' && level === 'error' && name === 'a-2'));
   expect(served.log.find(({ event }) => event === 'process-ended')?.reason).toContain(log);
-  expect(await served.get('/readyz')).toContain('"ready":true');
+  await served.until('the first process is ready', async () => (await served.get('/readyz')).includes('"ready":true'));
 });
 
 it('a server whose first process cannot start ends and tells why', async () => {

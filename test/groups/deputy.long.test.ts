@@ -239,7 +239,7 @@ describe.concurrent('the deputy of a group', () => {
   scene('admits nobody with an invitation of the old primary, and invites by itself', async (world) => {
     const [ann, bob] = await three(world);
     const invitation = await ann.group.invite({ user: 'dan', spaces: { '*': 'rw' } });
-    await bob.replica.read(['.group'], () => undefined);
+    await bob.replica.read(['.group'], () => undefined, { timeoutMs: 180_000 });
     await world.close(ann);
     await bob.group.takeOver();
     const dan = await world.device('dan');

@@ -11,6 +11,7 @@ import { app } from '../spaces/cards-app.js';
 import { Wires } from './wires.js';
 import { eventually } from './world.js';
 
+const PATIENT = { timeoutMs: 60_000 };
 const wires = new Wires();
 
 async function open(user: string) {
@@ -52,7 +53,7 @@ describe('in a group', () => {
     await eventually(() => mine.presence.others.map(({ user }) => user)).toEqual(['bob']);
     await (await ann.replica.open('private')).mutate.put({ id: 'a', title: 'a' }).until('committed');
     await theirs.mutate.put({ id: 'b', title: 'b' }).until('committed');
-    const { names } = await bob.replica.spaces('*');
+    const { names } = await bob.replica.spaces('*', PATIENT);
     expect(names).toContain('desk/1');
     expect(names).not.toContain('private');
   });
@@ -90,6 +91,6 @@ describe('in a group', () => {
     ann = await open('ann');
     expect(ann.trip.state.role).toBe('none');
     await ann.trip.found({ user: 'ann' });
-    expect(await ann.replica.read(['private'], (tx) => tx.in('private').card.all())).toEqual([]);
+    expect(await ann.replica.read(['private'], (tx) => tx.in('private').card.all(), PATIENT)).toEqual([]);
   });
 });

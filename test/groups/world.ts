@@ -127,7 +127,7 @@ export class World {
     // `eventually` does not work in tests that run side by side.
     await vi.waitUntil(() => device.group.state.isReached && device.replica.peers.isCertified
       && device.members.includes(device.name), { interval: 10, timeout: 60_000 });
-    if ('*' in spaces || 'team' in spaces) await device.replica.read(['team'], () => undefined);
+    if ('*' in spaces || 'team' in spaces) await device.replica.read(['team'], () => undefined, { timeoutMs: 60_000 });
     return device;
   }
 

@@ -10,6 +10,7 @@ import { peers } from '@oxbow/sdk/peers';
 import { createServer } from '@oxbow/server';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
+import { freePort } from '../bench/free-ports.js';
 import { notes } from '../e2e/notes-app.js';
 
 const SIGNED = { signedOnly: true };
@@ -17,11 +18,12 @@ const SIGNED = { signedOnly: true };
 async function team() {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-peer-files-'));
   addPeersKey(join(folder, 'peers.json'));
-  const serve = (data: string, port: number) => createServer({
+  const port = await freePort();
+  const serve = (data: string) => createServer({
     app: notes, data: join(folder, data), port, auth: { devAuth: true },
     logger: { log: () => undefined }, peers: { file: join(folder, 'peers.json') },
   });
-  let node = serve('data', 0);
+  let node = serve('data');
   const { url } = await node.listen();
   onTestFinished(async () => {
     await node.close();
@@ -48,7 +50,7 @@ async function team() {
         rmSync(join(folder, 'peers.json'));
         addPeersKey(join(folder, 'peers.json'));
       }
-      node = serve('other data', Number(new URL(url).port));
+      node = serve('other data');
       await node.listen();
     },
   };

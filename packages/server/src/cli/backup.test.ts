@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
+import { freePort } from '../../../../test/bench/free-ports.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { app } from '../drivers/testing/test-app.js';
 import { createServer } from '../host/create-server.js';
@@ -34,7 +35,7 @@ test('a server is set back to a moment through a pipe, and authors learn which o
     });
     return { ...await started.listen(), port: started.address?.port ?? 0, close: () => started.close() };
   };
-  const first = await start('data', 0);
+  const first = await start('data', await freePort());
   const replica = await openReplica({ app, storage: memory(), sync: [server(first.url, { token: 'dev:ann' })] });
   const team = await replica.open('team');
   const kept = team.mutate.put({ id: '1', text: 'then' });
@@ -69,7 +70,7 @@ test('a server is set back to a moment through a pipe, and authors learn which o
   expect(team.conflicts).toMatchObject([{ args: { text: 'a mistake' }, outcome: { kind: 'rolled-back' } }]);
   await replica.close();
   await second.close();
-}, 60_000);
+});
 
 test('nothing is written if an older server ignores --at and sends the present', async () => {
   const present = fs.readFileSync(join(import.meta.dirname, '../../../../test/released/4166b556/node.backup'));
@@ -96,11 +97,11 @@ test('a command that fails exits, although a server keeps its answer open', asyn
   const ended = await runCommand(['backup', '--to', yesterday, ...door(typeof address === 'object' ? address?.port ?? 0 : 0)]);
   expect(ended).toMatchObject({ code: 1, err: expect.stringContaining('backup-exists') as string });
   expect(fs.readFileSync(yesterday, 'utf8')).toBe('old');
-}, 60_000);
+});
 
 test('a command that fails exits, although the module of the app has started a timer', async () => {
   const ticking = join(folder, 'ticking.mjs');
   fs.writeFileSync(ticking, 'setInterval(() => {}, 1000);');
   const ended = await runCommand(['serve', '--app', ticking, '--data', join(folder, 'never'), '--dev-auth']);
   expect(ended).toMatchObject({ code: 1, err: expect.stringContaining('app-invalid') as string });
-}, 60_000);
+});

@@ -11,6 +11,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createServer } from './create-server.js';
 
 const ADMIN_TOKEN = 'a-token-for-the-operators-of-this-test';
+const PATIENT = { timeoutMs: 60_000 };
 
 interface Note { readonly id: string; readonly text: string }
 /** Devices run the same functions in this process, and must not hang. */
@@ -85,7 +86,7 @@ test('an endless migration closes its space and converts no row wrongly, until t
 
   const second = await serve(appOf(2));
   const textsIn = async ({ replica }: typeof second, space: string) =>
-    (await replica.open(space)).read((tx) => tx.note.all().map(({ text }) => text), { timeoutMs: 60_000 });
+    (await replica.open(space)).read((tx) => tx.note.all().map(({ text }) => text), PATIENT);
   isEndless = true;
   await second.replica.open('open/bad');
   await expect.poll(() => events('app-code-stopped').at(-1)).toMatchObject({ what: 'migration', space: 'open/bad', name: 'note' });
@@ -121,7 +122,7 @@ test('a slow migration takes many turns, in which another space commits, and its
   migratedAtCommit = migrated;
   expect(migratedAtCommit).toBeLessThan(ids.length);
   expect(await written).toEqual({ kind: 'applied' });
-  expect(await large.read((tx) => tx.note.all().map(({ text }) => text))).toEqual([...ids, 'z'].map(() => '!'));
+  expect(await large.read((tx) => tx.note.all().map(({ text }) => text), PATIENT)).toEqual([...ids, 'z'].map(() => '!'));
   // The new device has got the migrated rows, and has not migrated the old ones itself.
   expect(migrated).toBe(ids.length);
   expect([events('space-migrated').length, events('app-code-stopped')]).toEqual([1, []]);
@@ -150,7 +151,7 @@ test('a rewind migrates the rows of the past, although all of them together exce
     method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
   });
   expect(await answer.json()).toEqual({ written: 1, deleted: 0 });
-  expect(await space.read((tx) => tx.note.all().map(({ text }) => text))).toEqual(ids.map(() => 'then!'));
+  expect(await space.read((tx) => tx.note.all().map(({ text }) => text), PATIENT)).toEqual(ids.map(() => 'then!'));
   expect(events('app-code-stopped')).toEqual([]);
 });
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
+import { freePort } from '../../../../test/bench/free-ports.js';
 import { backupCommand, restoreCommand } from '../cli/backup.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { app } from '../drivers/testing/test-app.js';
@@ -25,7 +26,7 @@ afterEach(async () => {
   fs.rmSync(folder, { recursive: true, force: true });
 });
 
-async function start(data: string, port = 0): Promise<{ server: OxbowServer; http: string; url: string }> {
+async function start(data: string, port: number): Promise<{ server: OxbowServer; http: string; url: string }> {
   const started = createServer({
     app, data: join(folder, data), port, auth: { devAuth: true }, logger: silentLogger,
     adminToken: TOKEN,
@@ -36,8 +37,8 @@ async function start(data: string, port = 0): Promise<{ server: OxbowServer; htt
 }
 
 test('a client of a server that was restored from a backup keeps its unsent updates, and learns which commits were lost', async () => {
-  const first = await start('data');
-  const { port } = first.server.address ?? { port: 0 };
+  const port = await freePort();
+  const first = await start('data', port);
   const replica = await openReplica({
     app, storage: memory(), sync: [server(first.url, { token: 'dev:ann' })],
   });
@@ -67,7 +68,7 @@ test('a client of a server that was restored from a backup keeps its unsent upda
   expect(team.query((tx) => tx.item.has('2'), { view: 'committed' })).toBe(true);
   expect(team.conflicts).toEqual([]);
   await replica.close();
-}, 30_000);
+});
 
 function tokenFile(token: string): string {
   const path = join(folder, 'token');

@@ -342,7 +342,7 @@ test('the longest valid token is accepted, and a client that sends more before i
   expect((await stranger.end())[0]).toBe(1006);
   const metrics = await (await fetch(`${server.http}/metrics`)).text();
   expect(metrics).toContain('oxbow_links_closed_total{code="message-too-large"} 1');
-}, 20_000);
+});
 
 interface Running {
   readonly server: OxbowServer;

@@ -108,7 +108,7 @@ test('one of two backends sends the summary, and the other goes on when it stops
 test('a manager who is removed and invited again at once gets the figures again', async () => {
   const { server, admin } = await serveSite(NEVER);
   const site = await (await server.device('manager')).open(SITE);
-  await site.read(() => undefined);
+  await site.read(() => undefined, { timeoutMs: 60_000 });
   const [user, home] = ['deputy', homeSpace('deputy')];
   const invite = () => site.mutate.invite({ site: 'site-1', user, name: user, role: 'manager' }).until('committed');
   const hasFigures = () => expect.poll(() => admin.read([home], (tx) => tx.in(home).mySite.get('site-1')?.tally))

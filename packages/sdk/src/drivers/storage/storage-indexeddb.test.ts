@@ -139,7 +139,7 @@ test('a database that is deleted while it is open is reported as lost, and not t
   await write(store, [put('meta', 'a', '1')]);
   await deleteDB('oxbow/evicted');
   // The loss is noticed without a write.
-  await vi.waitFor(() => expect(losses).toHaveLength(1));
+  await expect.poll(() => losses).toHaveLength(1);
   const first = result<void>((done) => store.write([put('meta', 'b', '2')], done));
   const second = result((done) => store.read('meta', { from: '', to: 'z' }, done));
   await refused('store-lost', first);

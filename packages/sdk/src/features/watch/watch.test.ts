@@ -98,7 +98,7 @@ it('goes on in a tab that becomes the leader tab', async () => {
   there.mutate.put(item('x'));
   await leader.close();
   await here.mutate.put(item('y')).until('saved');
-  await vi.waitFor(() => expect([...copy].sort()).toEqual(['x', 'y']));
+  await expect.poll(() => [...copy].sort()).toEqual(['x', 'y']);
 });
 
 it('names the space of each change over many spaces, and gives all rows when one leaves', async () => {

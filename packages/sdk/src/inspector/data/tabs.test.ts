@@ -58,7 +58,7 @@ it('a later read shows changes, and the tab with the network sends the ping', as
   await expect.poll(() => link()?.flow).toBeDefined();
   const before = link()?.flow?.received ?? 0;
   await (await leading.open('room')).mutate.put({ id: 'y', shelf: 'a', rank: 2 }).until('committed');
-  await expect.poll(() => link()?.flow?.received, { timeout: 5_000 }).toBeGreaterThan(before);
+  await expect.poll(() => link()?.flow?.received).toBeGreaterThan(before);
   expect(looks).toBeGreaterThan(1);
   inspect(other).ping();
   await expect.poll(() => link()?.roundTripMs).toBeDefined();
@@ -83,7 +83,7 @@ it('a tab without the disk lists the updates of all tabs', async () => {
 it('when the tab with the network closes, the answers that it gave are dropped', async () => {
   await expect.poll(() => link()?.flow).toBeDefined();
   await leading.close();
-  await expect.poll(() => inspect(other).connections(), { timeout: 5_000 })
+  await expect.poll(() => inspect(other).connections())
     .toEqual(expect.arrayContaining([expect.objectContaining({ isOfKeeper: false, state: 'live', flow: expect.any(Object) })]));
   await expect.poll(() => inspect(other).connections().every(({ isOfKeeper }) => !isOfKeeper)).toBe(true);
 });

@@ -123,15 +123,15 @@ test('a refused client that does not hang up is disconnected', async () => {
 test('frames arrive in order in both directions, and the end is reported once', async () => {
   const client = await connect();
   for (let n = 0; n < 100; n++) client.send(`up ${n}`);
-  await vi.waitFor(() => expect(received).toHaveLength(100));
+  await expect.poll(() => received).toHaveLength(100);
   expect(received[99]).toBe('up 99');
   const frames: string[] = [];
   client.on('message', (data: Buffer) => frames.push(data.toString()));
   for (let n = 0; n < 100; n++) accepted[0]?.send(`down ${n} ä€😀`);
-  await vi.waitFor(() => expect(frames).toHaveLength(100));
+  await expect.poll(() => frames).toHaveLength(100);
   expect(frames[7]).toBe('down 7 ä€😀');
   client.close();
-  await vi.waitFor(() => expect(closed).toEqual(['link-closed']));
+  await expect.poll(() => closed).toEqual(['link-closed']);
 });
 
 test('frames of every length arrive unchanged, with any characters', async () => {
@@ -142,10 +142,10 @@ test('frames of every length arrive unchanged, with any characters', async () =>
   const frames: string[] = [];
   client.on('message', (data: Buffer, isBinary) => frames.push(isBinary ? 'binary' : data.toString()));
   for (const text of texts) accepted[0]?.send(text);
-  await vi.waitFor(() => expect(frames).toHaveLength(texts.length));
+  await expect.poll(() => frames).toHaveLength(texts.length);
   expect(frames.every((frame, at) => frame === texts[at])).toBe(true);
   client.close();
-  await vi.waitFor(() => expect(closed).toEqual(['link-closed']));
+  await expect.poll(() => closed).toEqual(['link-closed']);
 });
 
 test('if the server closes a link, the client gets the reason after all earlier frames', async () => {
@@ -157,7 +157,7 @@ test('if the server closes a link, the client gets the reason after all earlier 
   accepted[0]?.send('too late');
   const [code, reason] = await end(client);
   expect([frames, code, reason]).toEqual([['last words'], 4000, 'bad-message']);
-  await vi.waitFor(() => expect(closed).toEqual(['bad-message']));
+  await expect.poll(() => closed).toEqual(['bad-message']);
 });
 
 test('a frame that is binary, not UTF-8, malformed or too large ends the link with its own code', async () => {
@@ -172,7 +172,7 @@ test('a frame that is binary, not UTF-8, malformed or too large ends the link wi
     const client = await connect();
     task(client);
     expect((await end(client))[0]).toBe(wire);
-    await vi.waitFor(() => expect(closed).toEqual([code]));
+    await expect.poll(() => closed).toEqual([code]);
   }
   expect(received).toEqual([]);
 });
@@ -185,10 +185,10 @@ test('a client that has shown no token is disconnected if it sends too much, eve
   for (const client of [stranger, guest]) client.send('x'.repeat(15_000), { fin: false });
   for (const client of [stranger, guest]) client.send('x'.repeat(15_000), { fin: true });
   expect((await end(stranger))[0]).toBe(1006);
-  await vi.waitFor(() => expect(received).toEqual(['x'.repeat(30_000)]));
+  await expect.poll(() => received).toEqual(['x'.repeat(30_000)]);
   expect(closed).toEqual(['message-too-large']);
   guest.close();
-  await vi.waitFor(() => expect(closed).toHaveLength(2));
+  await expect.poll(() => closed).toHaveLength(2);
 });
 
 test('a client that does not read is disconnected, and other clients are not delayed', async () => {
@@ -215,7 +215,7 @@ test('a handshake is refused without our subprotocol, on another path, and if th
   for (const link of accepted) link.letIn?.();
   expect(await refusal('/sync', 'oxbow')).toBe(503);
   many[0]?.terminate();
-  await vi.waitFor(() => expect(closed).toHaveLength(1));
+  await expect.poll(() => closed).toHaveLength(1);
   await connect();
 });
 
@@ -224,8 +224,8 @@ test('if there are too many links, a new one replaces the link that has waited l
   accepted[0]?.letIn?.();
   const ends = Promise.all([end(silent), end(newer)]);
   await connect();
-  await vi.waitFor(() => expect(closed).toContain('hello-timeout'));
-  expect([silent, newer].map(({ readyState }) => readyState === WebSocket.OPEN)).toEqual([false, true]);
+  await expect.poll(() => closed).toContain('hello-timeout');
+  await expect.poll(() => [silent, newer].map(({ readyState }) => readyState === WebSocket.OPEN)).toEqual([false, true]);
   await connect();
   await ends;
   expect(guest.readyState).toBe(WebSocket.OPEN);

@@ -72,7 +72,7 @@ test('no method calls its callback before it has returned', async () => {
   directory.open('0002', 10, (second) => { second?.close(); count(); });
   file.sync(count);
   expect(answers).toBe(0);
-  await vi.waitFor(() => expect(answers).toBe(4));
+  await expect.poll(() => answers).toBe(4);
   file.close();
 });
 

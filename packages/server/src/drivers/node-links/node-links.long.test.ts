@@ -1,10 +1,10 @@
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { freePort } from '../../../../../test/bench/free-ports.js';
 import { bytesFrom, randomFor } from '../../../../../test/chance.js';
 import type { Random } from '../../../../../test/sim/world/random.js';
 import { nodeChannels } from '../../cluster/node-links.js';
@@ -26,7 +26,10 @@ const secretTrust: NodeTrust = { kind: 'secret', secret: SECRET };
 const limits = { ...nodeLinkLimits, patienceMs: 50, pingMs: 100 };
 
 let folder = '';
-beforeEach(() => {
+/** The nodes 'a' to 'd' of a bench get this port and the next three. */
+let firstPort = 0;
+beforeEach(async () => {
+  firstPort = await freePort();
   folder = mkdtempSync(join(tmpdir(), 'oxbow-peers-'));
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -39,9 +42,7 @@ nodeLinksLaws('mTLS', () => {
 
 /** A node keeps its port after a restart, as in a real configuration. */
 function bench(trustOf: (name: string) => NodeTrust): LinksBench {
-  // The ports do not follow the seed, because two runs at the same time need different ones.
-  const first = randomInt(20_000, 32_000);
-  const port = (name: string): number => first + name.charCodeAt(0);
+  const port = (name: string): number => firstPort + 'abcd'.indexOf(name);
   return {
     open: (node) => listenNodeLinks({
       node, host: LOOPBACK, port: port(node), trust: trustOf(node), logger: silentLogger, limits,
@@ -219,7 +220,7 @@ describe('a node is refused', () => {
     await stopped(a.links);
     await expect.poll(() => b.told.filter((line) => line.startsWith('cut')).length, WAIT).toBe(2);
     const told = b.told.length;
-    const answer = await talk(b.address, recorded);
+    const answer = await talk(b.address, recorded, WAIT.timeout);
     expect(answer).toContain('peer-unproven');
     expect(b.told.length).toBe(told);
   });
@@ -421,13 +422,13 @@ function noise(random: Random, greeting: Buffer): Buffer {
  * Connects to the address and sends these bytes. Resolves with everything that came back until the
  * connection ended.
  */
-function talk(address: string, said: readonly Buffer[]): Promise<string> {
+function talk(address: string, said: readonly Buffer[], patienceMs = 200): Promise<string> {
   const socket = createConnection(Number(address.split(':')[1]), LOOPBACK);
   let heard = '';
   socket.on('data', (bytes) => (heard += bytes.toString('latin1')));
   socket.on('error', () => undefined);
   for (const bytes of said) socket.write(bytes);
-  const patience = setTimeout(() => socket.destroy(), 200);
+  const patience = setTimeout(() => socket.destroy(), patienceMs);
   return new Promise((resolve) => socket.once('close', () => {
     clearTimeout(patience);
     resolve(heard);

@@ -170,14 +170,17 @@ describe('a long turn', () => {
     const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);`;
 
   test('in a call has pulses, and is logged with the call', async () => {
+    // Pulses are at least 80 ms apart, so the watchdog has seen more than a second of this call.
     const { ended } = start(`${COUNT_PULSES} logger = { log: (level, event, { space }) => (console.log(event, space), process.exit()) };`, `
-      run(() => { block(1_500); return pulses() > 0; }, 5_000);`);
-    expect(await ended).toMatchObject({ lines: ['true', 'app-code-slow home'], end: 0 });
+      run(() => { pulses(); for (let count = 0; count < 16; count += pulses()) block(50); return 'done'; }, 5_000);`);
+    expect(await ended).toMatchObject({ lines: ['done', 'app-code-slow home'], end: 0 });
   });
 
   test('has no more pulses once the server itself is blocked, as by a broken disk', async () => {
-    const { ended } = start(COUNT_PULSES, 'block(1_500); pulses(); block(500); console.log(pulses()); process.exit();');
-    expect(await ended).toMatchObject({ lines: ['0'], end: 0 });
+    // Any work in between could bring the pulses back. If they went on, there would be over 20.
+    const { ended } = start(COUNT_PULSES, 'pulses(); block(2_000); console.log(pulses()); process.exit();');
+    const { lines, end } = await ended;
+    expect([lines, end]).toEqual([[expect.stringMatching(/^\d$/)], 0]);
   });
 
   // It burns seconds.

@@ -91,7 +91,7 @@ describe.each(KINDS)('the file %j', (kind) => {
       fs.cpSync(sound, join(folder, 'copy'), { recursive: true, force: true });
       right.add(await describeStore(kind, join(folder, 'copy'), Infinity));
     }
-  }, 60_000);
+  });
 
   afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
@@ -138,7 +138,7 @@ describe.each(KINDS)('the file %j', (kind) => {
     }
     // If LMDB never crashed, checking the file before opening it would be unnecessary.
     expect(crashes).toBeGreaterThan(0);
-  }, 120_000);
+  });
 
   test('the background check finds new damage before anything reads it, names the space, and lets the others go on', async () => {
     const path = edited('scrub', 3);

@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { memory, openReplica, type Replica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
+import { freePort } from '../../../../../../test/bench/free-ports.js';
 import { backupData, restoreData, withStoppedStore } from '../../../backup/backup-data.js';
 import { backupBytes, saveBackup } from '../../../backup/backup-file.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
@@ -38,7 +39,7 @@ let open: { close(): Promise<void> }[] = [];
 
 beforeAll(async () => {
   postgres = await SharedPostgres.join();
-}, 60_000);
+});
 afterAll(() => postgres.close());
 beforeEach(() => {
   folder = fs.mkdtempSync(join(tmpdir(), 'oxbow-moving-'));
@@ -143,7 +144,7 @@ test('a backup goes from LMDB into the database and back, with equal rows, ledge
   expect(await textOf('rows')).toBe([...rowLines(zebra)].join(''));
   expect(JSON.parse(await textOf('details')))
     .toEqual({ ...detailsOf(space('Zebra'), zebra), keptBytes: expect.any(Number) as number });
-}, 30_000);
+});
 
 test.each(['a0870e5/node.backup', '4166b556/node.backup', '4166b556/accounts.backup', 'c37881b0/accounts.backup'])(
   'the released backup %s goes into the database and back', async (name) => {
@@ -175,7 +176,7 @@ test('nodes refuse what an interrupted restore leaves, and a second restore repl
   expect(await sql('select * from $s.space')).toHaveLength(spaces);
   expect(await sql('select history from $s.meta')).not.toEqual([{ history: cluster }]);
   await expect(restoreDatabase(file, url)).rejects.toMatchObject({ code: 'data-not-empty' });
-}, 30_000);
+});
 
 test('a restore leaves the tables of others alone', async () => {
   await sql('create schema $s; create table $s.row as select 1 as mine');
@@ -187,8 +188,8 @@ test('a restore leaves the tables of others alone', async () => {
 test('waiting updates are done exactly once after a move into the database, and after a move out of it', async () => {
   const data = fresh('first');
   let source = ['--data', data];
-  let running = await start({ data });
-  const port = running.address?.port;
+  const port = await freePort();
+  let running = await start({ data }, port);
   const replica = await replicaOf(running);
   const home = await replica.open('home');
   const long = '語'.repeat(390);
@@ -218,7 +219,7 @@ test('waiting updates are done exactly once after a move into the database, and 
       .toEqual([`${FIRST_MONEY - given}`, 'last']);
     expect(other?.rows.find(({ key }) => key === 'money')?.row['text']).toBe(`${FIRST_MONEY + given}`);
   }
-}, 60_000);
+});
 
 test('a backup shows one moment, although commits and an erasure go on while it is read', async () => {
   const running = await start('database');
@@ -234,7 +235,7 @@ test('a backup shows one moment, although commits and an erasure go on while it 
   expect((await ask(running, '/cluster/space/forget-history?name=a', 'POST')).status).toBe(200);
   const { path } = await saveBackup(backupBytes(whole.snapshot, { takenAt: TAKEN_AT }), fresh('x.backup'), '');
   expect(await spacesIn(path, names)).toEqual(quiet);
-}, 60_000);
+});
 
 test('a backup of the past has what the database had then, and no erased data', async () => {
   const running = await start('database', 0, 100);
@@ -258,7 +259,7 @@ test('a backup of the past has what the database had then, and no erased data', 
   await expect(backUpDatabase(pastWanted(atUs, 0, space('secret')))).rejects.toMatchObject({ code: 'history-missing' });
   await expect(backUpDatabase(pastWanted(atUs - 60e6, 0))).rejects.toMatchObject({ code: 'history-missing' });
   await expect(backUpDatabase(pastWanted(atUs + 600e6, 0))).rejects.toMatchObject({ code: 'bad-moment' });
-}, 60_000);
+});
 
 test('a node reads only a few snapshots at once, and frees their connections', async () => {
   await restoreDatabase(join(RELEASED, 'a0870e5/node.backup'), url);
