@@ -245,7 +245,8 @@ export class SharedText {
         const shift = editor.shown.length - length;
         const [at, piece] = [from + shift, insert.replaceAll('\r', '\n')];
         editor.delete(at, to + shift);
-        if (piece === '' || editor.undelete(at, [{ piece }]) || editor.undeleteRest(at, piece)) continue;
+        if (piece === '' || editor.undo?.undelete(at, [{ piece }])
+          || editor.undo?.undeleteRest(at, piece)) continue;
         editor.insert(at, piece, INHERITED);
       }
     };

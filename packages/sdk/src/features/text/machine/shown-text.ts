@@ -20,6 +20,9 @@ export interface Span {
   readonly marks: Marks | undefined;
 }
 
+/** The id of the span's first character. */
+export const idOf = ({ node, offset }: Span): CharId => idAt(bunchOf(node.id), offset);
+
 /** Neighbouring rows that have changed, and what replaces them. Both begin with the same row. */
 interface Run {
   readonly nodes: readonly [RowNode, ...RowNode[]];

@@ -1,29 +1,28 @@
 /**
- * One person's editing of a text. Each change goes into the shown rows at once, and into a draft.
- * `write` turns the draft into an update. Changes of others are taken over only while the draft is
- * empty. So the shown rows are always a state of the replica plus the draft, and no position has to
- * be mapped through edits that the replica does not know yet.
+ * One person's editing of a text. It turns each change at a position into operations on ids, which
+ * go into the shown rows at once, and into a draft (draft.ts). `write` turns the draft into an
+ * update. Changes of others are taken over only while the draft is empty. So the shown rows are
+ * always a state of the replica plus the draft, and no position has to be mapped through edits that
+ * the replica does not know yet.
  */
-import { copyValue, keyText, type Reader } from '../../../model/index.js';
+import { keyText, type Reader } from '../../../model/index.js';
 import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
-import type { InitialText } from './apply.js';
+import { firstRows, isInitial, marksChange, type InitialText } from './apply.js';
 import { sharedTypes } from './blocks.js';
-import { changesBetween, type TextRange, type TextUpdate } from './changes.js';
-import { DeletedChars, type Found, type Sides } from './deleted-chars.js';
+import { changesBetween, type TextUpdate } from './changes.js';
+import { DeletedChars, type Sides } from './deleted-chars.js';
+import { Draft } from './draft.js';
 import { isInsert } from './edit.js';
 import type { Insert, MarksChange, Operation, TextEdit } from './edit.js';
-import { idsBetween, type Undo } from './originals.js';
 import type { RowNode } from './row-tree.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
   ROWS_AHEAD_MAX, sizeOf,
 } from './rows.js';
-import type {
-  Atom, BlockMarker, CharId, Marks, Piece, Run, TextContent, TextRow, TextRows,
-} from './rows.js';
-import { ShownText, type RowLookup, type Span } from './shown-text.js';
+import type { Atom, BlockMarker, CharId, Marks, Piece, Run, TextContent, TextRow } from './rows.js';
+import { idOf, ShownText, type RowLookup, type Span } from './shown-text.js';
+import { addIds, UndoEdit } from './undo-edit.js';
 
 export interface EditorParts<R> {
   readonly text: string;
@@ -41,15 +40,6 @@ export interface EditorParts<R> {
   mutate(edit: TextEdit): R;
 }
 
-/**
- * A draft is cut into updates whose rows have about this many chars. That is far below the limits
- * of an update, even if others have cut the text into more rows meanwhile.
- */
-const DRAFT_UNITS_MAX = 200_000;
-const ROW_UNITS = 200;
-/** No update could carry a longer operation, or write more for one. */
-const OPERATION_TEXT_MAX = 1_000_000;
-const OPERATION_UNITS_MAX = 1_500_000;
 /** How many characters one operation adds, deletes or formats at most. */
 const OPERATION_CHARS_MAX = 2_048;
 
@@ -58,74 +48,37 @@ export const INHERITED = 'inherited';
 
 export class TextEditor<R> {
   readonly shown: ShownText;
+  readonly deleted = new DeletedChars();
+  /** For own markers: the turn of the edit that has added each. */
+  readonly births = new Map<CharId, number>();
+  /** Set if the present edit, or the last one, is an undo or a redo. */
+  undo: UndoEdit | undefined;
   readonly #parts: EditorParts<R>;
-  /** `shown`, but it weighs what is written. */
-  readonly #rows: TextRows;
-  /** The operations of each update that the draft will become. */
-  #draft: Operation[][] = [];
-  /** The weight of the last of these updates. */
-  #units = 0;
-  /** What `atomically` must do if its change fails, the last step first. */
-  #rollback: (() => void)[] | undefined;
-  readonly #deleted = new DeletedChars();
+  readonly #draft: Draft;
   /** The next offset of each own bunch. */
   readonly #ends = new Map<string, number>();
   /** For own bunches that were typed at the start of a block: the character that was there. */
   readonly #oldStarts = new Map<string, CharId>();
   /** For own markers that end a line typed at the start of a block: that block's old marker. */
   readonly #lineEnds = new Map<CharId, CharId>();
-  /** For own markers: the turn of the edit that has added each. */
-  readonly #births = new Map<CharId, number>();
-  /** Set if the present edit, or the last one, is an undo or a redo. */
-  #undo: {
-    turns: ReadonlySet<number>; copies: Set<CharId>; revived: Set<CharId>; deleted: Found[];
-  } | undefined;
   #bunchCount = 0;
   /** Set while the replica has no rows of the text. */
   #unborn: { readonly initial: InitialText | undefined } | undefined;
 
   constructor(parts: EditorParts<R>) {
-    const shown = new ShownText(prefixOf(parts.text));
     this.#parts = parts;
-    this.shown = shown;
-    this.#rows = {
-      prefix: shown.prefix, get: (id) => shown.get(id), last: (id) => shown.last(id),
-      put: (row) => {
-        const isPlain = row.marks === undefined && typeof row.parts[0] !== 'object';
-        this.#units += ROW_UNITS + row.id.length + (isPlain ? 0 : JSON.stringify(row).length);
-        const id = row.id.slice(shown.prefix.length);
-        const before = shown.get(id);
-        shown.put(row);
-        this.#rollback?.push(() => shown.revert(id, before));
-      },
-    };
+    this.shown = new ShownText(prefixOf(parts.text));
+    this.#draft = new Draft(this.shown);
     this.pull();
   }
 
   get hasDraft(): boolean {
-    return this.#draft.length > 0;
+    return this.#draft.last !== undefined;
   }
 
-  /** The number of the last edit. */
-  get turn(): number {
-    return this.#deleted.turn;
-  }
-
-  /** Undefined unless the last edit was an undo or a redo that has made new ids. */
-  get lastUndo(): Undo | undefined {
-    const undo = this.#undo;
-    if (undo === undefined || undo.copies.size === 0) return undefined;
-    return {
-      ...undo, deletionOf: (id) => this.#deleted.deletedIn(undo.turns, id),
-      isOwn: (id) => this.#ends.has(bunchOf(id)),
-    };
-  }
-
-  /** The words of others that the last undo or redo has deleted, unless it may have moved them. */
-  get undoneOfOthers(): readonly Found[] {
-    const { copies, deleted = [] } = this.#undo ?? {};
-    return copies?.size === 0
-      ? deleted.filter(({ id, piece }) => !isMarker(piece) && !this.#ends.has(bunchOf(id))) : [];
+  /** True if this editor has added the character. */
+  isOwn(id: CharId): boolean {
+    return this.#ends.has(bunchOf(id));
   }
 
   /**
@@ -133,19 +86,9 @@ export class TextEditor<R> {
    * redo, `undone` has the turns of the edits that it takes back, as far as they are known.
    */
   atomically<T>(change: () => T, undone?: ReadonlySet<number>): T {
-    this.#undo = undone && { turns: undone, copies: new Set(), revived: new Set(), deleted: [] };
-    const units = this.#units;
-    const rollback: (() => void)[] = this.#rollback = [];
-    this.#deleted.beginEdit();
-    try {
-      return change();
-    } catch (error) {
-      for (const step of rollback.reverse()) step();
-      this.#units = units;
-      throw error;
-    } finally {
-      this.#rollback = undefined;
-    }
+    this.undo = undone && new UndoEdit(this, undone);
+    this.deleted.beginEdit();
+    return this.#draft.atomically(change);
   }
 
   /** For a change that may touch anything. It takes as long as the text is. */
@@ -174,82 +117,10 @@ export class TextEditor<R> {
       ...this.#parts, session: `${this.#newBunch()}-`, changed: { take: () => ({ kind: 'all' }) },
       // reason: a row of a text is a row of its table.
       rows: () => ({ row: (_, key) => rows.get(key) as Row | undefined }),
-      mutate: ({ ops }) => ops.forEach((op) => this.#run(op)),
+      mutate: ({ ops }) => ops.forEach((op) => this.#draft.add(op)),
     });
     change(earlier);
     return this.compared(() => earlier.write());
-  }
-
-  /**
-   * During an undo, brings back the characters that this editor has deleted last at the position,
-   * if they are what the runs say. Otherwise it does nothing and returns false.
-   */
-  undelete(at: number, runs: readonly Run[]): boolean {
-    const undo = this.#undo;
-    if (undo === undefined || runs.length === 0) return false;
-    const ids = this.shown.deletedAt(at);
-    const found = undo.turns.size === 0 ? this.#deleted.find(ids, runs)
-      : this.#deleted.findAmong(ids.filter((id) => this.#deleted.deletedIn(undo.turns, id)), runs);
-    return this.#bringBack(found, undo.revived);
-  }
-
-  /**
-   * The same for words of a plain text that are back already, wholly or in part, because of another
-   * person's undo or a restored version. Only the missing ones are added.
-   */
-  undeleteRest(at: number, words: string): boolean {
-    if (this.#undo === undefined) return false;
-    const around = { from: at - words.length, to: at + words.length };
-    const { all, visible } = idsBetween(this.shown, around);
-    const turns = this.#deleted.turnsOf(visible);
-    const ids = all.filter((id) => this.#deleted.deletedIn(turns, id));
-    return this.#bringBack(this.#deleted.findAmong(ids, [{ piece: words }]), this.#undo.revived);
-  }
-
-  /** True during an undo of edits that have deleted words between these positions. */
-  hasUndoneWords(range: TextRange): boolean {
-    return this.#undoneIn(range).some(({ piece }) => !isMarker(piece));
-  }
-
-  /**
-   * True during an undo that can make the runs from what the undone edits have deleted in the
-   * range, if the blocks in that range were added later than the deleted ones.
-   */
-  hasOriginals(range: TextRange, runs: readonly Run[]): boolean {
-    const found = this.#deleted.findAmong(this.#undoneIn(range).map(({ id }) => id), runs) ?? [];
-    const lastBorn = found.reduce((last, { id }) => Math.max(last, this.#births.get(id) ?? 0), 0);
-    return found.length > 0 && this.shown.spans(range.from, range.to)
-      .every((span) => !isMarker(span.piece) || (this.#births.get(idOf(span)) ?? 0) > lastBorn);
-  }
-
-  get isUndoing(): boolean {
-    return this.#undo !== undefined;
-  }
-
-  #undoneIn({ from, to }: TextRange): Found[] {
-    const turns = this.#undo?.turns;
-    if (turns === undefined) return [];
-    return Array.from({ length: to - from + 1 }, (_, at) => this.shown.deletedAt(from + at)).flat()
-      .flatMap((id) => {
-        const deleted = this.#deleted.deletedIn(turns, id);
-        return deleted === undefined ? [] : { id, piece: deleted.piece };
-      });
-  }
-
-  #bringBack(found: readonly Found[] | undefined, revived: Set<CharId>): boolean {
-    const ids = new Set<CharId>();
-    for (const { id, piece, marks } of found ?? []) {
-      this.revive(id, piece, marks);
-      addIds(ids, id, piece);
-    }
-    for (const id of ids) revived.add(id);
-    this.#deleted.noteUndone(ids);
-    return found !== undefined;
-  }
-
-  /** See `DeletedChars.noteShown`. */
-  noteShown(spans: readonly Span[], runs: readonly Run[]): void {
-    this.#deleted.noteShown(spans, runs);
   }
 
   /** Gives deleted characters of one bunch and one block their content again. */
@@ -265,7 +136,7 @@ export class TextEditor<R> {
       ...(isMarker(heir) && { heir }), ...(isMarker(piece) && this.#openerBefore(at, piece.keep)),
     };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
-      this.#run({ id: idAt(bunchOf(id), offset), revive, ...context });
+      this.#draft.add({ id: idAt(bunchOf(id), offset), revive, ...context });
       offset += sizeOf(revive);
     }
   }
@@ -300,7 +171,7 @@ export class TextEditor<R> {
     const name = JSON.stringify([place.before, marker.block.map(({ type }) => type)]);
     const bunch = this.#unusedBunch((count) => `fill-${checksum(name + count)}`);
     const after = this.#sidesOf(at, at).left ?? null;
-    this.#run({ id: idAt(bunch, 0), add: marker, after, ...place, isRepair });
+    this.#draft.add({ id: idAt(bunch, 0), add: marker, after, ...place, isRepair });
   }
 
   /**
@@ -312,7 +183,7 @@ export class TextEditor<R> {
     from: number, to: number, instead: BlockMarker | undefined, nextKeep: number,
   ): void {
     const spans = this.shown.spans(from, to);
-    this.#deleted.add(spans, this.#sidesOf(from, to));
+    this.deleted.add(spans, this.#sidesOf(from, to));
     this.#drop(spans.filter(({ piece }) => !isMarker(piece)));
     for (const span of spans.filter(({ piece }) => isMarker(piece))) {
       // The next block must not inherit the opening of a node that it will not open.
@@ -322,7 +193,7 @@ export class TextEditor<R> {
         ? Math.min(nextKeep, next.keep, sharedTypes(now, next)) : 0;
       const closing = isMarker(now) && continues > now.keep
         && { continues, ...this.#openerBefore(from, continues) };
-      this.#run({
+      this.#draft.add({
         id: idOf(span), drop: 1, isWhole: true, ...(instead && { instead }), ...closing,
       });
     }
@@ -330,7 +201,7 @@ export class TextEditor<R> {
 
   delete(from: number, to: number): void {
     const spans = this.shown.spans(from, to);
-    this.#deleted.add(spans, this.#sidesOf(from, to));
+    this.deleted.add(spans, this.#sidesOf(from, to));
     const last = spans.findLast(({ piece }) => isMarker(piece));
     const block = last && this.#blockBefore(from)?.id;
     if (block === undefined || !isMarker(last?.piece)) return this.#drop(spans);
@@ -343,7 +214,7 @@ export class TextEditor<R> {
     const front = spans.filter(({ piece }) => isMarker(piece)).at(-2);
     const joins = this.#firstAt(to)
       && { block, ...(front && { front: idOf(front) }), ...(!line && { was: last.piece }) };
-    this.#run({ id: idOf(last), drop: 1, ...joins, ...line });
+    this.#draft.add({ id: idOf(last), drop: 1, ...joins, ...line });
     this.#drop(spans.filter((span) => span !== last));
   }
 
@@ -359,15 +230,15 @@ export class TextEditor<R> {
 
   #drop(spans: readonly Span[]): void {
     for (const span of spans) {
-      this.#undo?.deleted.push({ id: idOf(span), piece: span.piece, marks: span.marks });
+      this.undo?.dropped.push({ id: idOf(span), piece: span.piece, marks: span.marks });
     }
     for (const { id, count } of rangesOf(spans)) {
-      const last = this.#draft.at(-1)?.at(-1);
+      const last = this.#draft.last;
       const op = { id, drop: count };
       // Backspace and Delete extend the range of the keystroke before.
       const both = last && 'drop' in last && !last.isWhole && !last.line && !last.block
         && union({ id: last.id, count: last.drop }, { id, count });
-      this.#run(op, both ? { id: both.id, drop: both.count } : undefined);
+      this.#draft.add(op, both ? { id: both.id, drop: both.count } : undefined);
     }
   }
 
@@ -377,7 +248,7 @@ export class TextEditor<R> {
     const isCutting = Object.keys(left?.marks ?? {}).some((name) => marks[name] === null);
     ranges.forEach((range, at) => {
       const edge = at === 0 && left && isCutting && { after: idOf(left) };
-      this.#run({ ...range, marks, before: ranges[at + 1]?.id ?? null, ...edge });
+      this.#draft.add({ ...range, marks, before: ranges[at + 1]?.id ?? null, ...edge });
     });
   }
 
@@ -391,7 +262,9 @@ export class TextEditor<R> {
     const opener = isMarker(set) && isMarker(was) && set.keep > was.keep
       && (was.keep === 0 || set.block.length <= was.block.length)
       && this.#openerBefore(at, set.keep);
-    this.#run({ id: idOf(span), set, was, ...place, ...opener, ...(isRepair && { isRepair }) });
+    this.#draft.add({
+      id: idOf(span), set, was, ...place, ...opener, ...(isRepair && { isRepair }),
+    });
   }
 
   /** Names the marker that opens the innermost of the nodes which a block here would continue. */
@@ -411,10 +284,8 @@ export class TextEditor<R> {
    */
   write(): R | undefined {
     const { text, mutate } = this.#parts;
-    const draft = this.#draft;
     const initial = this.shown.get(HEAD)?.initial;
-    [this.#draft, this.#units] = [[], 0];
-    const results = draft.map((ops) =>
+    const results = this.#draft.take().map((ops) =>
       mutate({ text, ops, ...(initial && ops.some(namesInitial) && { initial }) }));
     return results.at(-1);
   }
@@ -464,20 +335,20 @@ export class TextEditor<R> {
       ? [bunchOf(left.node.id), end] : [this.#newBunch(), 0];
     const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];
     this.#ends.set(bunch, offset + sizeOf(add));
-    if (this.#undo !== undefined) addIds(this.#undo.copies, id, add);
-    if (isMarker(add)) this.#births.set(id, this.turn);
+    if (this.undo !== undefined) addIds(this.undo.copies, id, add);
+    if (isMarker(add)) this.births.set(id, this.deleted.turn);
     if (place?.line) this.#lineEnds.set(id, this.#lineEnds.get(place.line.id) ?? place.line.id);
 
-    const last = this.#draft.at(-1)?.at(-1);
+    const last = this.#draft.last;
     if (isContinued && after === seen && marks === undefined && last && isInsert(last)
       && typeof add === 'string' && typeof last.add === 'string'
       && idAt(bunchOf(last.id), offsetOf(last.id) + last.add.length) === id) {
-      return this.#run({ id, add, after }, { ...last, add: last.add + add });
+      return this.#draft.add({ id, add, after }, { ...last, add: last.add + add });
     }
     const start = wants && isMarker(left?.piece) ? this.#firstAt(at) : undefined;
     if (start !== undefined) this.#oldStarts.set(bunch, start.before);
     const block = wants && left && blockOf(left.node);
-    this.#run({
+    this.#draft.add({
       id, add, after, ...(marks && { marks }), ...(wants && { wants }), ...place,
       ...start,
       ...(block && { block: block.id }),
@@ -531,35 +402,12 @@ export class TextEditor<R> {
     return this.shown.last(idAt(bunch, BUNCH_CHARS_MAX - 1));
   }
 
-  /** `joined`: replaces the last operation of the draft, and does both. */
-  #run(op: Operation, joined?: Operation): void {
-    const before = this.#units;
-    invariant(applyOperation(this.#rows, op) === undefined, 'an editor makes valid operations');
-    mustFitUpdate(op, this.#units - before);
-    const ops = this.#draft.at(-1);
-    if (ops === undefined || this.#units > DRAFT_UNITS_MAX) {
-      this.#units -= before;
-      this.#draft.push([op]);
-      this.#rollback?.push(() => this.#draft.pop());
-      return;
-    }
-    const replaced = joined === undefined ? [] : ops.splice(-1);
-    ops.push(joined ?? op);
-    this.#rollback?.push(() => ops.splice(-1, 1, ...replaced));
-  }
-
   #lookup(): RowLookup {
     const { table } = this.#parts;
     const rows = this.#parts.rows('tentative');
     // reason: only the text's mutation writes rows with such keys.
     return (id) => rows.row(table, keyText(this.shown.prefix + id)) as TextRow | undefined;
   }
-}
-
-const idOf = ({ node, offset }: Span): CharId => idAt(bunchOf(node.id), offset);
-
-function addIds(ids: Set<CharId>, first: CharId, piece: Piece): void {
-  for (let at = 0; at < sizeOf(piece); at++) ids.add(idAt(bunchOf(first), offsetOf(first) + at));
 }
 
 /** The row of the marker that begins the block of this row. */
@@ -596,18 +444,6 @@ function rangesOf(spans: readonly Span[]): IdRange[] {
 function namesInitial(op: Operation): boolean {
   const id = isInsert(op) ? op.after : op.id;
   return id !== null && isInitial(bunchOf(id));
-}
-
-/** `units`: the weight of the rows that it has written. Errors: `bad-value`, `value-too-large`. */
-function mustFitUpdate(op: Operation, units: number): void {
-  if (units > OPERATION_UNITS_MAX || JSON.stringify(op).length > OPERATION_TEXT_MAX) {
-    throw new OxbowError(
-      'value-too-large',
-      'An edit was taken back, because a node or a mark in it is too large. Store pictures as files.',
-    );
-  }
-  // reason: this checks whether it is a value.
-  copyValue(op as never);
 }
 
 /** Undefined unless the ranges touch each other. */

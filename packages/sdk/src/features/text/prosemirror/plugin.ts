@@ -9,6 +9,7 @@ import { OxbowError } from '../../../protocol/index.js';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
 import { exchangeFor } from '../machine/originals.js';
+import { isMarker } from '../machine/rows.js';
 import type { Binding, SharedText } from '../shared-text.js';
 import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
 import { mendLineEnds } from './line-ends.js';
@@ -271,7 +272,7 @@ class Bound implements PluginView, Binding {
         this.#shown = { ...this.#shown, doc: now };
         return update;
       }, { binding: this, isUndo, undone: isUndo ? undoneBy(transactions) : [] });
-      noteTurn(transactions, text.editor.turn);
+      noteTurn(transactions, text.editor.deleted.turn);
       if (transactions.some((tr) => tr.getMeta('history$')?.redo === false)) this.#spareOthers();
       this.#exchangeCopies();
     } catch (error) {
@@ -290,18 +291,21 @@ class Bound implements PluginView, Binding {
    */
   #spareOthers(): void {
     const { text } = this.#shared;
-    const { editor, editor: { undoneOfOthers } } = text;
-    if (undoneOfOthers.length === 0) return;
+    const { editor, editor: { undo } } = text;
+    // An undo that has made copies may have moved the words.
+    if (undo?.copies.size !== 0) return;
+    const words = undo.dropped.filter(({ id, piece }) => !isMarker(piece) && !undo.isOwn(id));
+    if (words.length === 0) return;
     text.edit(() => editor.compared(() => {
-      for (const { id, piece, marks } of undoneOfOthers) editor.revive(id, piece, marks);
+      for (const { id, piece, marks } of words) editor.revive(id, piece, marks);
     }));
   }
 
   /** The editor is told of this edit like of one by another person. */
   #exchangeCopies(): void {
     const { text } = this.#shared;
-    const { editor, editor: { lastUndo } } = text;
-    const exchange = lastUndo && exchangeFor(editor.shown, lastUndo);
+    const { editor, editor: { undo } } = text;
+    const exchange = undo && undo.copies.size > 0 && exchangeFor(editor.shown, undo);
     if (exchange) text.edit(() => writeExchange(editor, exchange, this.#view.state.schema));
   }
 

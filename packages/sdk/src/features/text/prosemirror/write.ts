@@ -10,6 +10,7 @@ import type { Exchange } from '../machine/originals.js';
 import { isHighSurrogate, isMarker, plainOf } from '../machine/rows.js';
 import type { Atom, BlockMarker, NodeSpec } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
+import type { UndoEdit } from '../machine/undo-edit.js';
 import { build } from './build.js';
 import { pairByDiff } from './diff.js';
 import { readable } from './read.js';
@@ -58,17 +59,18 @@ export function writeChange(
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
   const similar = pairByDiff(old, fresh, pairing);
+  const { undo } = editor;
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
-    editor.hasUndoneWords({ from: at + first + 1, to: at + second }));
+    undo?.hasUndoneWords({ from: at + first + 1, to: at + second }) === true);
   const change = { at, old, fresh, pairing: paired, schema: now.type.schema };
-  return rewrite(editor, editor.isUndoing ? withoutStandIns(editor, change) : change);
+  return rewrite(editor, undo === undefined ? change : withoutStandIns(undo, change));
 }
 
 /**
  * An undo may both remove a new block and bring back an old one beside it. That looks as if the old
  * words had come into the new block, but others know them in their own one, which must return.
  */
-function withoutStandIns(editor: Editor, change: Rewrite): Rewrite {
+function withoutStandIns(undo: UndoEdit, change: Rewrite): Rewrite {
   const { at, old, fresh } = change;
   const pairing = [...change.pairing];
   const ofWords = [...pairing];
@@ -81,7 +83,7 @@ function withoutStandIns(editor: Editor, change: Rewrite): Rewrite {
     const added = fresh.slice(start, end);
     const isInDoubt = pairing.slice(from, to).some((partner) => partner >= 0)
       && added.some(({ piece }) => !isMarker(piece));
-    if (isInDoubt && editor.hasOriginals({ from: at + from, to: at + to }, added)) {
+    if (isInDoubt && undo.hasOriginals({ from: at + from, to: at + to }, added)) {
       pairing.fill(-1, from, to);
     }
   });
@@ -179,7 +181,9 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
       const added = fresh.slice(start, end);
       const nextKeep = isMarker(wanted) ? wanted.keep : 0;
       remove(editor, range, schema, added.some(({ piece }) => isMarker(piece)) ? 0 : nextKeep);
-      if (!readable(removed, schema).isKnown) editor.noteShown(removed, old.slice(from, to));
+      if (!readable(removed, schema).isKnown) {
+        editor.deleted.noteShown(removed, old.slice(from, to));
+      }
       insert(editor, at + start, added, { nextKeep, isRepair });
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
@@ -244,7 +248,7 @@ function insert(
   editor: Editor, at: number, tokens: readonly Token[],
   { nextKeep, isRepair }: { readonly nextKeep: number; readonly isRepair: boolean | undefined },
 ): void {
-  if (editor.undelete(at, tokens)) {
+  if (editor.undo?.undelete(at, tokens)) {
     // A block that comes back may have taken over openings which the editor does not show.
     return tokens.forEach(({ piece }, i) => {
       const stored = isMarker(piece) ? atomAt(editor, at + i) : undefined;
