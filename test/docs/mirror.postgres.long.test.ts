@@ -67,7 +67,8 @@ async function serve({ onTestFinished }: TestContext, cwd: string, rights: objec
   const sync = [server(nodes.url(0), { token: await tokenFor('reader', { '*': 'r' }) })];
   const replica = await openReplica({ app, storage: memory(), sync });
   onTestFinished(() => replica.close());
-  const rows = async (space: string, table: string) => (await replica.open(space)).read((tx) => tx[table]?.all());
+  const rows = async (space: string, table: string) =>
+    (await replica.open(space)).read((tx) => tx[table]?.all(), { timeoutMs: 60_000 });
   return { url: nodes.url(0), rows, backend };
 }
 

@@ -157,9 +157,11 @@ describe.concurrent('the mirror destroys no data', () => {
 describe.concurrent('the mirror stays out of the way', () => {
   test('of a locked table, and holds back only the transactions that have written it', async (context) => {
     const { expect } = context;
-    const { sql, start, shop, equal, status, pool } = await prepare(context, `${SOME} insert into stock values (1, '1'), (2, '1');`);
+    const { sql, start, shop, equal, idle, status, pool } = await prepare(context, `${SOME} insert into stock values (1, '1'), (2, '1');`);
     const stop = start();
     await equal();
+    // The notes of the first copy are of one transaction, so any that were left would all wait.
+    await idle();
     await stop();
     await sql('update products set cents = 7; update stock set count = 7 where id = 1');
     await sql('update stock set count = 8 where id = 2');

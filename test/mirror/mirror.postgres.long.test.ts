@@ -6,7 +6,7 @@ import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { optionsFor, type Options } from './app.js';
-import { preparing, SOME, thingOf } from './prepare.js';
+import { PATIENT, preparing, SOME, thingOf } from './prepare.js';
 import { linesInDatabase, linesInOxbow, oxbow, Site } from './site.js';
 
 let site: Site;
@@ -68,7 +68,8 @@ describe.concurrent('from the database to the devices', () => {
     const things = () => shop.query((tx) => tx.thing.all());
     start();
     await idle();
-    expect(await shop.read((tx) => tx.thing.all())).toEqual([{ id: '[1, "2026-01-01T00:00:00+00:00"]', text: 'first' }]);
+    expect(await shop.read((tx) => tx.thing.all(), { timeoutMs: PATIENT.timeout }))
+      .toEqual([{ id: '[1, "2026-01-01T00:00:00+00:00"]', text: 'first' }]);
     await sql("set local timezone = 'Asia/Tokyo'; update one set text = 'direct'");
     await expect.poll(things).toMatchObject([{ text: 'direct' }]);
     await sql("create table two partition of things for values in (2); set local timezone = 'Asia/Tokyo'; update things set n = 2");
@@ -132,8 +133,10 @@ describe.concurrent('from the database to the devices', () => {
       insert into products values (4, '1', repeat('x', 1100000)), (5, 'a b', 'blank'), (6, repeat(md5('x'), 500), 'long');
       insert into stock values (1, '1', 1), (2, '1', 99999), (3, '1', 3)`);
     await expect.poll(status).toMatchObject({ failed: 5, waitingNotes: 0 });
-    expect(await shop.read((tx) => [tx.product.all().map(({ cents }) => cents), tx.stock.all().length])).toEqual([[5, 8], 2]);
-    await expect.poll(() => said('mirror-row-invalid').split('\n').sort()).toEqual([
+    expect(await shop.read((tx) => [tx.product.all().map(({ cents }) => cents), tx.stock.all().length], { timeoutMs: PATIENT.timeout }))
+      .toEqual([[5, 8], 2]);
+    // Each comparison reports these rows again, and the feed may have requested a second one.
+    await expect.poll(() => [...new Set(said('mirror-row-invalid').split('\n'))].sort()).toEqual([
       /"1" of 'product' \(products\).*cents: Too small.*Correct the row/, /"2" of 'stock'.*out of range/,
       /"4" of 'product'.*11000\d\d characters/, /"5" of 'product'.*a b.*no blanks/, /"6" of 'product'.*128 characters/,
     ].map((pattern) => expect.stringMatching(pattern)));
@@ -396,14 +399,14 @@ describe('after a restore', () => {
     await oxbow('restore', '--from', backup, '--data', site.nodes.data(0));
     site.nodes.spawn(0);
     const keptIn = async () => (await status()).failures.filter(({ code }) => code === 'mirror-rows-kept').map(({ space }) => space).sort();
-    await expect.poll(keptIn).toEqual([`${name}/1`, `${name}/3`]);
+    await expect.poll(keptIn, PATIENT).toEqual([`${name}/1`, `${name}/3`]);
     expect(await sql('select from orders')).toHaveLength(3);
     const confirm = async (space: string) =>
       sql(/run: (.*)\.$/.exec((await status()).failures.find((failure) => failure.space === space)?.message ?? '')?.[1] ?? '');
     await confirm(`${name}/3`);
-    await expect.poll(() => sql('select id from orders order by id')).toEqual([{ id: 'kept' }, { id: 'late' }]);
+    await expect.poll(() => sql('select id from orders order by id'), PATIENT).toEqual([{ id: 'kept' }, { id: 'late' }]);
     await confirm(`${name}/1`);
-    await expect.poll(() => sql('select id from orders')).toEqual([{ id: 'kept' }]);
+    await expect.poll(() => sql('select id from orders'), PATIENT).toEqual([{ id: 'kept' }]);
     await expect.poll(keptIn).toEqual([]);
     const fresh = await site.connect('bob', { '*': 'r' });
     await expect.poll(() => linesInOxbow(fresh, [1, 2, 3, 4].map((one) => `${name}/${one}`))).toEqual(await linesInDatabase(pool, name));

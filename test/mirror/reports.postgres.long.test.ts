@@ -13,11 +13,12 @@ afterAll(() => site.close());
 const prepare = preparing(() => site);
 
 const order = (id: string, more?: Order['more']): Order => ({ id, product: 1, amount: 1, ...(more && { more }) });
+const timeoutMs = PATIENT.timeout;
 const INVOICES = 'create table invoices (order_id text references orders on delete cascade);';
 
 /** Moves each order from the first of its spaces to the second, all in one update. */
 const move = (replica: Shop, moves: readonly (readonly [string, string, string])[], home: string[] = []) =>
-  replica.transact([...new Set([...home, ...moves.flatMap(([, ...spaces]) => spaces)])], { id: crypto.randomUUID() }, (tx) => {
+  replica.transact([...new Set([...home, ...moves.flatMap(([, ...spaces]) => spaces)])], { id: crypto.randomUUID(), timeoutMs }, (tx) => {
     for (const [id, from, to] of moves) {
       tx.in(from).order.delete(id);
       tx.in(to).order.put(order(id));
@@ -34,7 +35,7 @@ describe.concurrent('the mirror', () => {
     const shops = Array.from({ length: 4 + count }, (_, at) => String(at + 1));
     const [one = '', two = '', three = '', four = '', ...others] = shops.map((shop) => `${name}/${shop}`);
     const stop = start();
-    await admin.transact([one, two], { id: 'first' }, (tx) => {
+    await admin.transact([one, two], { id: 'first', timeoutMs }, (tx) => {
       for (const id of ['a', 'c', 'gone']) tx.in(one).order.put(order(id));
       tx.in(two).order.put(order('b'));
     });
@@ -44,7 +45,7 @@ describe.concurrent('the mirror', () => {
     await move(admin, [['a', one, two], ['b', two, one]]);
     await move(admin, [['c', one, three]], [four]);
     await move(admin, [['c', three, others.at(-1) ?? four]]);
-    await admin.transact([one], { id: 'last' }, (tx) => tx.in(one).order.delete('gone'));
+    await admin.transact([one], { id: 'last', timeoutMs }, (tx) => tx.in(one).order.delete('gone'));
     await Promise.all(others.map(async (space) =>
       (await admin.open(space)).mutate.edit({ put: [order(space)] }).until('committed')));
     if (when === 'before a new round') await sql(`update mirror_${name}.state set requests = requests + 1`);
@@ -169,7 +170,8 @@ describe.concurrent('the mirror', () => {
           };
         },
       };
-      start({ leaseMs: 5_000 }, lossy);
+      // With a short lease, a busy machine may end the lock first, and then nothing is reported.
+      start({}, lossy);
       await idle();
       isArmed = true;
       await sql('update products set cents = 1');

@@ -77,7 +77,8 @@ async function missingInRules(prometheus: Prometheus, engine: EngineName): Promi
   const ofOtherEngine = Object.values(METRIC_TOPICS).flatMap((topic) => Object.entries(topic))
     .filter(([, metric]) => (metric.engine ?? engine) !== engine)
     .flatMap(([name]) => [`oxbow_${name}`, `oxbow_${name}_bucket`]);
-  const present = (await prometheus.query(`{job="${JOB}"}`)).map(({ labels }) => labels['__name__']);
+  // After a scrape that has timed out, a node has no present values.
+  const present = (await prometheus.query(`last_over_time({job="${JOB}"}[1m])`)).map(({ labels }) => labels['__name__']);
   const named = (await prometheus.rules()).flatMap((rule) => rule.query.match(/\b(oxbow|process|nodejs)_\w+/g) ?? []);
   expect(named).toContain('oxbow_ready');
   return named.filter((name) => !present.includes(name) && !ofOtherEngine.includes(name));

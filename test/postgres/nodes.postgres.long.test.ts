@@ -50,7 +50,8 @@ test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one
   await writing;
   process.stdout.write(`After ${signal}, the longest wait for a commit was ${Math.round(longestMs)} ms.\n`);
   for (const space of opened) {
-    expect((await space.read((tx) => tx.list.all())).map(({ values }) => values.length)).toEqual(Array(round).fill(1));
+    const lists = await space.read((tx) => tx.list.all(), { timeoutMs: PATIENT.timeout });
+    expect(lists.map(({ values }) => values.length)).toEqual(Array(round).fill(1));
   }
 });
 

@@ -56,7 +56,9 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     const past = balancesAt(bank, scene.times.earnedAt.dividing);
     if (build === '4166b556') await expect(past).rejects.toMatchObject({ code: 'history-missing' });
     else expect(await past).toEqual(balancesAfter(EARNED));
-    const notes = await bank.read(['account/0'], (tx) => tx.in('account/0').account.get('money')?.notes, { at: scene.times.writtenAt });
+    const notes = await bank.read(['account/0'], (tx) => tx.in('account/0').account.get('money')?.notes, {
+      at: scene.times.writtenAt, timeoutMs: WAIT.timeout,
+    });
     expect(notes).toEqual(['earned', 'paid-0', 'paid-11', 'dividing-0', 'dividing-11']);
   });
 

@@ -19,12 +19,14 @@ export async function expectJobsToRun(backend: Office, { jobKeys }: OfficeFacts,
   const stop = new AbortController();
   const ran: string[] = [];
   const mail = ({ to }: { to: string }, { key, attempt }: Job): void => void ran.push(`${to} ${key} ${attempt}`);
-  const working = of.work(jobs, { mail }, { leaseMs: LEASE_MS, signal: stop.signal });
+  // A short lease could end after an attempt is counted, and before its handler is called.
+  const working = of.work(jobs, { mail }, { signal: stop.signal });
   const keysLeft = (): string[] => jobs.query((tx) => tx.oxbowJob.all().map(({ key }) => key), { view: 'committed' });
   try {
     await expect.poll(keysLeft, WAIT).toEqual([jobKeys['given-up']]);
     expect(ran.splice(0).sort()).toEqual([`tried ${jobKeys['tried']} 2`, `waiting ${jobKeys['waiting']} 1`]);
-    expect(await jobs.read(failedJobs)).toMatchObject([{ args: { to: 'given-up' }, attempts: 1, error: { code: 'job-failed' } }]);
+    expect(await jobs.read(failedJobs, { timeoutMs: WAIT.timeout }))
+      .toMatchObject([{ args: { to: 'given-up' }, attempts: 1, error: { code: 'job-failed' } }]);
     await of.retry(jobs, jobKeys['given-up'] ?? '');
     await expect.poll(keysLeft, WAIT).toEqual([]);
     expect(ran).toEqual([`given-up ${jobKeys['given-up']} 1`]);
@@ -37,7 +39,8 @@ export async function expectJobsToRun(backend: Office, { jobKeys }: OfficeFacts,
 /** Replaces the stored holder of the lock. Returns the new fencing token. */
 export async function takeStoredLock(backend: Office, { lockToken }: OfficeFacts, of = { lead }): Promise<number> {
   const locks = await backend.open('locks');
-  expect(await locks.read((tx) => holderOf(tx, 'billing'))).toEqual({ user: 'backend', label: 'released', token: lockToken });
+  expect(await locks.read((tx) => holderOf(tx, 'billing'), { timeoutMs: WAIT.timeout }))
+    .toEqual({ user: 'backend', label: 'released', token: lockToken });
   return of.lead(locks, 'billing', { leaseMs: LEASE_MS }, ({ token }) => token);
 }
 

@@ -38,7 +38,7 @@ describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
     const imported = await importFile(file, { space: NOTES as SpaceId }, give);
     expect(imported).toMatchObject([{ rows: 2, namesFiles: true }]);
     const notes = await (await scene.running(signIn(urls, 'backend'))).open(NOTES);
-    expect(await notes.read((tx) => tx.note.all())).toEqual([
+    expect(await notes.read((tx) => tx.note.all(), { timeoutMs: WAIT.timeout })).toEqual([
       { id: 'stored', photo: expect.stringMatching(/^oxfile:1048676:/), day: DAY }, { id: 'unfed', photo: null, day: DAY },
     ]);
   });

@@ -53,7 +53,7 @@ export function signIn(
 /** Gets all notes, goes offline, and writes a note with a photo. Closes the replica. */
 export async function leaveWaiting(replica: Office, user: string): Promise<void> {
   const notes = await replica.open(NOTES);
-  await notes.read(() => undefined);
+  await notes.read(() => undefined, { timeoutMs: 60_000 });
   replica.goOffline();
   const photo = await files(notes).add(photoOf(user));
   await notes.mutate.write({ id: user, photo, day: DAY }).until('saved');

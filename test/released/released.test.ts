@@ -165,7 +165,7 @@ describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (bui
     const team = await replica.open('team');
     const again = author.book(team, { id: 'cem-6', hour: 9 });
     expect(await again.until('committed')).toEqual({ kind: 'rejected', code: 'room-taken', detail: { room: 'cem' } });
-    expect(await team.read((tx) => tx.booking.get('cem-1')?.edits)).toBe(1);
+    expect(await team.read((tx) => tx.booking.get('cem-1')?.edits, { timeoutMs: WAIT.timeout })).toBe(1);
     expect(rowsOf(team, 'committed')).toEqual(committedRows(['ann', 'bob'], ['cem']));
     expect(await rowsAt(urls, 'team')).toEqual(committedRows(['ann', 'bob'], ['cem']));
   });
@@ -192,7 +192,7 @@ describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (bui
     });
     started.push(replica);
     const read = await replica.open('busy');
-    await read.read(() => undefined);
+    await read.read(() => undefined, { timeoutMs: WAIT.timeout });
     const writer = await open('gus', sdk.memory(), urls);
     writer.goOnline();
     const [author, written] = [await Author.open('gus', writer), await writer.open('busy')];

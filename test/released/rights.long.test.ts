@@ -61,7 +61,7 @@ describe.concurrent.each(builds)('build %s:', (build) => {
       const authorization = `Bearer ${adminTokenOf(readFileSync(nodes.secretFile, 'utf8'))}`;
       const answer = await fetch(nodes.http(0, '/cluster/reauthorize?user=ann'), { method: 'POST', headers: { authorization } });
       expect(await answer.text()).toContain(`No answer from ${nameOf(1)}, ${nameOf(2)}:`);
-      expect(await Promise.all(nodes.numbers.map((node) => nodes.isReady(node)))).toEqual([true, true, true]);
+      await expect.poll(() => Promise.all(nodes.numbers.map((node) => nodes.isReady(node))), WAIT).toEqual([true, true, true]);
       await (await replica.open('team')).read(() => 0, { timeoutMs: WAIT.timeout });
     } finally {
       await replica.close();

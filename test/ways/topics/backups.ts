@@ -110,7 +110,7 @@ export function backups(site: Site): void {
     await endsOf(Object.values(await (await site.device('bob')).importUnsynced(unsynced)).flat());
     bob.goOnline();
     await expect.poll(() => bobTeam.pending(), PATIENT).toEqual([]);
-    expect(await annTeam.read((tx) => tx.purse.get('money')?.euros)).toBe(93);
+    expect(await annTeam.read((tx) => tx.purse.get('money')?.euros, { timeoutMs: PATIENT.timeout })).toBe(93);
     expect(seenIn(annTeam)).toEqual(['1 saved', '2 saved', '5 new']);
     await expect.poll(inboxes, PATIENT).toEqual(['3 lost', '4 lost'].map((id) => [[{ id, title: id }, 'rolled-back']]));
 

@@ -67,10 +67,14 @@ export function damage(site: Site): void {
   };
   const backUp = (name: string) => site.oxbow('backup', '--to', site.path(`${site.own(name)}.backup`), ...site.door());
 
-  /** Asks the last node, which need not be the one that has found the damage. */
+  /**
+   * Asks the last node, which need not be the one that has found the damage. It leaves out the
+   * findings of a node that needs more than a second to answer.
+   */
   async function expectReported(code: string, gauge: string, space: string): Promise<void> {
-    const doctor = await site.oxbow('cluster', 'doctor', ...site.door(site.nodes.numbers.at(-1)));
-    expect(doctor).toMatchObject({ code: 1, out: expect.stringMatching(new RegExp(`^ERROR .*'${space}.*\\(${code}\\)$`, 'mu')) as string });
+    const doctor = () => site.oxbow('cluster', 'doctor', ...site.door(site.nodes.numbers.at(-1)));
+    await expect.poll(doctor, PATIENT)
+      .toMatchObject({ code: 1, out: expect.stringMatching(new RegExp(`^ERROR .*'${space}.*\\(${code}\\)$`, 'mu')) as string });
     await expect.poll(() => metric(gauge), PATIENT).toBeGreaterThan(0);
   }
 

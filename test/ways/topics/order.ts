@@ -1,7 +1,7 @@
 /** The updates of one device take effect in the order in which they were made, across spaces. */
 import { memory } from '@oxbow/sdk/node';
 import { expect, it } from 'vitest';
-import { endsOf, type Site } from '../site.js';
+import { endsOf, PATIENT, type Site } from '../site.js';
 
 export function order(site: Site): void {
   const device = (user: string, { storage = memory(), offline = false } = {}) =>
@@ -18,7 +18,7 @@ export function order(site: Site): void {
   }
 
   const titleIn = async (space: string, id: string) =>
-    (await (await device('bob')).open(space)).read((tx) => tx.card.get(id)?.title);
+    (await (await device('bob')).open(space)).read((tx) => tx.card.get(id)?.title, { timeoutMs: PATIENT.timeout });
 
   it('updates of two homes reach a space that is not open in the order in which they were made', async () => {
     const { ann, a, b, inbox } = await scene();

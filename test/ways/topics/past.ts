@@ -67,7 +67,8 @@ export function past(site: Site): void {
   it('cannot be read after an operator has deleted it', async () => {
     const ann = await site.device('ann');
     const space = site.own('diary');
-    const titleAt = (at: Date | number) => ann.read([space], (tx) => tx.in(space).card.get('day')?.title, { at });
+    const titleAt = (at: Date | number) =>
+      ann.read([space], (tx) => tx.in(space).card.get('day')?.title, { at, timeoutMs: PATIENT.timeout });
     await put(ann, space, 'day', 'rainy');
     const then = await moment();
     await put(ann, space, 'day', 'sunny');

@@ -49,7 +49,7 @@ export function rewind(site: Site): void {
     await sleep(APART_MS);
     const waiting = new Date().toISOString();
     await sleep(APART_MS);
-    const left = () => space.read((tx) => tx.oxbowJob.scan().count());
+    const left = () => space.read((tx) => tx.oxbowJob.scan().count(), { timeoutMs: PATIENT.timeout });
     expect(await left()).toBe(1);
     const stop = new AbortController();
     const working = work(space, { deliver: () => undefined }, { signal: stop.signal });

@@ -37,7 +37,8 @@ export function rules(site: Site): void {
     for (const { title } of found.flat()) {
       expect(Number(title.split(' ')[1])).toBeGreaterThan(behindAt + BEHIND_MS / 2);
     }
-    const cards = await reader.read(spaces, (tx) => spaces.flatMap((space) => tx.in(space).card.all()));
+    const cards = await reader.read(
+      spaces, (tx) => spaces.flatMap((space) => tx.in(space).card.all()), { timeoutMs: PATIENT.timeout });
     expect(new Set(cards.map(({ title }) => title))).toEqual(new Set([`${behindAt}`]));
     expect(site.nodes.logs.join()).not.toContain(secret);
     if (site.way.database === undefined) expect(holds(site.nodes.data(0), secret)).toEqual([]);

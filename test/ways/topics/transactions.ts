@@ -3,7 +3,7 @@ import { reject } from '@oxbow/sdk/node';
 import { expect, it } from 'vitest';
 import { eurosIn } from '../../cluster/account-app.js';
 import { Bank, sumOf } from '../bank.js';
-import type { Device, Site } from '../site.js';
+import { PATIENT, type Device, type Site } from '../site.js';
 
 export function transactions(site: Site): void {
   it('every snapshot shows the same sum while people give each other money', async () => {
@@ -20,7 +20,7 @@ export function transactions(site: Site): void {
 
   it('a read cannot use a space that the call does not name', async () => {
     const ann = await site.device('ann');
-    await expect(ann.read([site.own('ann')], (tx) => eurosIn(tx.in(site.own('eve')))))
+    await expect(ann.read([site.own('ann')], (tx) => eurosIn(tx.in(site.own('eve'))), { timeoutMs: PATIENT.timeout }))
       .rejects.toMatchObject({ code: 'space-not-named' });
     await expect(ann.read([], () => 1)).rejects.toMatchObject({ code: 'bad-space' });
   });
@@ -31,7 +31,7 @@ export function transactions(site: Site): void {
     const [home = '', other = ''] = bank.accounts;
     const before = await bank.read(one);
     const swap = (backend: Device, id: string, names: string[]) =>
-      backend.transact(names, { id }, (tx) => {
+      backend.transact(names, { id, timeoutMs: PATIENT.timeout }, (tx) => {
         const money = [eurosIn(tx.in(home)), eurosIn(tx.in(other))] as const;
         tx.in(home).purse.put({ id: 'money', euros: money[1] + 1 });
         tx.in(other).purse.put({ id: 'money', euros: money[0] - 1 });
