@@ -68,8 +68,8 @@ export function damage(site: Site): void {
   const backUp = (name: string) => site.oxbow('backup', '--to', site.path(`${site.own(name)}.backup`), ...site.door());
 
   /**
-   * Asks the last node, which need not be the one that has found the damage. It leaves out the
-   * findings of a node that needs more than a second to answer.
+   * Asks the last node, which need not be the one that has found the damage. If that one is slow to
+   * answer, there is only a warning.
    */
   async function expectReported(code: string, gauge: string, space: string): Promise<void> {
     const doctor = () => site.oxbow('cluster', 'doctor', ...site.door(site.nodes.numbers.at(-1)));

@@ -92,6 +92,15 @@ describe('the command `oxbow cluster doctor`', () => {
     });
   });
 
+  test('warns if a running node does not say whether it has found damage', () => {
+    const checkup = { ...DISK, damage: [{ node: 'a', found: [] }, { node: 'b', found: undefined }] };
+    expect(diagnose(status(three), checkup).filter(({ level }) => level !== 'ok')).toEqual([
+      { level: 'warning', code: 'damage-unknown', message: expect.stringContaining("'b'") },
+    ]);
+    const withoutB = three.map((one) => (one.name === 'b' ? { ...one, isUp: false } : one));
+    expect(codes(status(withoutB), checkup)).not.toContain('warning damage-unknown');
+  });
+
   test('names the folders with damaged data that were set aside', () => {
     const findings = diagnose(status(three), { ...DISK, setAside: ['/data/set-aside-1-state-diverged'] });
     expect(findings.at(-1)).toMatchObject({

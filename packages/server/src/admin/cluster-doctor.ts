@@ -57,9 +57,10 @@ const DATE_WRONG_MS = 1_000;
 const LOOP_LAG_MS = paxosLimits.leaseMs;
 
 export function diagnose(status: ServerStatus, checkup: Checkup): readonly Finding[] {
+  const running = status.nodes.filter(({ isUp }) => isUp).map(({ name }) => name);
   return [
     ...(isOnDatabase(status) ? diagnoseDatabase(status, checkup.database) : groupsOf(status)),
-    ...diagnoseDamage(checkup.damage ?? [], isOnDatabase(status)),
+    ...diagnoseDamage(checkup.damage ?? [], running, isOnDatabase(status)),
     ...versionsOf(status),
     ...appVersionsOf(status),
     ...setBackOf(checkup),

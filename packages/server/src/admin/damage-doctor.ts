@@ -8,10 +8,12 @@ const CURE_ON_DISK = 'Backups of the running node fail, and it will refuse its n
   'See docs/cluster.md, "A damaged state without other nodes".';
 const CURE_IN_DATABASE = 'Mend the rows, or restore a backup. See docs/postgres.md, "Damaged data".';
 
+/** `running`: the names of the nodes that are up. Other findings tell of those that are down. */
 export function diagnoseDamage(
-  nodes: readonly NodeDamage[], isOnDatabase: boolean,
+  nodes: readonly NodeDamage[], running: readonly string[], isOnDatabase: boolean,
 ): readonly Finding[] {
   return nodes.flatMap(({ node, found }) => {
+    if (found === undefined) return running.includes(node) ? [unanswered(node)] : [];
     const [spaces, commits] = [namesOf(found, 'space'), namesOf(found, 'commit')];
     const findings: Finding[] = [];
     if (spaces !== undefined) {
@@ -26,6 +28,12 @@ export function diagnoseDamage(
     }
     return findings;
   });
+}
+
+function unanswered(node: string): Finding {
+  const message = `'${node}' has not said whether it has found damaged data. It is too busy, or runs an older version. ` +
+    'Try again, or ask that node itself.';
+  return { level: 'warning', code: 'damage-unknown', message };
 }
 
 /** Undefined: there is no damage of this kind. */

@@ -178,12 +178,12 @@ export class Node<E extends ServingEngine = Engine> {
     return this.budgets.damage.at(this.#parts.clock.now());
   }
 
-  /** Asks all nodes what damage they have found. Those that do not answer have empty lists. */
+  /** Asks all nodes what damage they have found. */
   damageOfAll(done: (nodes: readonly NodeDamage[]) => void): void {
     allDone<string, NodeDamage>(
       [...new Set([this.#parts.name, ...this.engine.nodes ?? []])],
       (node, next) =>
-        this.#questions.ask(node, { what: 'damage' }, (found = []) => next({ node, found })),
+        this.#questions.ask(node, { what: 'damage' }, (found) => next({ node, found })),
       done);
   }
 

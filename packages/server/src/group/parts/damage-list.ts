@@ -13,7 +13,8 @@ export interface Damage {
 
 export interface NodeDamage {
   readonly node: string;
-  readonly found: readonly Damage[];
+  /** Undefined if the node has not answered. */
+  readonly found: readonly Damage[] | undefined;
 }
 
 /**

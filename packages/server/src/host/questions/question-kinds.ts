@@ -36,8 +36,6 @@ type SpacesOfGroups = readonly (readonly [group: number, spaces: readonly SpaceI
 export type NamesOfGroups = readonly NamesFound[];
 
 export const SEARCH_MS = 4_000;
-/** `doctor` must answer while other nodes do not. */
-const DAMAGE_MS = 1_000;
 const SWEEP_MS = 300_000;
 const KEEP_MS = { put: SEARCH_MS, find: SEARCH_MS, bring: BRING_MS + 2_000, sweep: 6 * BRING_MS };
 /** A connection may have to end one renewal before it begins the next. */
@@ -54,7 +52,7 @@ export const QUESTION_KINDS = {
   'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
   'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
   'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
-  'damage': kind<object, readonly Damage[]>(DAMAGE_MS),
+  'damage': kind<object, readonly Damage[]>(SEARCH_MS),
   'reauthorize': kind<{ user: string }, readonly []>(REAUTHORIZE_MS),
   'reauthorize-all': kind<object, readonly []>(REAUTHORIZE_MS),
 };
