@@ -147,8 +147,8 @@ export class Copy {
   }
 
   /**
-   * The mirror waits only briefly for a lock, so that a deadlock never fails the team's
-   * transaction.
+   * The mirror waits only briefly for a lock, so that in a deadlock it gives up before PostgreSQL
+   * aborts the team's transaction (docs/internals/mirror.md, "Locks").
    */
   async #givingWay({ signal }: FeedCall, transact: () => Promise<void>): Promise<void> {
     for (let attempts = 1; ; attempts++) {
