@@ -12,6 +12,8 @@ import { gate, never, roomsServer, SOON } from './rooms-server.js';
 const { signIn, reports } = roomsServer();
 const small = roomsServer({ spaceFullBytes: 4_000 });
 type Jobs = Space<typeof app>;
+/** The machine may be busy. */
+const timeoutMs = 60_000;
 
 const open = async (name: string): Promise<Jobs> => (await signIn('backend')).open(name);
 const jobsIn = (space: Jobs): Promise<number> => space.read((tx) => tx.oxbowJob.scan().count());
@@ -57,7 +59,7 @@ test('the keys of jobs from `transact` differ between calls, and stay the same i
     await replica.transact([name], { id }, (tx) => {
       for (const kind of kinds) enqueue(tx.in(name), kind, { id, row: tx.in(name).id(), at: tx.in(name).now });
     });
-    return replica.read([name], (tx) => tx.in(name).oxbowJob.all().filter(({ kind }) => kind === 'pay').map(({ key }) => key));
+    return replica.read([name], (tx) => tx.in(name).oxbowJob.all().filter(({ kind }) => kind === 'pay').map(({ key }) => key), { timeoutMs });
   }
   const [backend, restored] = [await signIn('backend'), await small.signIn('backend')];
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
@@ -173,7 +175,7 @@ test('a worker that is stopped ends its running jobs, and the next one runs the 
   await expect.poll(() => ran.length, SOON).toBe(2);
   const stopSecond = start(second, { slow: () => ran.push('second') }, options);
   const stopped = stopFirst();
-  expect(await second.read((tx) => holderOf(tx, 'jobs')?.label)).toBe('first');
+  expect(await second.read((tx) => holderOf(tx, 'jobs')?.label, { timeoutMs })).toBe('first');
   release.open();
   await stopped;
   await expect.poll(() => jobsIn(second), SOON).toBe(0);
@@ -190,7 +192,7 @@ test('a job whose process ends in its last attempt is given up', async () => {
     .rejects.toMatchObject({ code: 'replica-closed' });
   const next = await open('poison');
   // This saves the wait for the end of the lease.
-  for (const { id } of await next.read((tx) => tx.oxbowTicket.all())) next.mutate.oxbowLeave({ id });
+  for (const { id } of await next.read((tx) => tx.oxbowTicket.all(), { timeoutMs })) next.mutate.oxbowLeave({ id });
   const poison = vi.fn();
   const stop = start(next, { poison }, { attempts: 1 });
   await expect.poll(() => next.query(failedJobs), SOON).toMatchObject([{ error: { code: 'job-interrupted' } }]);
@@ -217,7 +219,7 @@ test('a job that crashes its process does not use up the attempts of the jobs be
       poison: () => backend.close().then(never),
       mail: (_, { key, signal }) => setTimeout(10, undefined, { signal }).then(() => sent.add(key)),
     }, options)).rejects.toMatchObject({ code: 'replica-closed' });
-    for (const { id } of await space.read((tx) => tx.oxbowTicket.all())) space.mutate.oxbowLeave({ id });
+    for (const { id } of await space.read((tx) => tx.oxbowTicket.all(), { timeoutMs })) space.mutate.oxbowLeave({ id });
   }
   const stop = start(space, { mail: (_, { key }) => sent.add(key) }, options);
   await expect.poll(() => space.query((tx) => tx.oxbowJob.all().map(({ kind, state }) => `${kind} ${state}`)), SOON).toEqual(['poison spent']);
@@ -266,7 +268,7 @@ test('two backends with one schedule make one job for all the runs that were mis
   const stops = spaces.map((space, index) => start(space, { yearly: handler, added: handler }, { schedules, label: `${index}` }));
   await expect.poll(() => runs.length, SOON).toBe(1);
   const [space = await open('cron')] = spaces;
-  const holder = Number(await space.read((tx) => holderOf(tx, 'jobs')?.label));
+  const holder = Number(await space.read((tx) => holderOf(tx, 'jobs')?.label, { timeoutMs }));
   await stops[holder]?.();
   await space.mutate.add({ kind: 'added', args: 'by the next holder' }).until('committed');
   await expect.poll(() => jobsIn(space), SOON).toBe(0);

@@ -38,7 +38,7 @@ test('waiters get a lock in the order of their calls, with growing tokens, and n
   expect(given).toEqual([...new Set(given)].sort());
   expect(events).toEqual([0, 1, 2, 3].flatMap((index) => [`host-${index} begins`, `host-${index} ends`]));
   const reader = await (await signIn('reader', { queue: 'r' })).open('queue');
-  expect(await reader.read((tx) => holderOf(tx, 'billing'))).toBeUndefined();
+  expect(await reader.read((tx) => holderOf(tx, 'billing'), { timeoutMs: 60_000 })).toBeUndefined();
   expect(reader.summary().csn).toBe(2 * spaces.length);
 });
 

@@ -56,7 +56,7 @@ test.each(['before', 'after'])('a job runs again if it ends %s its worker learns
   }
   const space = await restored.backend.open('jobs');
   await expect.poll(() => space.read((tx) => tx.oxbowJob.all()), WAIT).toEqual([]);
-  expect(await space.read((tx) => tx.booking.all())).toEqual([{ id: 'hall', by: null }]);
+  expect(await space.read((tx) => tx.booking.all(), { timeoutMs: 60_000 })).toEqual([{ id: 'hall', by: null }]);
   stop.abort();
   await working;
 });

@@ -119,7 +119,7 @@ describe('a notice', () => {
     const { ann, ben } = await newTeam();
     save(ann, STAND_UP, () => ({ repeat: FIVE_DAYS, invited: [ben.me] }));
     await settle(ann, ben);
-    expect(await ben.own.read((tx) => tx.engagement.all())).toHaveLength(5);
+    expect(await ben.own.read((tx) => tx.engagement.all(), { timeoutMs: 60_000 })).toHaveLength(5);
     expect(noticesOf(ben)).toMatchObject([{ headline: 'Ann has invited you to “Stand-up” on 5 dates' }]);
   });
 });

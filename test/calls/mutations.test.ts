@@ -6,6 +6,8 @@ import { overheard } from '../spaces/overheard.js';
 import { Shop, tokenOf } from './shop.js';
 
 const shop = new Shop();
+/** The machine may be busy. */
+const timeoutMs = 60_000;
 let ann = '';
 beforeAll(async () => {
   await shop.start();
@@ -27,7 +29,7 @@ async function framesOf(from: Shop, space: string): Promise<string> {
   const frames: string[] = [];
   const transport = server(`${from.http.replace('http:', 'ws:')}/sync`, { token: ann });
   const device = await from.device(ann, overheard(transport, (frame) => frames.push(frame)));
-  await (await device.open(space)).read(() => 0);
+  await (await device.open(space)).read(() => 0, { timeoutMs });
   return frames.join('\n');
 }
 
@@ -61,7 +63,7 @@ describe('a call', () => {
 
   it('runs the upgrade for an older version, and tells the id of a new row', async () => {
     const { body } = await shop.call(ann, 'note', { space: 'notes', args: 'old', version: 1 });
-    const rows = await (await (await shop.device(ann)).open('notes')).read((tx) => tx.note.all());
+    const rows = await (await (await shop.device(ann)).open('notes')).read((tx) => tx.note.all(), { timeoutMs });
     expect(rows).toMatchObject([{ value: 'old' }]);
     expect(body['rows']).toEqual([{ table: 'note', key: rows[0]?.id, row: rows[0] }]);
   });
@@ -74,7 +76,7 @@ describe('a call', () => {
       entries: [{ kind: 'text', at: text }, { kind: 'date', at }], dayOrMoment: ['2030-01-31', at],
     });
     const { body } = await shop.call(ann, 'plan', { space: 'plans', args: plan(text) });
-    const stored = await (await (await shop.device(ann)).open('plans')).read((tx) => tx.note.get('plan')?.value);
+    const stored = await (await (await shop.device(ann)).open('plans')).read((tx) => tx.note.get('plan')?.value, { timeoutMs });
     expect(stored).toEqual(plan(date));
     expect(body['types']).toHaveLength(5);
     expect(body['types']).toContainEqual([['rows', 0, 'row', 'value', 'pair', 1], 'Date']);

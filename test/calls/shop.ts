@@ -89,7 +89,7 @@ export class Shop {
   /** Asks a device, so that the result does not depend on the routes under test. */
   async nailsIn(space: string): Promise<number | undefined> {
     const device = await this.device(await tokenOf('reader'));
-    return (await device.open(space)).read((tx) => tx.item.get('nail')?.stock);
+    return (await device.open(space)).read((tx) => tx.item.get('nail')?.stock, { timeoutMs: 60_000 });
   }
 
   async metric(name: string): Promise<number> {

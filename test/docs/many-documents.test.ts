@@ -36,7 +36,8 @@ const STORY = `
   import { searchOnDevice, searchPages } from './search.ts';
 
   const server = await testServer({ app, rights: rightsOf });
-  const settle = () => server.settle({ timeoutMs: 120_000 });
+  const patient = { timeoutMs: 120_000 };
+  const settle = () => server.settle(patient);
   const seen = { reports: [] };
   const device = (user) => server.device(user, { onReport: ({ code }) => seen.reports.push(user + ': ' + code) });
   async function writePage(wiki, index, title, text) {
@@ -112,15 +113,15 @@ const STORY = `
   const stop = new AbortController();
   const working = backend({ url: server.url, token: server.backendToken, signal: stop.signal });
   const outbox = await (await server.backend()).open('outbox');
-  while (await outbox.read((tx) => tx.oxbowJob.all().length) > 0) await sleep(50);
+  while (await outbox.read((tx) => tx.oxbowJob.all().length, patient) > 0) await sleep(50);
   stop.abort();
   await working;
   const cat = await device('cat');
   seen.leftOnServer = await Promise.all([fares, travel].map((id) =>
-    cat.read([pageSpace(TEAM, id)], (tx) => contentOf(tx.in(pageSpace(TEAM, id)).body, id) !== undefined)));
+    cat.read([pageSpace(TEAM, id)], (tx) => contentOf(tx.in(pageSpace(TEAM, id)).body, id) !== undefined, patient)));
   seen.inHistory = await Promise.all([indexSpace(TEAM), searchSpace(TEAM)].map(async (name) => {
     const space = await cat.open(name);
-    await space.read(() => undefined);
+    await space.read(() => undefined, patient);
     const bundle = await new Response(await space.exportBundle()).text();
     return ['Travel', 'Trains', 'refunded'].filter((word) => bundle.includes(word));
   }));

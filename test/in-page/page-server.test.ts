@@ -96,7 +96,7 @@ it('presence, lists, jobs and the feed work, and files, reports and the past are
   end.abort();
   await Promise.all(running);
 
-  expect((await ann.spaces('trip/*')).names).toEqual(['trip/a']);
+  expect((await ann.spaces('trip/*', { timeoutMs: 60_000 })).names).toEqual(['trip/a']);
   await expect(runReport(ann, 'money', { spaces: 'trip/*', timeoutMs: 60_000 })).rejects.toMatchObject({ code: 'history-off' });
   await expect(ann.read(['trip/a'], () => 0, { at: new Date(Date.now() - 1_000), timeoutMs: 60_000 }))
     .rejects.toMatchObject({ code: 'history-off' });

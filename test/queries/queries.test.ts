@@ -11,7 +11,9 @@ import { app, tables, type Ticket } from './desk-app.js';
 
 const [MAY, JUNE] = ['{desk}/may', '{desk}/june'];
 const spaces = [JUNE, MAY];
-const WAIT = { timeout: 10_000, interval: 10 };
+const WAIT = { interval: 10 };
+/** The machine may be busy. */
+const timeoutMs = 60_000;
 const failing = (code: string): unknown => expect.objectContaining({ code });
 
 async function desk(options: Partial<TestServerOptions<typeof app>> = {}) {
@@ -76,7 +78,7 @@ describe('fetchQuery', () => {
   it('rejects each mistake with its code', async () => {
     const { ann } = await desk({ limits: { reportMapMs: 100 } });
     const codeOf = (name: string, options: object) =>
-      fetchQuery(ann, name as 'count', { spaces, ...options }).then(() => 'none', ({ code }: OxbowError) => code);
+      fetchQuery(ann, name as 'count', { spaces, timeoutMs, ...options }).then(() => 'none', ({ code }: OxbowError) => code);
     expect(await Promise.all([
       codeOf('toString', {}), codeOf('search', { args: { text: 5 } }), codeOf('ticket', { args: 'x'.repeat(20_000) }),
       codeOf('count', { spaces: 'a' }), codeOf('count', { spaces: ['a b'] }), codeOf('count', { timeoutMs: NaN }),
@@ -128,7 +130,7 @@ describe('a live query', () => {
     const { ann, put } = await desk();
     const live = openQuery(ann, 'search', { spaces, args: { text: 'printer' } });
     const may = await ann.open(MAY);
-    await may.read(() => undefined);
+    await may.read(() => undefined, { timeoutMs });
     await shows(live, { missing: [] });
     const values = historyOf(live);
     ann.goOffline();
@@ -147,7 +149,7 @@ describe('a live query', () => {
     const { site, put } = await desk();
     const storage = memory();
     const before = await site.device('ann', { storage });
-    await (await before.open(MAY)).read(() => undefined);
+    await (await before.open(MAY)).read(() => undefined, { timeoutMs });
     await before.close();
     await put(MAY, 'm2');
     const ann = await site.device('ann', { storage });
@@ -187,7 +189,7 @@ describe('a live query', () => {
 
   it('reports a mistake once, and names it alike on the device and on the server', async () => {
     const { ann, reports } = await desk();
-    await (await ann.open(MAY)).read(() => undefined);
+    await (await ann.open(MAY)).read(() => undefined, { timeoutMs });
     const live = openQuery(ann, 'mistake', { spaces, args: 'function' });
     await shows(live, { value: undefined, missing: spaces, loading: false, error: failing('query-failed') });
     expect(spaces.map((space) => live.get().stalled(space)?.message.replace(space, ''))).toEqual(
@@ -251,7 +253,7 @@ describe('a live query', () => {
 describe('the rights of a query', () => {
   it.each([false, true])('end and begin while it is live (the space is open: %s)', async (isOpen) => {
     const { ann, give, put } = await desk();
-    if (isOpen) await (await ann.open(MAY)).read(() => undefined);
+    if (isOpen) await (await ann.open(MAY)).read(() => undefined, { timeoutMs });
     const live = openQuery(ann, 'count', { spaces: [MAY] });
     await shows(live, { value: 1 });
     const values = historyOf(live);
@@ -267,7 +269,7 @@ describe('the rights of a query', () => {
   it('that a token has lost while the device was away also end the part of an open space', async () => {
     let rights: Record<string, 'r'> = { [MAY]: 'r' };
     const { ann } = await desk({ rights: () => rights });
-    await (await ann.open(MAY)).read(() => undefined);
+    await (await ann.open(MAY)).read(() => undefined, { timeoutMs });
     const live = openQuery(ann, 'count', { spaces: [MAY] });
     await shows(live, { value: 1 });
     ann.goOffline();

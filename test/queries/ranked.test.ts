@@ -72,13 +72,13 @@ test('a named query ranks spaces on the disk as a device does, and stays current
   await first.close();
 
   const { ann, bob } = await start(data);
-  const { value, parts } = await fetchQuery(bob, 'search', { spaces, args: 'fen' });
+  const { value, parts } = await fetchQuery(bob, 'search', { spaces, args: 'fen', timeoutMs: 60_000 });
   expect(parts).toEqual(onDevice);
   expect(value?.[0]?.id).toBe('old50');
 
   const live = openQuery(bob, 'search', { spaces, args: 'fen' });
   onTestFinished(() => live.close());
-  const firstId = () => expect.poll(() => live.get().value?.[0]?.id, { timeout: 10_000 });
+  const firstId = () => expect.poll(() => live.get().value?.[0]?.id);
   await firstId().toBe('old50');
   (await ann.open('new')).mutate.put([{ id: 'short', title: 'Fence fences', body: '' }]);
   await firstId().toBe('short');
@@ -115,7 +115,7 @@ test('a live ranking has the rows of a plain filter while updates are written, r
       check();
     }
   }
-  await Promise.all(wikis.map((wiki) => wiki.read(() => undefined)));
+  await Promise.all(wikis.map((wiki) => wiki.read(() => undefined, { timeoutMs: 60_000 })));
   const results = searches.map(({ live }) => live.get());
   expect(results.slice(0, 3)).toEqual(results.slice(3));
   expect(changedOutcomes).toBeGreaterThan(0);

@@ -89,7 +89,7 @@ it('the inspector shows the source of each part, also while no space is open', a
   onTestFinished(() => panel.close());
   const root = panel.element.shadowRoot;
   root?.querySelector<HTMLElement>('#tab-queries')?.click();
-  await vi.waitFor(() => expect(root?.querySelector('#panel-queries')?.textContent).toMatch(/1 missing.*forbidden.*search.*printer/));
+  await expect.poll(() => root?.querySelector('#panel-queries')?.textContent).toMatch(/1 missing.*forbidden.*search.*printer/);
   await ann.open('june');
   await site.settle();
   expect(inspect(ann).queries()).toMatchObject([{

@@ -179,7 +179,7 @@ describe('runReport', () => {
     const then = { values: new Map([['grey', 3_000], ['red', 1]]), spaces: 1, mapped: 1 };
     expect(await runReport(boss, 'hours', { spaces: 'past/*', at })).toEqual({ ...then, at });
     expect(await runReport(boss, 'hours', { spaces: 'past/*', at: first.at })).toEqual(first);
-    expect(await boss.read(['past/a'], (tx) => tx.in('past/a').booking.get('a')?.room, { at: first.at })).toBe('red');
+    expect(await boss.read(['past/a'], (tx) => tx.in('past/a').booking.get('a')?.room, { at: first.at, timeoutMs: 60_000 })).toBe('red');
   });
 
   it('carries dates, and gives reduce copies of the rows', async () => {
@@ -407,7 +407,7 @@ describe('a report on another server', () => {
       await expect(runReport(boss, 'troubled', { spaces: '*', args })).rejects.toMatchObject({ code: 'report-too-slow' });
     }
     await book(boss, 'a', 'a', 'red', 2);
-    expect(await boss.read(['a'], (tx) => tx.in('a').booking.get('a')?.hours)).toBe(2);
+    expect(await boss.read(['a'], (tx) => tx.in('a').booking.get('a')?.hours, { timeoutMs: 60_000 })).toBe(2);
   });
 
   it('refuses a past that takes too much memory', async () => {

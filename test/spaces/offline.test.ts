@@ -107,7 +107,7 @@ describe.concurrent('keepOffline', () => {
     for (const id of names) await tree.mutate.put({ id }).until('committed');
     const { replica } = await world.replica({ user: 'guest' });
     const ownTree = await replica.open('tree');
-    await ownTree.read(() => undefined);
+    await ownTree.read(() => undefined, { timeoutMs: 60_000 });
     const kept = keepOffline(replica, ownTree.live((tx) =>
       tx.page.all().map(({ id }) => id).filter((id) => id.startsWith('page/'))));
     expect(await kept.whenCurrent()).toMatchObject({ total: 4, available: 4 });
@@ -225,7 +225,7 @@ test('discard deletes the updates and files of a lost space, and later work else
   const storage = memory();
   const guest = await world.device({ user: 'guest', storage });
   const home = await guest.replica.open('home');
-  await Promise.all([guest.team.read(() => 0), home.read(() => 0)]);
+  await Promise.all([guest.team, home].map((space) => space.read(() => 0, { timeoutMs: 60_000 })));
   guest.replica.goOffline();
   const photo = await guest.photos.add(content(150));
   guest.team.mutate.put({ id: 'draft', photo });

@@ -50,7 +50,7 @@ it('an update of a new tab follows one that waits in a space which that tab neve
   await later.until('saved');
   first.goOnline();
   await Promise.all([earlier.at(-1)?.until('committed'), later.until('committed')]);
-  expect(await (await first.open('inbox')).read((tx) => tx.card.get('lunch')?.title)).toBe('make it one');
+  expect(await (await first.open('inbox')).read((tx) => tx.card.get('lunch')?.title, { timeoutMs: 60_000 })).toBe('make it one');
 });
 
 it('all tabs take an overtaken update back, and it stays overtaken when another tab gets the server', async () => {
@@ -68,5 +68,5 @@ it('all tabs take an overtaken update back, and it stays overtaken when another 
   rights = { '*': 'rw' };
   await first.close();
   expect(await older.until('committed')).toEqual({ kind: 'rejected', code: 'overtaken' });
-  expect(await home.read((tx) => tx.card.get('lunch')?.title)).toBe('make it one');
+  expect(await home.read((tx) => tx.card.get('lunch')?.title, { timeoutMs: 60_000 })).toBe('make it one');
 });

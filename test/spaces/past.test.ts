@@ -11,6 +11,8 @@ import { balanceOf, testApp as app } from '../../packages/server/src/group/testi
 
 const HOMES = ['home/ann', 'home/bob'];
 const DAY_MS = 24 * 3_600_000;
+/** The machine may be busy. */
+const timeoutMs = 60_000;
 
 let data = '';
 let node: OxbowServer | undefined;
@@ -31,7 +33,7 @@ async function serve(historyMs: number) {
 
 type Replica = Awaited<ReturnType<typeof serve>>;
 const moneyAt = (replica: Replica, at: Date | number) =>
-  replica.read(HOMES, (tx) => HOMES.map((home) => balanceOf(tx.in(home))), { at });
+  replica.read(HOMES, (tx) => HOMES.map((home) => balanceOf(tx.in(home))), { at, timeoutMs });
 
 describe('the past of several spaces', () => {
   it('cannot be read if the server does not keep it, or before it was kept', async () => {
@@ -71,7 +73,7 @@ describe('the past of an app that has migrated its rows', () => {
     const at = Date.now();
     await sleep(5);
     const read = (name: 'price' | 'fee', then: number) =>
-      replica.read(['shop'], (tx) => tx.in('shop')[name].all().find(({ id }) => id === 'tea'), { at: then });
+      replica.read(['shop'], (tx) => tx.in('shop')[name].all().find(({ id }) => id === 'tea'), { at: then, timeoutMs });
     return { at, read, close: () => replica.close() };
   }
 

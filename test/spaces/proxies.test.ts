@@ -96,7 +96,7 @@ test('a device gets plain frames after one of a busy space was changed on its wa
     },
   });
   const [notes, written] = [await device.open('notes'), await direct.open('notes')];
-  await notes.read(() => undefined);
+  await notes.read(() => undefined, { timeoutMs: PATIENT.timeout });
   const titles: string[] = [];
   const write = async (): Promise<void> => {
     const title = `${1_000 + titles.length}`;

@@ -6,11 +6,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { memory, memoryTransport, openReplica, type Transport } from '@oxbow/sdk';
 import { server as socketServer } from '@oxbow/sdk/node';
 import type { Clock } from '../../packages/sdk/src/drivers/clock.js';
-import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
+import { seededEntropy } from '../../packages/sdk/src/host/testing/manual-clock.js';
 import { VirtualClock } from '../../packages/server/src/app-tests/virtual-clock.js';
 import { createVerifier } from '../../packages/server/src/drivers/tokens/auth.js';
 import { servePage, type PageServer } from '../../packages/server/src/in-page/engine/page-server.js';
 import { PageStore, type Done } from '../../packages/server/src/in-page/engine/page-store.js';
+import { SEED } from '../chance.js';
 import { notes as app } from '../e2e/notes-app.js';
 
 const TODAY = socketServer('ws://127.0.0.1/').features;
@@ -37,7 +38,7 @@ const promised = <T>(call: (done: Done<T>) => void): Promise<T> =>
   new Promise((resolve, reject) => call((end) => (end.ok ? resolve(end.value) : reject(end.error))));
 
 async function startWorld() {
-  const clock = new VirtualClock();
+  const [clock, entropy] = [new VirtualClock(), seededEntropy(SEED)];
   const store = await promised<PageStore>((done) => PageStore.open(memory(), done));
   await promised<void>((done) => store.begin({ history: 'h' }, done));
   const verifier = createVerifier({ authorize: () => ({ user: 'ann', spaces: { '*': 'rw' }, expiresAtMs: clock.now() + 3_600_000 }) });
@@ -83,7 +84,7 @@ async function startWorld() {
     };
     const replica = await clock.during(openReplica({
       app, user: 'ann', dev: false, storage: memory(), sync: [{ ...transport, features }], onReport: () => undefined,
-      virtual: { clock: throttled, entropy: systemEntropy },
+      virtual: { clock: throttled, entropy },
     }));
     onTestFinished(() => clock.during(replica.close()));
     const space = await clock.during(replica.open('team'));

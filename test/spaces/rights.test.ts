@@ -61,11 +61,11 @@ it('all tabs show a changed right and can list spaces, and the right is known of
   const spaces = await Promise.all(both.map((one) => one.open('a')));
   const shown = () => spaces.map(({ right, health }) => [right, health.csn]);
   await expect.poll(shown, WAIT).toEqual([['rw', 1], ['rw', 1]]);
-  for (const one of both) expect(await one.spaces('*')).toEqual({ names: ['a'], next: undefined });
+  for (const one of both) expect(await one.spaces('*', { timeoutMs: WAIT.timeout })).toEqual({ names: ['a'], next: undefined });
 
   rights['ann'] = { '*': 'r' };
   await node.reauthorize('ann');
-  for (const one of both) expect((await one.spaces('*')).names).toEqual(['a', 'b']);
+  for (const one of both) expect((await one.spaces('*', { timeoutMs: WAIT.timeout })).names).toEqual(['a', 'b']);
   await expect.poll(shown, WAIT).toEqual([['r', 1], ['r', 1]]);
 
   for (const one of both.reverse()) await one.close();

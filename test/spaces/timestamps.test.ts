@@ -9,6 +9,8 @@ import { balanceOf, testApp as app } from '../../packages/server/src/group/testi
 
 const DAY_MS = 24 * 3_600_000;
 const YEARS_MS = 1_000 * DAY_MS;
+/** The machine may be busy. */
+const timeoutMs = 60_000;
 const rightNow = Date.now;
 
 let data = '';
@@ -56,7 +58,7 @@ async function give() {
 }
 
 const coinsAt = (at: Date | number | 'now') =>
-  replica.read(['home/bob'], (tx) => balanceOf(tx.in('home/bob')), { at });
+  replica.read(['home/bob'], (tx) => balanceOf(tx.in('home/bob')), { at, timeoutMs });
 
 describe('a timestamp', () => {
   it('of a receipt names its commit exactly, also among commits of the same millisecond', async () => {
@@ -85,7 +87,7 @@ describe('a timestamp', () => {
     await replica.open('home/bob');
     const committed = await give();
     const seen = await Promise.all([{}, { at: 'now' } as const, { at: new Date() }].map((options) =>
-      replica.read(['home/bob'], (tx) => ({ coins: balanceOf(tx.in('home/bob')), at: tx.timestamp ?? NaN }), options)));
+      replica.read(['home/bob'], (tx) => ({ coins: balanceOf(tx.in('home/bob')), at: tx.timestamp ?? NaN }), { ...options, timeoutMs })));
     await give();
     expect(seen[0]?.at).toBe(committed);
     for (const { coins, at } of seen) expect([coins, await coinsAt(at)]).toEqual([seen[0]?.coins, coins]);

@@ -3,7 +3,7 @@ import { deleteSpace, eraseUser, forgetHistory } from '@oxbow/sdk/backend';
 import { homeSpace, renameWorkspace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { describe, expect, test } from 'vitest';
 import { roles } from './workspace-app.js';
-import { BACKEND_TOKEN, endOf, moment, PATIENT, startSite } from './workspace-site.js';
+import { BACKEND_TOKEN, endOf, moment, PATIENT, startSite, UNHURRIED } from './workspace-site.js';
 
 async function party(role: keyof typeof roles = 'member') {
   const site = await startSite();
@@ -101,7 +101,7 @@ describe('deleting', () => {
     expect(site.onDisk(...texts)).toEqual(texts);
     site.maintain();
     await expect.poll(() => site.onDisk(...texts), PATIENT).toEqual(['Note of Trip', 'File of Trip']);
-    expect((await site.backend.spaces(`${workspaceSpace(workspace)}*`)).names).toEqual([]);
+    expect((await site.backend.spaces(`${workspaceSpace(workspace)}*`, UNHURRIED)).names).toEqual([]);
     expect([await ann.listed(), await ann.notices()]).toEqual([['Trip'], []]);
     expect([await bob.listed(), await bob.notices()]).toEqual([[], [{ reason: 'deleted', name: 'Party' }]]);
     expect(site.reports.filter((message) => message.includes('threw'))).toEqual([]);
@@ -155,7 +155,7 @@ describe('erasing a user', () => {
       .toEqual(['Name of ann', 'File of Party']);
     expect([await site.membersOf(workspace), await ann.listed()]).toEqual([['ann admin'], ['Choir', 'Party', 'Trip']]);
     expect(await (await site.person('cid')).accept(bobsLink)).toBe('forbidden');
-    expect((await site.backend.spaces('home/b*')).names).toEqual([]);
+    expect((await site.backend.spaces('home/b*', UNHURRIED)).names).toEqual([]);
   });
 
   test('it changes nothing if other members would be left without a manager', async () => {

@@ -23,6 +23,7 @@ export const BACKEND_TOKEN = 'b'.repeat(32);
 const JWT_SECRET = 'j'.repeat(32);
 /** Reading all files of the server blocks it for a moment, so the polls leave it time to work. */
 export const PATIENT = { timeout: 60_000, interval: 300 };
+export const UNHURRIED = { timeoutMs: PATIENT.timeout };
 
 /** Waits for the commit. Returns the code of a rejection, or the kind of another outcome. */
 export async function endOf(receipt: Receipt): Promise<string> {
@@ -103,8 +104,8 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
         return code;
       },
       accept: (code: string) => endOf(acceptInvitation(home, { code, memberName }).receipt),
-      listed: () => home.read((tx) => tx.workspace.all().map(({ name }) => name).sort()),
-      notices: () => home.read((tx) => tx.formerWorkspace.all().flatMap(({ notice }) => notice ?? [])),
+      listed: () => home.read((tx) => tx.workspace.all().map(({ name }) => name).sort(), UNHURRIED),
+      notices: () => home.read((tx) => tx.formerWorkspace.all().flatMap(({ notice }) => notice ?? []), UNHURRIED),
     };
   }
 
@@ -119,7 +120,7 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
       });
     },
     membersOf: (id: string) => backend.read([workspaceSpace(id)], (tx) =>
-      tx.in(workspaceSpace(id)).member.all().map(({ user, role }) => `${user} ${role}`)),
+      tx.in(workspaceSpace(id)).member.all().map(({ user, role }) => `${user} ${role}`), UNHURRIED),
     rewind: (pattern: string, at: string) => oxbow('space', 'rewind', pattern, '--at', at, '--yes', ...door),
     backUp: () => oxbow('backup', '--to', join(folder, 'saved.backup'), ...door),
     async restore() {

@@ -33,7 +33,9 @@ async function pair(doc: Node): Promise<[Person, Person]> {
 }
 
 async function editorOf({ text }: Pick<Person, 'text'>, options: RichTextOptions & { plugins?: Plugin[] } = {}) {
-  const state = EditorState.create({ schema, plugins: [history(), proseMirrorText(text, options), ...options.plugins ?? []] });
+  // By default, a pause of half a second between two edits would begin a new step of undo.
+  const undoing = history({ newGroupDelay: Infinity });
+  const state = EditorState.create({ schema, plugins: [undoing, proseMirrorText(text, options), ...options.plugins ?? []] });
   const view = new EditorView(document.createElement('div'), { state, handleScrollToSelection: () => true });
   onTestFinished(() => view.destroy());
   await Promise.resolve();
