@@ -45,7 +45,9 @@ function watchMemory(replica: Replica<Album>) {
 }
 
 describe.concurrent('keepOffline', () => {
-  test('downloads a few spaces at a time, and after a restart only those that have changed', async ({ expect, onTestFinished }) => {
+  // This test runs alone: if the list of heads takes three seconds, the check of closed spaces
+  // begins, and opens spaces that have not changed.
+  test('downloads a few spaces at a time, and after a restart only those that have changed', { concurrent: false }, async ({ expect, onTestFinished }) => {
     const world = await deviceWorld({ onTestFinished });
     const names = namesOf(60);
     const { replica: bob } = await world.replica({ user: 'bob' });
