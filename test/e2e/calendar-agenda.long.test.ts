@@ -39,6 +39,7 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     await ann.inSync();
     await ben.goOnline();
     await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.');
+    await ben.inSync();
     expect((await ben.isTold(2))[1]).toMatchObject({
       headline: 'Your words have lost their place in the agenda of “Launch”',
       text: 'Ann deleted the passage in which you wrote. Your words are still in the agenda.',
@@ -57,7 +58,8 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     await ann.inSync();
     expect(await ann.at('agenda-text').getAttribute('contenteditable')).toBe('false');
     await ben.goOnline();
-    expect(await ben.isTold(1)).toMatchObject([{ headline: 'Your words are not in the agenda of “Launch”' }]);
+    // His invitation counts as one notice, too, until he learns of the cancellation.
+    await expect.poll(() => ben.isTold(1)).toMatchObject([{ headline: 'Your words are not in the agenda of “Launch”' }]);
     await ann.page.getByLabel('Close the agenda').press('Control+z');
     await ben.at('notice-repeat').click();
     await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.', 'p Budget.');

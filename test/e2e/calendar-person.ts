@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 
 export interface Place {
   /** The name of the room, as the form shows it. */
@@ -223,6 +223,11 @@ export class Person {
     const seen = await find();
     if (seen === undefined) throw new Error(`“${title}” came and went.`);
     return seen;
+  }
+
+  /** Waits until both boards show the same bookings. Either of them may be the one that lags. */
+  async seesTheSameAs(other: Person): Promise<void> {
+    await vi.waitFor(async () => expect(await this.sees()).toEqual(await other.sees()), PATIENCE_MS);
   }
 
   /** Waits until these people are in the calendar, so that they can be invited. */

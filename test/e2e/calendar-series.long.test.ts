@@ -96,6 +96,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     await ann.at('save-booking').click();
     await ann.at('change-following').click();
     await ann.goOnline();
+    await ann.inSync();
     expect(await ann.isTold(1)).toMatchObject([{
       headline: '“Stand-up” was not moved on 2 dates', text: days('Wed 16 Jun; Thu 17 Jun.'),
     }]);
@@ -134,7 +135,8 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     await bob.at('field-room').selectOption('room-kiln');
     await bob.at('save-booking').click();
     await bob.at('change-following').click();
-    expect(await ann.isTold(1)).toMatchObject([{
+    // Each date is an update of its own, so the notice may grow.
+    await expect.poll(() => ann.isTold(1)).toMatchObject([{
       headline: 'bob moved “Stand-up” on 3 dates', text: days('Wed 16 Jun; Thu 17 Jun; Fri 18 Jun.'),
     }]);
     await ann.at('notice-repeat').first().click();

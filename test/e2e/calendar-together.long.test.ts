@@ -185,6 +185,7 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     await bob.at('confirm-cancel').click();
     await bob.inSync();
     await ann.goOnline();
+    await ann.inSync();
     const [told] = await ann.isTold(1);
     expect(told).toMatchObject({ headline: '“Sync” was not moved', text: 'bob has cancelled “Sync”.' });
     await ann.at('notice-retry').click();

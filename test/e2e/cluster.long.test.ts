@@ -6,7 +6,6 @@
 import { describe, expect, it } from 'vitest';
 import { chromiumFor } from './browser.js';
 import { calendarCluster } from './calendar-cluster.js';
-import type { Seen } from './calendar-person.js';
 
 const chromium = chromiumFor('the calendar on a cluster');
 /** How many times the leader is killed. */
@@ -39,8 +38,7 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster', () => {
       await bob.inSync();
       await killed.start();
     }
-    await expect.poll(async () => texts(await ann.sees()), { timeout: 30_000 })
-      .toEqual(texts(await bob.sees()));
+    await ann.seesTheSameAs(bob);
     const seen = await ann.sees();
     expect(seen.every(({ stage }) => stage === 'committed')).toBe(true);
     const titles = seen.map(({ title }) => title);
@@ -54,4 +52,3 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster', () => {
 });
 
 const isBobs = (title: string): boolean => title.startsWith('Bob');
-const texts = (seen: readonly Seen[]): string[] => seen.map((one) => JSON.stringify(one));

@@ -14,11 +14,12 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { addMonths, monthOf, today } from '../../packages/examples/inspections/src/model/days.js';
 import { chromiumFor, launchBrowser } from './browser.js';
+import { newPinnedContext, pinnedNow, WITH_PINNED_DATE } from './pinned-date.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const chromium = chromiumFor('the inspections example');
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-const month = monthOf(today());
+const month = monthOf(today(new Date(pinnedNow())));
 const FOURTH = 'Riverside Workshop 4';
 
 interface Started {
@@ -30,7 +31,7 @@ const children: ChildProcess[] = [];
 
 function start(flags: readonly string[]): Promise<Started> {
   const main = 'packages/examples/inspections/src/server/main.ts';
-  const child = spawn(process.execPath, ['--conditions=oxbow-source', '--import', 'tsx', main, '--large', ...flags], {
+  const child = spawn(process.execPath, [WITH_PINNED_DATE, '--conditions=oxbow-source', '--import', 'tsx', main, '--large', ...flags], {
     cwd: root, stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env['PATH'] },
   });
   children.push(child);
@@ -120,7 +121,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     Number(/([\d,]+) failed/.exec(await manager.getByRole('figure').first().innerText())?.[1]?.replace(',', '') ?? 0);
 
   async function signIn(role: string): Promise<Page> {
-    const context = await browser.newContext({ viewport: { width: 390, height: 844 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 390, height: 844 } });
     const page = await context.newPage();
     page.on('pageerror', (error) => errors.push(`${role}: ${error.message}`));
     await page.goto(address);
@@ -181,6 +182,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await button(manager, 'Invite').click();
     await inspector.getByRole('link', { name: FOURTH }).first().click();
     await shows(inspector, '6 to answer');
+    await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3, 4));
     await inspector.evaluate('navigator.serviceWorker.ready.then(() => true)');
     await inspector.context().setOffline(true);
     await inspector.reload();

@@ -8,7 +8,7 @@ import { planTable } from '../../packages/server/src/cluster/placement/plan.js';
 import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
 import { chromiumFor } from './browser.js';
 import { calendarCluster } from './calendar-cluster.js';
-import type { Person, Seen } from './calendar-person.js';
+import type { Person } from './calendar-person.js';
 
 const chromium = chromiumFor('the calendar on a cluster with partitions');
 /** The calendars, and the node that should lead each of them. */
@@ -44,9 +44,7 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster with partition
     }
 
     for (const [i, page] of anns.entries()) {
-      const other = bens[i];
-      await expect.poll(async () => texts(await page.sees()), { timeout: 30_000 })
-        .toEqual(texts(await other?.sees() ?? []));
+      await page.seesTheSameAs(bens[i] ?? ben);
       const seen = await page.sees();
       expect(seen.map(({ title }) => title).toSorted()).toEqual(titles.toSorted());
       expect(seen.every(({ stage }) => stage === 'committed')).toBe(true);
@@ -86,5 +84,3 @@ function plannedLeaders(): Record<string, string | undefined> {
     return [space, leader];
   }));
 }
-
-const texts = (seen: readonly Seen[]): string[] => seen.map((one) => JSON.stringify(one));

@@ -1,7 +1,8 @@
 /**
  * The calendar treats past days differently from coming ones, and leaves out the year of a date in
  * the present year. So its pages and servers get a clock that starts on a fixed day and then runs
- * normally. Playwright's own clock would also replace the timers, and reaches no server.
+ * normally. So do those of the inspections example, whose month must not end during a test.
+ * Playwright's own clock would also replace the timers, and reaches no server.
  */
 import type { Browser, BrowserContext, BrowserContextOptions } from 'playwright-core';
 

@@ -60,8 +60,12 @@ describe.runIf(executable !== undefined)('the status page', () => {
     await page.goto(urls.get('a') ?? '');
     await expect.poll(() => page.locator('#token').isVisible(), WAIT).toBe(true);
     expect(await page.locator('#view').isVisible()).toBe(false);
+    const why = page.locator('#why');
+    await why.evaluate((line) => line.replaceChildren());
     await page.fill('#token', 'wrong');
     await page.click('button');
+    await expect.poll(() => why.textContent(), WAIT).toContain('Give the admin token');
+    expect(await page.locator('#view').isVisible()).toBe(false);
     await page.fill('#token', ADMIN_TOKEN);
     await page.click('button');
     await expect.poll(() => page.locator('#summary').textContent(), WAIT)
@@ -80,14 +84,14 @@ describe.runIf(executable !== undefined)('the status page', () => {
       await route.fulfill({ response, json: { ...(await response.json() as object), disputed } });
     });
     await expect.poll(() => page.locator('#summary.bad').allTextContents(), WAIT).toEqual([disputed.message]);
-    await page.unroute('**/cluster/status');
+    await page.unrouteAll({ behavior: 'wait' });
     await expect.poll(() => page.locator('#summary.good').count(), WAIT).toBe(1);
   });
 
   test('shows when a node stops and when it comes back', async () => {
     await page.goto(`${urls.get('a') ?? ''}#token=${encodeURIComponent(ADMIN_TOKEN)}`);
     await expect.poll(() => page.locator('#nodes article').count(), WAIT).toBe(3);
-    expect(page.url()).not.toContain('token');
+    await expect.poll(() => page.url(), WAIT).not.toContain('token');
     await servers.get('c')?.close();
     await expect.poll(() => page.locator('#nodes .card.down .name').allTextContents(), WAIT).toEqual(['c']);
     await expect.poll(() => page.locator('#summary').textContent(), WAIT)

@@ -85,6 +85,9 @@ describe.runIf(chromium !== undefined)('an app that was upgraded to version 2', 
   const rows = (tab: Page, view: 'tentative' | 'committed' = 'tentative') =>
     tab.evaluate((of) => upgrades.rows(of), view);
   const pending = (tab: Page) => tab.evaluate(() => upgrades.pending());
+  /** For tabs that were open while the server was stopped. After five seconds they report that. */
+  const reportsBesidesOutage = async (tab: Page): Promise<string[]> =>
+    (await tab.evaluate(() => upgrades.reports())).filter((code) => code !== 'not-connected');
   const quiet = (tab: Page) => tab.waitForFunction(() => upgrades.pending().length === 0);
   const shows = (tab: Page, expected: readonly string[]) =>
     tab.waitForFunction((all) => JSON.stringify(upgrades.rows('committed')) === all, JSON.stringify(expected));
@@ -128,7 +131,7 @@ describe.runIf(chromium !== undefined)('an app that was upgraded to version 2', 
     await shows(tab, all);
     expect(await rows(tab)).toEqual(all);
     expect(await tab.evaluate(() => upgrades.conflicts())).toEqual([]);
-    expect(await tab.evaluate(() => upgrades.reports())).toEqual([]);
+    expect(await reportsBesidesOutage(tab)).toEqual([]);
     const other = await browser.newContext();
     await shows(await openTab(2, { user: 'bob' }, other), all);
     await other.close();
@@ -139,7 +142,7 @@ describe.runIf(chromium !== undefined)('an app that was upgraded to version 2', 
     await serve(2);
     await quiet(tab);
     await shows(tab, LIFTED);
-    expect(await tab.evaluate(() => upgrades.reports())).toEqual(['app-outdated']);
+    await expect.poll(() => reportsBesidesOutage(tab)).toEqual(['app-outdated']);
     // This page runs version 1 and sends `done`. The server converts that to `state`, which version
     // 2 stores.
     expect(await mutate(tab, 'finish', { id: 'b', done: true }, 'committed')).toBe('applied');
@@ -203,7 +206,7 @@ describe.runIf(chromium !== undefined)('an app that was upgraded to version 2', 
     const two = await openTab(2, { shared: true });
     await mutate(two, 'finish', { id: 'a', state: 'done' });
     await mutate(one, 'rename', { id: 'a', title: 'first' });
-    expect(await rows(two)).toEqual(['a: first, done, lifted 1, edited 1']);
+    await expect.poll(() => rows(two)).toEqual(['a: first, done, lifted 1, edited 1']);
     await one.close();
     await mutate(two, 'add', { id: 'b', title: 'two' });
     await serve(2);

@@ -52,7 +52,7 @@ test('a user of an outside issuer founds a workspace, and the backend has a toke
   const { home } = await device(await sign({}));
   expect(await foundWorkspace(home, { name: 'Party', memberName: 'Zoë' }).receipt.until('committed')).toEqual({ kind: 'applied' });
   const { replica } = await device(BACKEND_TOKEN, 'backend');
-  const read = await replica.transact([home.id, OUTBOX], { id: 'read' }, (tx) => tx.in(home.id).workspace.all());
+  const read = await replica.transact([home.id, OUTBOX], { id: 'read', timeoutMs: 60_000 }, (tx) => tx.in(home.id).workspace.all());
   expect(read).toMatchObject({ kind: 'applied', result: [{ name: 'Party' }] });
 });
 
