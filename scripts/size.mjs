@@ -47,7 +47,7 @@ const CASES = [
   ['named queries, with what openReplica loads anyway', from('*', '/queries'), 15.1],
   ['what an app with queries gives its page to define them', from('{ query }', '/queries'), 0.5],
   ['an undo stack', from('*', '/undo'), 1.7],
-  ['shared text, without an editor', from('*', '/text'), 22.0],
+  ['shared text, without an editor', from('*', '/text'), 22.2],
   ['its binding for CodeMirror', from('*', '/text/codemirror'), 1.7],
   ['its binding for ProseMirror', from('*', '/text/prosemirror'), 15.3],
   ['React hooks', from('*', '/react'), 3.2],

@@ -7,7 +7,7 @@ import { docOf, proseMirrorText } from '@oxbow/sdk/text/prosemirror';
 import { joinBackward, splitBlock } from 'prosemirror-commands';
 import { redo, undo } from 'prosemirror-history';
 import { Schema, type Node } from 'prosemirror-model';
-import { sinkListItem, splitListItem } from 'prosemirror-schema-list';
+import { sinkListItem, splitListItem, wrapInList } from 'prosemirror-schema-list';
 import { EditorState, TextSelection, type Command, type Transaction } from 'prosemirror-state';
 import { addColumnAfter, addColumnBefore, addRowAfter, deleteColumn } from 'prosemirror-tables';
 import { EditorView } from 'prosemirror-view';
@@ -283,6 +283,48 @@ describe('undo', () => {
   });
 });
 
+describe('after a restore, an edit may arrive before one that its author has seen. It waits for that one', () => {
+  const wrap = run(wrapInList(wikiSchema.nodes['tasks'] ?? taskType));
+  const clear = change((tr) => tr.delete(2, tr.doc.content.size));
+  it.each<[string, Node[], Act[], Act[]]>([
+    ['if it ticks a paragraph that has become a task', [p('milk')], [behind('milk'), wrap], [tick]],
+    ['if it takes a tick back', [tasks('milk')], [behind('milk'), tick], [set(-1, 'isDone', false)]],
+    ['if it undoes a heading', [p('milk')], [behind('milk'), heading], [run(undo)]],
+    ['if it splits a block in front of new words', [p('one three')], [behind('one '), type('two ')], [before('two'), run(splitBlock)]],
+    ['if it undoes the deletion of words', [p('one two')], [select('two'), erase], [run(undo)]],
+    ['if it undoes a join', [p('one'), p('two')], [before('two'), run(joinBackward)], [run(undo)]],
+    ['if it undoes the deletion of everything', [p('one'), tasks('two', 'three')], [clear], [run(undo)]],
+  ])('%s', async (_, blocks, first, second) => {
+    const { team, ann, act } = await page(...blocks);
+    for (const acts of [first, second]) {
+      team.pause(ann);
+      act(ann, ...acts);
+      team.sync([0]);
+    }
+    const edits = team.space.pending().map(({ args }) => ({ ...args as unknown as TextEdit, text: 'restored' }));
+    const send = (edit: TextEdit) => team.space.mutate.write(edit).outcome;
+    const [earlier, later] = edits.splice(-2) as [TextEdit, TextEdit];
+    edits.forEach(send);
+    expect(send(later)).toMatchObject({ code: 'text-missing' });
+    expect([earlier, later].map((edit) => send(edit)?.kind)).not.toContain('rejected');
+    expect(sketch(docOf(openText(team.space, 'write', 'restored'), wikiSchema))).toBe(sketch(ann.state.doc));
+  });
+});
+
+it.each<[string, Act[]]>([
+  ['a join', [before('two'), run(joinBackward)]],
+  ['the deletion of everything', [change((tr) => tr.replaceWith(2, tr.doc.content.size, wikiNode('paragraph')))]],
+])('if both make %s and undo it one after the other, no empty block is left', async (_, acts) => {
+  const { team, ann, bob, act, expectAll } = await page(p('one'), p('two'), p('three'));
+  for (const view of [ann, bob]) act(view, ...acts);
+  team.sync([0, 1]);
+  for (const view of [ann, bob]) {
+    act(view, run(undo));
+    team.sync([0, 1]);
+    expectAll('paragraph(one) paragraph(two) paragraph(three)');
+  }
+});
+
 it('a keystroke of another person in a long list builds only its own paragraph anew', async () => {
   const { team, ann, bob, act } = await page(tasks(...Array.from({ length: 300 }, (_, at) => `task ${at}.`)));
   act(bob, behind('task 150.'), type('!'));
@@ -355,7 +397,7 @@ it.each(seeds(runs(100)))('whatever a writer claims to have seen, the text stays
       { id: fresh, add: marker(), after: some(), before: some(), shares: random.int(0, 6), was: marker() },
       { id: some(), drop: 1, isWhole: true, continues: random.int(0, 6), opener: some(), ...(random.chance(0.5) && { instead: marker() }) },
       { id: some(), drop: 1, block: some(), was: marker() },
-      { id: some(), set: marker(), was: marker(), opener: some() },
+      { id: some(), set: marker(), was: marker(), opener: some(), sets: random.int(-1, 1) },
       { id: some(), revive: marker(), opener: some(), before: some() },
     ]);
     if (op.id === fresh) ids.push(fresh);

@@ -3,7 +3,7 @@
  * the others until `sync`.
  */
 import '../dom.js';
-import { memory, openReplica } from '@oxbow/sdk/node';
+import { memory, openReplica, type Space } from '@oxbow/sdk/node';
 import { openText, type SharedText, type TextRow } from '@oxbow/sdk/text';
 import { docOf, proseMirrorText } from '@oxbow/sdk/text/prosemirror';
 import { closeHistory, history, redo, undo } from 'prosemirror-history';
@@ -37,7 +37,7 @@ const viewWith = (...plugins: Plugin[]): EditorView => new EditorView(document.c
  * An open text takes no changes of others while it has edits to write. So texts on one replica are
  * like devices that are offline, and the order in which they write is that of a server.
  */
-export async function oxbowTeam(size: number): Promise<Team & { readonly texts: readonly SharedText[] }> {
+export async function oxbowTeam(size: number): Promise<Team & { readonly texts: readonly SharedText[]; readonly space: Space<typeof notes> }> {
   const errors: unknown[] = [];
   const replica = await openReplica({ app: notes, storage: memory(), onReport: (error) => errors.push(error) });
   const space = await replica.open('wiki');
@@ -45,7 +45,7 @@ export async function oxbowTeam(size: number): Promise<Team & { readonly texts: 
   const views = texts.map((text) => viewWith(history({ newGroupDelay: Infinity }), proseMirrorText(text)));
   await Promise.resolve();
   return {
-    views, texts, undo, redo,
+    views, texts, space, undo, redo,
     pause: (view) => view.dispatch(closeHistory(view.state.tr)),
     sync(order) {
       for (const at of order) {

@@ -12,7 +12,7 @@ import { isInsert } from './edit.js';
 import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
   bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
-  ROW_CHARS_MAX, rowOf, rowsBehind, rowsUpTo, shownIn, sizeOf, withLineFeeds,
+  ROW_CHARS_MAX, rowOf, rowsBehind, rowsUpTo, shownIn, sizeOf, withContent, withLineFeeds,
 } from './rows.js';
 import type { Attrs, CharId, Marks, Piece, Run, TextRow, TextRows } from './rows.js';
 
@@ -64,7 +64,7 @@ export function fits(rows: TextRows, ops: readonly Operation[]): boolean {
 const covers = ({ id, revive: piece }: Revive, other: CharId): boolean =>
   id <= other && other <= idAt(bunchOf(id), offsetOf(id) + sizeOf(piece) - 1);
 
-function isVisible(rows: TextRows, id: CharId): boolean {
+export function isVisible(rows: TextRows, id: CharId): boolean {
   const row = rows.last(id);
   if (row === undefined) return isInitial(bunchOf(id)) && rows.get(HEAD) === undefined;
   const [part = 1] = partsBetween(row, offsetOf(id), offsetOf(id) + 1);
@@ -77,7 +77,9 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if (missing !== undefined) return reject('text-missing', { id: missing });
   if (isInsert(op)) return insert(rows, op);
   if ('drop' in op) {
-    eachRow(rows, op.id, op.drop, (row, from, to) => {
+    eachRow(rows, op.id, op.drop, (found, from, to) => {
+      // A marker may stay for the sake of others' work, and its author may undo this all the same.
+      const row = typeof found.parts[0] === 'object' ? noted(rows, found, { wasDeleted: true }) : found;
       if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
       if (isJoinBlocked(rows, row, op)) return;
       if (op.block !== undefined && shownIn(row) > 0) reopenBlock(rows, op.block, row);
@@ -85,10 +87,11 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
       // A block that another person has deleted as well keeps its remains.
       if (shownIn(row) === 0 && row.marks === undefined) return;
       const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
-      rows.put(rowOf(row.id, joined([...before, to - from, ...after]), row.next, row.marks));
+      rows.put(withContent(row, joined([...before, to - from, ...after]), row.marks));
     });
   } else if ('set' in op) {
-    eachRow(rows, op.id, 1, (row) => replaceAtom(rows, row, op));
+    eachRow(rows, op.id, 1, (row) =>
+      replaceAtom(rows, noted(rows, row, { sets: (row.sets ?? 0) + 1 }), op));
   } else if ('count' in op) {
     format(rows, op);
   } else {
@@ -97,16 +100,30 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   return undefined;
 }
 
+function noted(rows: TextRows, row: TextRow, note: Partial<TextRow>): TextRow {
+  const changed = { ...row, ...note };
+  rows.put(changed);
+  return changed;
+}
+
 /**
- * A character that the operation names and the text has never had, because the edit that typed it
- * was refused or rolled back. Any guess of what the author meant would garble the text, whereas a
- * rejected edit can be retried once the character has arrived.
+ * A character that lacks an edit which the author has seen, because that edit was refused or rolled
+ * back, or comes later after a restore. Any guess of what the author meant would garble the text,
+ * whereas a rejected edit can be retried once the other one has arrived.
  */
 function missingIn(rows: TextRows, op: Operation): CharId | undefined {
-  const id = isInsert(op) ? op.after : op.id;
+  if (isInsert(op)) return neverTyped(rows, op.after) ?? neverTyped(rows, op.right);
+  const { id } = op;
+  if ('drop' in op) return neverTyped(rows, id, op.drop);
+  if ('set' in op) return (rows.last(id)?.sets ?? 0) < (op.sets ?? 0) ? id : neverTyped(rows, id);
+  if ('count' in op) return neverTyped(rows, id, op.count);
+  const isUndeleted = op.wasDeleted && isVisible(rows, id) && !rows.last(id)?.wasDeleted;
+  return isUndeleted ? id : neverTyped(rows, id, sizeOf(op.revive));
+}
+
+/** One of `count` characters from `id` on that the text has never had. */
+function neverTyped(rows: TextRows, id: CharId | null = null, count = 1): CharId | undefined {
   if (id === null) return undefined;
-  const count = 'drop' in op ? op.drop : 'set' in op ? 1 : 'count' in op ? op.count
-    : 'revive' in op ? sizeOf(op.revive) : 1;
   for (let end = offsetOf(id) + count; end > offsetOf(id);) {
     const last = idAt(bunchOf(id), end - 1);
     const row = rows.last(last);
@@ -123,7 +140,7 @@ function format(rows: TextRows, op: Format): void {
     if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
     const [left] = split(rows, row, to);
     const [, middle = left] = split(rows, left, from);
-    rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
+    rows.put(withContent(middle, middle.parts, marks));
 
     // What others have typed inside the range follows its left side, as if it had come later.
     const next = op.before !== undefined && to < end ? idAt(bunchOf(op.id), to) : op.before;
@@ -132,7 +149,7 @@ function format(rows: TextRows, op: Format): void {
       const followed = Object.entries(op.marks)
         .filter(([name]) => sameValue(between.marks?.[name], row.marks?.[name]));
       const own = changedMarks(between.marks, Object.fromEntries(followed));
-      if (shownIn(between) > 0) rows.put(rowOf(between.id, between.parts, between.next, own));
+      if (shownIn(between) > 0) rows.put(withContent(between, between.parts, own));
     }
   });
   if (op.after !== undefined) endMarks(rows, op.after, op);
@@ -144,7 +161,7 @@ function endMarks(rows: TextRows, last: CharId, { id, marks }: Format): void {
   const ended = Object.entries(marks).filter(([name, to]) => to === null && start?.marks?.[name]);
   for (const row of (start && rowsUpTo(rows, start, id)) ?? []) {
     const left = changedMarks(row.marks, Object.fromEntries(ended));
-    if (!sameValue(left, row.marks)) rows.put(rowOf(row.id, row.parts, row.next, left));
+    if (!sameValue(left, row.marks)) rows.put(withContent(row, row.parts, left));
   }
 }
 
@@ -165,7 +182,7 @@ function revive(rows: TextRows, op: Revive): void {
       const [, middle = left] = split(rows, left, from);
       const part = typeof piece === 'string' ? piece.slice(from - start, to - start) : piece;
       const own = isMarker(part) ? undefined : changedMarks(undefined, marks);
-      rows.put(rowOf(middle.id, [part], middle.next, own));
+      rows.put({ ...withContent(middle, [part], own), wasDeleted: true });
     });
   }
 }
@@ -246,8 +263,9 @@ function eachRow(
 function split(rows: TextRows, row: TextRow, offset: number): [left: TextRow, right?: TextRow] {
   if (offset <= offsetOf(row.id) || offset >= endOf(row)) return [row];
   const next = idAt(bunchOf(row.id.slice(rows.prefix.length)), offset);
-  const left = rowOf(row.id, partsBetween(row, 0, offset), next, row.marks);
-  const right = rowOf(rows.prefix + next, partsBetween(row, offset, Infinity), row.next, row.marks);
+  const left = withContent({ ...row, next }, partsBetween(row, 0, offset), row.marks);
+  const rest = partsBetween(row, offset, Infinity);
+  const right = withContent({ ...row, id: rows.prefix + next }, rest, row.marks);
   rows.put(left);
   rows.put(right);
   return [left, right];

@@ -10,7 +10,9 @@
 import { sameValue } from '../../../model/index.js';
 import type { Drop, Insert, Line, Replace, Revive } from './edit.js';
 import { mergeContent } from './inline-content.js';
-import { HEAD, isMarker, rowOf, ROWS_AHEAD_MAX, rowsBehind, rowsUpTo, shownIn } from './rows.js';
+import {
+  HEAD, isMarker, ROWS_AHEAD_MAX, rowsBehind, rowsUpTo, shownIn, withContent,
+} from './rows.js';
 import type {
   Atom, BlockMarker, CharId, NodeSpec, Part, Piece, Remains, TextRow, TextRows,
 } from './rows.js';
@@ -210,7 +212,7 @@ export function reviveBlock(
   // Others may have made the block open more nodes than its author knew.
   const block = [...opener.block.slice(0, marker.keep), ...marker.block.slice(marker.keep)];
   const revived = opener.keep < marker.keep ? { block, keep: opener.keep } : marker;
-  put(rows, rowOf(row.id, [revived], row.next, undefined));
+  put(rows, withContent(row, [revived], undefined));
 }
 
 /**
@@ -255,7 +257,7 @@ export function reopenBlock(rows: TextRows, id: CharId, place: TextRow | undefin
   if (markerOf(rows, row, place?.id.slice(rows.prefix.length)) !== row) return;
   const { marker, isInPlace } = row.remains;
   if (!isInPlace) return put(rows, { ...row, parts: [marker] });
-  put(rows, rowOf(row.id, [takeOpeningBack(rows, row, marker)], row.next, undefined));
+  put(rows, withContent(row, [takeOpeningBack(rows, row, marker)], undefined));
 }
 
 /**
@@ -324,7 +326,7 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const atom = mergeAtoms(was, set, now);
   // An author who has not seen the last change says nothing about the words for which it was meant.
   const changedFor = sameValue(was, now) ? op.before : row.changedFor;
-  const changed = rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks);
+  const changed = withContent(row, [atom], isMarker(atom) ? undefined : row.marks);
   const { remains } = row;
   put(rows, { ...changed, ...(changedFor && { changedFor }), ...(remains && { remains }) });
 }

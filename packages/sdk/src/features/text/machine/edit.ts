@@ -85,6 +85,8 @@ export interface Replace {
   readonly set: Atom;
   /** What the author saw. Only the difference to it is applied. */
   readonly was?: Atom;
+  /** The `sets` of the atom's row as the author saw it. If it has fewer, an edit is missing. */
+  readonly sets?: number;
   /** The editor has made this change to fit its schema, so it gives way to those of people. */
   readonly isRepair?: true;
   /** The character that the author saw before a marker, unless that was the first one. */
@@ -108,6 +110,8 @@ export interface Revive {
   readonly opener?: CharId;
   readonly id: CharId;
   readonly revive: Piece;
+  /** The author saw the first character deleted. If it never was, an edit is missing. */
+  readonly wasDeleted?: true;
   /** For inline content of a rich text: the marker of its block. */
   readonly block?: CharId;
   readonly marks?: MarksChange;
@@ -175,6 +179,7 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   opener: isCharId,
   continues: (value) => isWhole(value, 0, BLOCK_DEPTH_MAX),
   was: isAtom,
+  sets: Number.isInteger,
 };
 
 /** The name of the first wrong field. */

@@ -45,13 +45,17 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
     return deletion === undefined ? [] : { char, deletion };
   });
   const letters = copies.filter(({ piece }) => !isMarker(piece));
-  const isContested = wanted.some(({ char }) => char.piece !== undefined)
-    || haveOthersTyped(chars, wanted.map(({ deletion }) => deletion), undo);
-  if (letters.length === 0 || !isContested) return undefined;
+  const back = wanted.filter(({ char }) => char.piece !== undefined);
+  const deletions = wanted.map(({ deletion }) => deletion);
+  if (back.length === 0 && (letters.length === 0 || !haveOthersTyped(chars, deletions, undo))) {
+    return undefined;
+  }
 
   // The undone edits may also have deleted what they had typed themselves, which stays away.
   const blockCount = copies.length - letters.length;
-  const hasBlocks = wanted.filter(({ deletion }) => isMarker(deletion.piece)).length >= blockCount;
+  const hasBlocks = back.length === wanted.length
+    || deletions.filter(({ piece }) => isMarker(piece)).length >= blockCount;
+  if (letters.length === 0 && !hasBlocks) return undefined;
   let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
   // Grouped by position, so that no revived run spans a block that others have begun within it.
   const originals: Found[][] = [];

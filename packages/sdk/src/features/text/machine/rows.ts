@@ -84,6 +84,10 @@ export interface TextRow {
   readonly remains?: Remains;
   /** Only in the row of a marker that was changed: the first character that its author saw. */
   readonly changedFor?: CharId;
+  /** Only in the row of an atom: how many `set` operations have named it. */
+  readonly sets?: number;
+  /** The row's atom was deleted once, or its characters were deleted and brought back. */
+  readonly wasDeleted?: true;
   /** Only in the head, while `deleteText` has left rows. */
   readonly isDeleted?: true;
   /** Only in the head: the checksum of the initial content, if there was any. */
@@ -136,6 +140,16 @@ export function rowOf(
 ): TextRow {
   const row = { id, parts, next };
   return marks === undefined || shownIn(row) === 0 ? row : { ...row, marks };
+}
+
+/** The row with other content. It still tells what has happened to its characters before. */
+export function withContent(
+  row: TextRow, parts: readonly Part[], marks: Marks | undefined,
+): TextRow {
+  const { id, next, sets, wasDeleted } = row;
+  const changed = rowOf(id, parts, next, marks);
+  return sets || wasDeleted
+    ? { ...changed, ...(sets && { sets }), ...(wasDeleted && { wasDeleted }) } : changed;
 }
 
 /** How far an operation looks ahead. That bounds what it reads, also in a chain with a loop. */

@@ -8,7 +8,7 @@
 import { keyText, type Reader } from '../../../model/index.js';
 import { invariant, OxbowError, type Row } from '../../../protocol/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { firstRows, isInitial, marksChange, type InitialText } from './apply.js';
+import { firstRows, isInitial, isVisible, marksChange, type InitialText } from './apply.js';
 import { sharedTypes } from './blocks.js';
 import { changesBetween, type TextUpdate } from './changes.js';
 import { DeletedChars, type Sides } from './deleted-chars.js';
@@ -136,7 +136,9 @@ export class TextEditor<R> {
       ...(isMarker(heir) && { heir }), ...(isMarker(piece) && this.#openerBefore(at, piece.keep)),
     };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
-      this.#draft.add({ id: idAt(bunchOf(id), offset), revive, ...context });
+      const first = idAt(bunchOf(id), offset);
+      const wasDeleted = !isVisible(this.shown, first);
+      this.#draft.add({ id: first, revive, ...context, ...(wasDeleted && { wasDeleted }) });
       offset += sizeOf(revive);
     }
   }
@@ -262,8 +264,10 @@ export class TextEditor<R> {
     const opener = isMarker(set) && isMarker(was) && set.keep > was.keep
       && (was.keep === 0 || set.block.length <= was.block.length)
       && this.#openerBefore(at, set.keep);
+    const { sets } = span.node.row;
     this.#draft.add({
-      id: idOf(span), set, was, ...place, ...opener, ...(isRepair && { isRepair }),
+      id: idOf(span), set, was, ...(sets && { sets }), ...place, ...opener,
+      ...(isRepair && { isRepair }),
     });
   }
 
