@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { app } from '../../packages/server/src/drivers/testing/test-app.js';
 import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
@@ -86,6 +86,21 @@ describe.runIf(executable !== undefined)('the status page', () => {
     await expect.poll(() => page.locator('#summary.bad').allTextContents(), WAIT).toEqual([disputed.message]);
     await page.unrouteAll({ behavior: 'wait' });
     await expect.poll(() => page.locator('#summary.good').count(), WAIT).toBe(1);
+  });
+
+  test('uses a token that is entered while a wrong one is being refused', async () => {
+    await page.goto(`${urls.get('b') ?? ''}#token=wrong`);
+    await expect.poll(() => page.locator('#token').isVisible(), WAIT).toBe(true);
+    const held: Route[] = [];
+    await page.route('**/cluster/status', (route) => (held.length === 0 ? void held.push(route) : route.continue()));
+    await page.fill('#token', 'still wrong');
+    await page.click('button');
+    await expect.poll(() => held.length, WAIT).toBe(1);
+    await page.fill('#token', ADMIN_TOKEN);
+    await page.click('button');
+    await held[0]?.continue();
+    await expect.poll(() => page.locator('#view').isVisible(), WAIT).toBe(true);
+    await page.unrouteAll({ behavior: 'wait' });
   });
 
   test('shows when a node stops and when it comes back', async () => {

@@ -62,9 +62,14 @@ function show(status: ServerStatus | StartingStatus): void {
 async function poll(): Promise<void> {
   isPolling = true;
   try {
-    const headers = { Authorization: `Bearer ${token}` };
+    const sent = token;
+    const headers = { Authorization: `Bearer ${sent}` };
     const answer = await fetch('cluster/status', { headers, cache: 'no-store' });
-    if (answer.status === 401 || answer.status === 403) return askForToken(await answer.json());
+    if (answer.status === 401 || answer.status === 403) {
+      const why: Advice = await answer.json();
+      // The user may have entered another token meanwhile.
+      return token === sent ? askForToken(why) : await poll();
+    }
     show(await answer.json());
   } catch {
     find('when').textContent = 'This node does not answer; trying again.';
