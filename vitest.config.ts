@@ -4,6 +4,7 @@ import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
 import { ALTERNATING_FILES, filesIn, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
+import { OPTIMIZING_LATE } from './test/v8-flags.js';
 
 /** Long tests run with `npm test -- --all`, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
@@ -66,13 +67,6 @@ const computing = { ...inParallel, testTimeout: 3_600_000 };
 const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), sequence: { groupOrder: 1 } };
 
 /**
- * V8 optimizes code in a thread of its own, which takes its time from the other tests. Most of that
- * code does not run long enough to repay it. So V8 waits about ten times as long as usual.
- */
-const optimizingLate = Number.parseInt(process.versions.node, 10) < 22
-  ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=30000';
-
-/**
  * Starts the files first that take minutes. Vitest begins with the largest files, so these small
  * ones would run alone at the end.
  */
@@ -98,7 +92,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
     pool: 'forks',
-    execArgv: [optimizingLate],
+    execArgv: [OPTIMIZING_LATE],
     testTimeout: 300_000,
     // Some build a page and start a browser first, on machines that are busy with other tests.
     hookTimeout: 300_000,

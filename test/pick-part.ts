@@ -10,8 +10,8 @@ const PARTS = 8;
 const CODE = ['packages', 'test', 'scripts', 'deploy', 'site', ':(exclude)*.md'];
 /** A change is recent if it was made at most this long before the last change of code. */
 const RECENT_S = 6 * 3_600;
-/** With the files of all areas, a run would come too close to the 90 minutes that CI allows. */
-const AREA_MINUTES_MAX = 14;
+/** A run must stay well below the 90 minutes that CI allows, also in its slowest part. */
+const AREA_MINUTES_MAX = 9;
 
 export interface PickedPart extends Part {
   /** The areas that have changed recently, but for which no time is left. */

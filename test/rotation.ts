@@ -55,6 +55,7 @@ export const ALTERNATING_FILES: readonly string[] = [
   'test/e2e/text.browser.long.test.ts', 'test/e2e/calendar-agenda.long.test.ts',
   'test/e2e/inspector.long.test.ts', 'test/monitoring/servers.prometheus.long.test.ts',
   'packages/server/src/store/lmdb/lmdb-rot.long.test.ts', 'test/reports/exact-sum.long.test.ts',
+  'test/e2e/calendar-nearby.long.test.ts', 'test/e2e/calendar-group.long.test.ts',
 ];
 
 /** Each of these is in exactly one of the eight parts. */
@@ -97,7 +98,11 @@ export const AREAS: readonly Area[] = [
   { name: 'mirror', sources: [`${SDK}/features/mirror/`], minutes: 2, files: ['test/mirror/faults.postgres.long.test.ts'] },
   { name: 'tabs', sources: [`${SDK}/features/tabs/`, `${SDK}/features/page-cache/`], minutes: 1, files: ['test/e2e/left-pages.browser.long.test.ts'] },
   { name: 'offline', sources: [`${SDK}/features/offline/`], minutes: 1, files: ['test/e2e/offline-spaces.browser.long.test.ts'] },
-  { name: 'peers', sources: [`${SDK}/features/peers/`], minutes: 1, files: ['test/e2e/by-hand.long.test.ts'] },
+  {
+    name: 'peers', sources: [`${SDK}/features/peers/`], minutes: 2,
+    files: ['test/e2e/by-hand.long.test.ts', 'test/e2e/calendar-nearby.long.test.ts'],
+  },
+  { name: 'groups', sources: [`${SDK}/features/group/`], minutes: 1, files: ['test/e2e/calendar-group.long.test.ts'] },
   { name: 'inspector', sources: [`${SDK}/inspector/`], minutes: 1, files: ['test/e2e/inspector.long.test.ts'] },
   { name: 'frameworks', sources: [`${SDK}/react/`], minutes: 2, files: ['test/e2e/recipes.long.test.ts'] },
   {

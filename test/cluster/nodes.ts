@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { freePorts } from '../bench/free-ports.js';
+import { INHERITED_FLAGS } from '../v8-flags.js';
 import type { Hosts } from './hosts.js';
 import { LinkProxy } from './link-proxy.js';
 
@@ -211,7 +212,7 @@ export class Nodes {
       ? ['--data', this.data(node), ...cluster] : ['--engine', engine, '--node', nameOf(node)];
     const [command, ...args] = [
       ...(hosts?.prefix(node) ?? []), process.execPath,
-      ...execArgv, oxbow, 'serve', ...flags, '--app', app,
+      ...INHERITED_FLAGS, ...execArgv, oxbow, 'serve', ...flags, '--app', app,
       ...storage, '--host', this.#address(node),
       '--port', String(this.#clientPorts[node] ?? 0), ...auth, '--log-level', logLevel,
     ] as const;

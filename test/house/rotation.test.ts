@@ -80,6 +80,6 @@ describe('the part that CI picks', () => {
     const commit = newRepository();
     commit(0, 'packages/examples/calendar/src/app.ts');
     commit(1, 'packages/create-oxbow/src/main.js', 'scripts/prepack.mjs', 'deploy/Dockerfile');
-    expect(commit(2, TEXT)).toMatchObject({ areas: ['text', 'containers', 'starter', 'packaging'], leftOut: ['calendar'] });
+    expect(commit(2, TEXT)).toMatchObject({ areas: ['text', 'containers'], leftOut: ['starter', 'packaging', 'calendar'] });
   });
 });

@@ -21,6 +21,7 @@ import { nameOf, Nodes } from '../cluster/nodes.js';
 import { evenlyShared } from '../postgres/tables.js';
 import { app } from '../spaces/cards-app.js';
 import { overheard } from '../spaces/overheard.js';
+import { INHERITED_FLAGS } from '../v8-flags.js';
 import type { Way } from './ways.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -182,7 +183,7 @@ export class Site {
   /** Runs a command. Returns its exit code and all that it has printed. */
   oxbow(...args: readonly string[]): Promise<{ readonly code: unknown; readonly out: string }> {
     return new Promise((resolve) => {
-      execFile(process.execPath, ['packages/server/bin/oxbow.js', ...args], { cwd: root }, (error, stdout, stderr) =>
+      execFile(process.execPath, [...INHERITED_FLAGS, 'packages/server/bin/oxbow.js', ...args], { cwd: root }, (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : error.code, out: stdout + stderr }));
     });
   }

@@ -1,0 +1,9 @@
+/**
+ * V8 optimizes code in a thread of its own, which takes its time from the other tests. Most of that
+ * code does not run long enough to repay it. So V8 waits about ten times as long as usual.
+ */
+export const OPTIMIZING_LATE = Number.parseInt(process.versions.node, 10) < 22
+  ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=30000';
+
+/** For the servers and commands that a test starts. It is empty in a benchmark. */
+export const INHERITED_FLAGS = process.execArgv.filter((flag) => flag === OPTIMIZING_LATE);
