@@ -12,7 +12,7 @@
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
  * some clusters refuse updates while they do not know the time.
- * --lean 1: devices ask for quiet links and compressed frames. Seeds from 100,000 on do by default.
+ * --lean 0: all devices have the links of version 0.4. By default, only a fifth of them do.
  * --history 1: the servers keep the past of rows, and programs read it.
  * --postgres 1: the servers have no disks, and share a database with its own faults (database.ts).
  * --peers 1: the programs also sync with each other. --snapshots 1 (--world snapshots): they take

@@ -15,5 +15,5 @@ test('spaces that are kept offline follow ending rights, erasures and a restore'
 
 test('an update is rejected with one of another space that was rejected under a new id', () => {
   const features: Feature[] = ['rights from rows', 'files', 'feed', 'closed spaces', 'restore', 'erasure', 'several spaces'];
-  return mustHold(512, 512, { combined: 1, browsers: 0, features });
+  return mustHold(512, 512, { combined: 1, browsers: 0, features, lean: 0 });
 });

@@ -64,11 +64,6 @@ const SETTLE_MS = 240_000;
 const LOOK_EVERY_MS = 250;
 /** After this time no client shows the presence of the former leader any more. */
 const LISTS_KEPT_MS = 3_000;
-/**
- * From this seed on, devices ask for quiet links and compressed frames unless the scene forbids it.
- * Tests and planted bugs name lower seeds for what happens in their runs, which must not change.
- */
-const LEAN_SEEDS_FROM = 100_000;
 
 export interface RunResult {
   readonly seed: number;
@@ -106,8 +101,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   const swarm = drawSwarm(random.fork('swarm'), scene);
   const world = new World(random, keepLog);
   world.trace(`swarm ${JSON.stringify(swarm)}`);
-  const isLean = (scene?.lean ?? Number(seed >= LEAN_SEEDS_FROM)) === 1;
-  const run = new Run({ world, random, swarm }, isLean);
+  const run = new Run({ world, random, swarm }, scene?.lean !== 0);
   let violation: string | undefined;
   const resultOf = (): RunResult => {
     const { figures } = run;

@@ -88,7 +88,7 @@ export interface Scene extends SharingScene {
    * servers do. It is the default if the seed draws everything.
    */
   readonly reads?: number;
-  /** 1: devices ask for quiet links and compressed frames (world/lean-links.ts). */
+  /** 0: no device asks for quiet links and compressed frames (world/lean-links.ts). */
   readonly lean?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';

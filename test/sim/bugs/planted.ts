@@ -82,7 +82,7 @@ const start = async (entry: string, changes: readonly Patch[]): Promise<Worker> 
 async function ask(
   hunter: Worker, { home, breaks }: { readonly home: Home; readonly breaks?: string }, seeds: readonly number[],
 ): Promise<Catch | undefined> {
-  hunter.postMessage({ scene: typeof home === 'object' ? home : undefined, seeds, breaks } satisfies Quarry);
+  hunter.postMessage({ scene: typeof home === 'object' ? { lean: 0, ...home } : undefined, seeds, breaks } satisfies Quarry);
   // reason: this is what `huntWith` answers.
   const [found] = await once(hunter, 'message') as [Catch | undefined];
   return found;

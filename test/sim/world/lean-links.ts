@@ -1,6 +1,6 @@
 /**
- * Runs in which devices ask for quiet links and compressed frames (docs/internals/link.md). The
- * seed draws which devices do. The others behave like released clients.
+ * Quiet links and compressed frames (docs/internals/link.md). The seed draws which devices ask for
+ * them, and the remaining fifth behave like clients of version 0.4.
  *
  * The server's real compressor and the client's real reader are joined directly, because a
  * WebSocket keeps binary frames whole and in order. The network's faults then hit the text.
