@@ -5,14 +5,15 @@
  *                                each seed that breaks a guarantee as a command
  * npm run sim -- --for 20m       runs fresh seeds of all worlds for that long, or those of --world.
  *                                It goes on after a failure, and prints each one as a command
- * npm run sim -- --bugs          checks that the simulation finds each planted bug, and notes the
- *                                seeds that do. --part 1/2: only every second bug, for two cores
- * npm run sim -- --bug NAME      does the same for one planted bug, or for several: A,B
+ * npm run sim -- --refresh-seeds [NAME ...]
+ *                                tries the noted seed of each planted bug, or of those named, and
+ *                                replaces each stale one in bugs/seeds.json. It uses all cores
  *
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
  * some clusters refuse updates while they do not know the time.
  * --lean 0: all devices have the links of version 0.4. By default, only a fifth of them do.
+ * --idle 0: the run does not end with 40 idle seconds in which the pings are checked.
  * --history 1: the servers keep the past of rows, and programs read it.
  * --postgres 1: the servers have no disks, and share a database with its own faults (database.ts).
  * --peers 1: the programs also sync with each other. --snapshots 1 (--world snapshots): they take
@@ -52,31 +53,33 @@
  * --world serverless (--serverless 1), --world main (the seed draws everything).
  */
 import { randomInt } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { inPart, partOf } from '../rotation.js';
 import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
-import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
+import type { PlantedBug } from './bugs/planted-bug.js';
+import { endHunts, hunt, mustHoldWithout, SEEDS_TO_CATCH } from './bugs/planted.js';
+import { simulate } from './bundled.js';
 import { addCoverage, COUNTED_CHECKS, describeTally, emptyCoverage } from './checks/coverage.js';
 import { DATABASE_OUTAGES } from './database.js';
 import { OUTAGES } from './outage.js';
 import { STEPS } from './regrouping.js';
-import { runSeed, type RunResult } from './run.js';
+import type { RunResult } from './run.js';
 import { durationMs, soak } from './soak.js';
 import type { Scene } from './swarm.js';
 import { WORLDS } from './worlds.js';
 
-const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
+const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --refresh-seeds [NAME ...] ' +
   '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--idle N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
-  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1],
+  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1], ['idle', 0, 1],
 ] as const;
 
 function misused(problem: string): never {
@@ -114,6 +117,7 @@ function parsed() {
         text: { type: 'string' },
         queries: { type: 'string' },
         reads: { type: 'string' },
+        idle: { type: 'string' },
         lean: { type: 'string' },
         snapshots: { type: 'string' },
         uploads: { type: 'string' },
@@ -122,17 +126,17 @@ function parsed() {
         role: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
-        bugs: { type: 'boolean', default: false },
-        part: { type: 'string', default: '1/1' },
-        bug: { type: 'string' },
+        'refresh-seeds': { type: 'boolean', default: false },
       },
-    }).values;
+      allowPositionals: true,
+    });
   } catch (error) {
     return misused(error instanceof Error ? error.message : String(error));
   }
 }
 
-const values = parsed();
+const { values, positionals } = parsed();
+if (positionals.length > 0 && !values['refresh-seeds']) misused(`Unexpected argument '${positionals[0]}'.`);
 const world = values.world === undefined ? {} : WORLDS[values.world];
 if (world === undefined) misused(`There is no world ${values.world}: ${Object.keys(WORLDS).join(', ')}.`);
 const counts: Scene = Object.fromEntries(COUNTS.flatMap(([name, least, most]) => {
@@ -160,7 +164,9 @@ if (scene.postgres === 1) {
 }
 if (scene.programs === 0 && scene.browsers === 0) misused('Somebody has to write: give --programs or --browsers.');
 
-function replay(seed: number): RunResult {
+/** Runs the sources instead of the bundle, so that a stack trace names their lines. */
+async function replay(seed: number): Promise<RunResult> {
+  const { runSeed } = await import('./run.js');
   const result = runSeed(seed, { scene, keepLog: true });
   const again = runSeed(seed, { scene });
   if (values.trace || result.violation !== undefined) console.log(result.log.slice(-400).join('\n'));
@@ -171,7 +177,7 @@ function replay(seed: number): RunResult {
 }
 
 /** Returns whether all seeds have held. */
-function sweep(from: number, to: number): boolean {
+async function sweep(from: number, to: number): Promise<boolean> {
   const started = process.cpuUsage();
   const sum = { mutations: 0, commits: 0 };
   const coverage = emptyCoverage();
@@ -179,7 +185,7 @@ function sweep(from: number, to: number): boolean {
   const kills = new Map(STEPS.map((step) => [step, 0]));
   const counts = new Map<string, number>();
   for (let seed = from; seed <= to; seed++) {
-    const result = runSeed(seed, { scene });
+    const result = await simulate(seed, { scene });
     if (result.violation === undefined) addCoverage(coverage, result.coverage);
     else commands.push(reportFailure(seed, values.world, result.violation));
     for (const key of ['mutations', 'commits'] as const) sum[key] += result[key];
@@ -219,7 +225,7 @@ function failed({ seed, violation }: RunResult): never {
 }
 
 /** Returns whether all seeds have held. */
-function soakFor(duration: string): boolean {
+async function soakFor(duration: string): Promise<boolean> {
   const ms = durationMs(duration) ?? misused(`--for is a time such as 90s, 20m or 8h, not '${duration}'.`);
   if (values.seed !== undefined || values.seeds !== undefined) misused('--for draws its own seeds: leave out --seed and --seeds.');
   // The flags were checked against one world, and need not fit the others.
@@ -229,8 +235,8 @@ function soakFor(duration: string): boolean {
   console.log(`Running seeds from ${firstSeed} on, for ${duration}.`);
   const seeds = new Map(Object.keys(worlds).map((name) => [name, 0]));
   const commands: string[] = [];
-  const run = (seed: number, scene: Scene): string | undefined => runSeed(seed, { scene }).violation;
-  for (const { world, seed, violation } of soak({ worlds, firstSeed, ms, run, nowMs: () => performance.now() })) {
+  const run = async (seed: number, scene: Scene): Promise<string | undefined> => (await simulate(seed, { scene })).violation;
+  for await (const { world, seed, violation } of soak({ worlds, firstSeed, ms, run, nowMs: () => performance.now() })) {
     seeds.set(world, (seeds.get(world) ?? 0) + 1);
     if (violation !== undefined) commands.push(reportFailure(seed, world, violation));
   }
@@ -239,35 +245,46 @@ function soakFor(duration: string): boolean {
   return reportVerdict(total, commands);
 }
 
-async function huntAll(): Promise<boolean> {
-  const bugs = ALL_BUGS.filter(({ name }) => values.bug === undefined || values.bug.split(',').includes(name));
-  if (bugs.length === 0) misused(`There is no planted bug ${values.bug}.`);
-  const part = partOf(values.part) ?? misused(`A part is I/N, with I from 1 to N, not '${values.part}'.`);
-  const known = seedsByBug();
-  let areAllCaught = true;
-  for (const bug of inPart(bugs, part)) {
-    const since = performance.now();
-    const found = await hunt(bug, known[bug.name]);
-    const seconds = ((performance.now() - since) / 1_000).toFixed(1);
-    areAllCaught &&= found !== undefined;
-    if (found !== undefined) noteSeeds({ [bug.name]: found.seed });
-    const verdict = found === undefined
-      ? `NOT caught by ${SEEDS_TO_CATCH} seeds`
-      : `seed ${found.seed}: ${found.violation.split('\n')[0]?.slice(0, 140)}`;
-    console.log(`${bug.name.padEnd(36)} ${seconds.padStart(5)} s  ${verdict}`);
-  }
-  await endHunts();
-  return areAllCaught;
+/** Notes a new seed straight away, so that an interrupted search loses nothing. */
+async function refreshSeed(bug: PlantedBug): Promise<string> {
+  const known = seedsByBug()[bug.name];
+  const found = await hunt(bug, known);
+  if (found === undefined) throw new Error(`None of ${SEEDS_TO_CATCH} seeds breaks the promise '${bug.breaks}'.`);
+  if (found.seed === known) return `keeps seed ${known}`;
+  await mustHoldWithout(bug, found.seed);
+  noteSeeds({ [bug.name]: found.seed });
+  return `new seed ${found.seed}: ${found.violation.split('\n')[0]?.slice(0, 140)}`;
 }
 
-if (values.bugs || values.bug !== undefined) {
-  if (!(await huntAll())) process.exit(1);
+/** Returns whether each bug has a seed now. */
+async function refreshSeeds(names: readonly string[]): Promise<boolean> {
+  const named = names.map((name) => ALL_BUGS.find((bug) => bug.name === name) ?? misused(`There is no planted bug ${name}.`));
+  const waiting = (named.length > 0 ? named : ALL_BUGS).values();
+  const uncaught: string[] = [];
+  await Promise.all(Array.from({ length: availableParallelism() }, async () => {
+    for (const bug of waiting) {
+      const since = performance.now();
+      const verdict = await refreshSeed(bug).catch((error: unknown) => {
+        uncaught.push(bug.name);
+        return String(error);
+      });
+      const seconds = ((performance.now() - since) / 1_000).toFixed(1);
+      console.log(`${bug.name.padEnd(36)} ${seconds.padStart(5)} s  ${verdict}`);
+    }
+  }));
+  await endHunts();
+  if (uncaught.length > 0) console.log(`These bugs have no seed: ${uncaught.join(' ')}`);
+  return uncaught.length === 0;
+}
+
+if (values['refresh-seeds']) {
+  if (!(await refreshSeeds(positionals))) process.exit(1);
 } else if (values.for !== undefined) {
-  if (!soakFor(values.for)) process.exit(1);
+  if (!(await soakFor(values.for))) process.exit(1);
 } else if (values.seed !== undefined) {
   const seed = Number(values.seed);
   if (values.seed === '' || !Number.isSafeInteger(seed)) misused(`A seed is a whole number, not '${values.seed}'.`);
-  const result = replay(seed);
+  const result = await replay(seed);
   if (result.violation !== undefined) failed(result);
   const { mutations, commits, events, traceHash } = result;
   console.log(`seed ${seed} holds: ${mutations} mutations, ${commits} commits, ${events} events, trace ${traceHash}`);
@@ -276,5 +293,5 @@ if (values.bugs || values.bug !== undefined) {
   if (from === undefined || to === undefined || !(from <= to)) {
     misused(`Seeds are a range A..B, not '${values.seeds ?? ''}'.`);
   }
-  if (!sweep(from, to)) process.exit(1);
+  if (!(await sweep(from, to))) process.exit(1);
 }

@@ -1,7 +1,7 @@
 /** Clients that write much move to the leader of their space, while the leaders change. */
 import { expect, test } from 'vitest';
 import { NO_MONEY } from './money.js';
-import { runSeed } from './run.js';
+import { simulate } from './bundled.js';
 import type { Scene } from './swarm.js';
 
 /** The usual seeds cut links so often that few clients send enough updates over one. */
@@ -38,11 +38,11 @@ function movesIn(log: readonly string[]): number {
   return moves;
 }
 
-test('the simulation keeps every guarantee while clients move to their leaders', () => {
+test('the simulation keeps every guarantee while clients move to their leaders', async () => {
   let moves = 0;
   for (let seed = 1; moves < 2; seed++) {
     expect(seed, 'too few clients move').toBeLessThan(20);
-    const { violation, log } = runSeed(seed, { scene: BUSY_WRITERS, keepLog: true });
+    const { violation, log } = await simulate(seed, { scene: BUSY_WRITERS, keepLog: true });
     expect(violation, `seed ${seed}`).toBeUndefined();
     moves += movesIn(log);
   }

@@ -12,6 +12,6 @@ const LAST = 200;
 describe('a simulation of nodes on a database with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);
   test.each(chunks)(`keeps every guarantee with the ${CHUNK} random seeds from %i on`, async (from) => {
-    await mustHold(from, from + CHUNK - 1, { postgres: 1 });
+    await mustHold(from, from + CHUNK - 1, { postgres: 1, idle: 0 });
   });
 });

@@ -110,6 +110,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   };
   try {
     run.play();
+    if (scene?.idle !== 0) run.checkIdleLinks();
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     violation = error instanceof Violation ? error.message : error.stack ?? error.message;
@@ -264,7 +265,10 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
-    network.lean?.checkIdle();
+  }
+
+  checkIdleLinks(): void {
+    this.#setting.network.lean?.checkIdle();
   }
 
   #checkErasures(): void {

@@ -6,7 +6,7 @@ import { mustHold } from './sweep.js';
 
 describe('a simulation of servers and clients with faults', () => {
   test.each(OUTAGES)("serves its clients during the outage '%s', with and without partitions", async (outage) => {
-    const scene = { servers: 3, programs: 3, browsers: 0, peers: Number(outage === 'majority'), outage };
+    const scene = { servers: 3, programs: 3, browsers: 0, peers: Number(outage === 'majority'), outage, idle: 0 };
     for (const partitions of [0, 4]) await mustHold(1, 2, { ...scene, partitions });
   });
 
@@ -22,7 +22,7 @@ describe('a simulation of servers and clients with faults', () => {
     ['partitions', 10, { servers: 3, browsers: 0, partitions: 4 }],
     ['peers', 10, { servers: 1, programs: 4, browsers: 0, peers: 1 }],
   ])('keeps every guarantee across shared spaces with %s, for %i seeds', async (_, seeds, scene) => {
-    await mustHold(1, seeds, { ...scene, sharing: 1 });
+    await mustHold(1, seeds, { ...scene, sharing: 1, idle: 0 });
   });
 
   test.each([
@@ -33,6 +33,6 @@ describe('a simulation of servers and clients with faults', () => {
     ['partitions', 6, { servers: 3, browsers: 0, partitions: 4 }],
     ['a database', 12, { postgres: 1 }],
   ])('keeps every guarantee while members change with %s, for %i seeds', async (_, seeds, scene) => {
-    await mustHold(1, seeds, { ...scene, members: 1 });
+    await mustHold(1, seeds, { ...scene, members: 1, idle: 0 });
   });
 });

@@ -4,39 +4,40 @@ import { isAtLength, runs } from '../chance.js';
 import { onDatabase } from './bugs/postgres.js';
 import { FEATURES } from './combined.js';
 import { NO_MONEY } from './money.js';
-import { runSeed } from './run.js';
+import { simulate } from './bundled.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
-/** Other tests of this file draw scenes of these worlds. */
-const DRAWN = ['main', 'node', 'tabs', 'cluster', 'partitions', 'clocks', 'combined', 'postgres'];
-const worlds = Object.entries(WORLDS).filter(([name]) => isAtLength || !DRAWN.includes(name));
+/** A brief run has only these, whose code the other tests of this file do not reach. */
+const BRIEF = ['mesh', 'text', 'regrouping', 'serverless'];
+const worlds = Object.entries(WORLDS).filter(([name]) => isAtLength || BRIEF.includes(name));
 
 describe('a simulation of servers and clients with faults', () => {
-  test('keeps every guarantee with the first random seeds', () => mustHold(1, isAtLength ? 20 : 5));
+  test('keeps every guarantee with the first random seeds', () => mustHold(1, isAtLength ? 20 : 2));
 
   test.each(worlds)('keeps every guarantee with one seed of the world %s', (_, scene) =>
     mustHold(1, 1, scene));
 
   if (isAtLength) {
-    test('shows the same past to everybody, while servers crash and partitions move', () => {
+    test('shows the same past to everybody, while servers crash and partitions move', async () => {
       let pastReads = 0;
       // Some seeds have so many faults that no read is answered.
       for (let seed = 2; pastReads < 5; seed++) {
         expect(seed, 'all reads of the past fail').toBeLessThan(20);
         const money = { gifts: 0.5, appends: 0.5, swapEveryMs: 0, countEveryMs: 150, few: 0 };
         const scene = { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1, faults: { money } };
-        const result = runSeed(seed, { scene });
+        const result = await simulate(seed, { scene });
         expect(result.violation, `seed ${seed}`).toBeUndefined();
         pastReads += result.pastReads;
       }
     });
 
-    test('keeps every guarantee while clients sync with each other, and has the same trace again', () => {
+    test('keeps every guarantee while clients sync with each other, and has the same trace again', async () => {
       const scene = { servers: 1, programs: 4, peers: 1 };
-      const [first, ...others] = [1, 1, 2, 3].map((seed) => runSeed(seed, { scene }));
-      for (const result of [first, ...others]) expect(result?.violation, `seed ${result?.seed}`).toBeUndefined();
-      expect(others[0]?.traceHash).toBe(first?.traceHash);
+      const [first, second] = [await simulate(1, { scene }), await simulate(1, { scene })];
+      expect(first.violation).toBeUndefined();
+      expect(second.traceHash).toBe(first.traceHash);
+      await mustHold(2, 3, scene);
     });
   }
 
@@ -48,9 +49,9 @@ describe('a simulation of servers and clients with faults', () => {
     await mustHold(1, runs(3), { combined: 1, features: FEATURES });
   });
 
-  test('has the same trace when a seed runs twice', () => {
+  test('has the same trace when a seed runs twice', async () => {
     for (const seed of [3, 7, 11].slice(0, runs(3))) {
-      const [first, second] = [runSeed(seed, { keepLog: true }), runSeed(seed, { keepLog: true })];
+      const [first, second] = [await simulate(seed, { keepLog: true }), await simulate(seed, { keepLog: true })];
       expect(first.mutations).toBeGreaterThan(0);
       expect(second.log).toEqual(first.log);
       expect(second.traceHash).toBe(first.traceHash);

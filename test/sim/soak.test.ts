@@ -2,30 +2,33 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
-import { durationMs, soak } from './soak.js';
+import { durationMs, soak, type SoakedSeed } from './soak.js';
 
 describe('a soak test', () => {
   /** A seed takes as many milliseconds as its world has servers. */
-  function soaked(ms: number, verdict: (seed: number) => string | undefined = () => undefined) {
+  async function soaked(ms: number, verdict: (seed: number) => string | undefined = () => undefined) {
     let now = 0;
-    return [...soak({
+    const seeds = soak({
       worlds: { quick: { servers: 1 }, slow: { servers: 5 } }, firstSeed: 100, ms, nowMs: () => now,
-      run: (seed, { servers = 0 }) => {
+      run: async (seed, { servers = 0 }) => {
         now += servers;
         return verdict(seed);
       },
-    })];
+    });
+    const runs: SoakedSeed[] = [];
+    for await (const run of seeds) runs.push(run);
+    return runs;
   }
 
-  test('gives each world the same time, and each run a new seed', () => {
-    const runs = soaked(100);
+  test('gives each world the same time, and each run a new seed', async () => {
+    const runs = await soaked(100);
     expect(runs.filter(({ world }) => world === 'quick')).toHaveLength(50);
     expect(runs.filter(({ world }) => world === 'slow')).toHaveLength(10);
     expect(runs.map(({ seed }) => seed)).toEqual(Array.from({ length: 60 }, (_, index) => 100 + index));
   });
 
-  test('goes on after a seed that fails or throws', () => {
-    const runs = soaked(100, (seed) => {
+  test('goes on after a seed that fails or throws', async () => {
+    const runs = await soaked(100, (seed) => {
       if (seed === 103) throw new Error('no such world');
       return seed === 101 ? 'an update was lost' : undefined;
     });

@@ -6,7 +6,7 @@ export interface Soak {
   readonly firstSeed: number;
   readonly ms: number;
   /** Returns the broken guarantee, or undefined. */
-  readonly run: (seed: number, scene: Scene) => string | undefined;
+  readonly run: (seed: number, scene: Scene) => Promise<string | undefined>;
   readonly nowMs: () => number;
 }
 
@@ -17,7 +17,7 @@ export interface SoakedSeed {
 }
 
 /** Each world gets an equal share of the time, so that those with slow seeds do not take it all. */
-export function* soak({ worlds, firstSeed, ms, run, nowMs }: Soak): Generator<SoakedSeed> {
+export async function* soak({ worlds, firstSeed, ms, run, nowMs }: Soak): AsyncGenerator<SoakedSeed> {
   const shares = Object.entries(worlds).map(([world, scene]) => ({ world, scene, spentMs: 0 }));
   const endMs = nowMs() + ms;
   for (let seed = firstSeed; nowMs() < endMs; seed++) {
@@ -25,7 +25,7 @@ export function* soak({ worlds, firstSeed, ms, run, nowMs }: Soak): Generator<So
     const startMs = nowMs();
     let violation: string | undefined;
     try {
-      violation = run(seed, share.scene);
+      violation = await run(seed, share.scene);
     } catch (error) {
       // A seed can fail while its world is built. That is a finding, and must not end the soak.
       violation = String(error);

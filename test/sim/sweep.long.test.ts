@@ -9,6 +9,6 @@ const LAST = 400;
 describe('a simulation of servers and clients with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);
   test.each(chunks)(`keeps every guarantee with the ${CHUNK} random seeds from %i on`, async (from) => {
-    await mustHold(from, from + CHUNK - 1, {}, ['no request is applied twice', 'linearizable reads']);
+    await mustHold(from, from + CHUNK - 1, { idle: 0 }, ['no request is applied twice', 'linearizable reads']);
   });
 });

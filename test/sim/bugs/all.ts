@@ -47,7 +47,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
 ];
 
 /**
- * The planted bugs that every test run looks for. The simulation finds each of them quickly, and
+ * The planted bugs of planted.test.ts. The simulation finds each of them quickly, and
  * each breaks another guarantee.
  */
 const QUICK: ReadonlySet<string> = new Set(['skip-the-fsync', 'drop-the-dedupe']);

@@ -1,7 +1,7 @@
 /**
  * Tests whether the simulation finds planted bugs. It builds our code with one planted bug, and
- * runs it with up to `SEEDS_TO_CATCH` random seeds. One of them must break the promise that the bug
- * names.
+ * runs it with the seed from seeds.json, which must break the promise that the bug names. Only
+ * `npm run sim -- --refresh-seeds` searches for seeds, because a search can take minutes.
  */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { Patch, PlantedBug } from './planted-bug.js';
 import type { Catch, Quarry } from './quarry.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const folder = join(root, '.tmp', 'planted', `${process.pid}`);
+const folder = join(root, '.tmp', 'planted');
 
 // esbuild is a Go program. With Go's default, it spends a third of a build collecting garbage.
 process.env['GOGC'] ??= '400';
@@ -35,49 +35,58 @@ export const placesOf = ({ file, find }: Patch): number => {
   return existsSync(path) ? readFileSync(path, 'utf8').split(find).length - 1 : 0;
 };
 
-/**
- * Looks for a seed with which the simulation finds the bug. Returns undefined if none of the first
- * `SEEDS_TO_CATCH` does. `known` is the seed that found the bug last time. It is tried first, which
- * saves most of the work.
- */
-export async function hunt(bug: PlantedBug, known?: number): Promise<Catch | undefined> {
-  const others = Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1).filter((seed) => seed !== known);
-  const hunter = await start(entryOf(bug.home), patchesOf(bug));
-  const search = async (): Promise<Catch | undefined> => {
-    const again = known === undefined ? undefined : await ask(hunter, bug, [known]);
-    if (again !== undefined) return again;
-    process.stderr.write(
-      `seeds.json has no seed that catches ${bug.name}, so up to ${SEEDS_TO_CATCH} are tried. ` +
-      `To note one: npm run sim -- --bug ${bug.name}\n`,
-    );
-    return ask(hunter, bug, others);
-  };
-  const found = await search().finally(() => hunter.terminate());
-  const other = found && await searchUnchanged(bug.home, [found.seed]);
-  if (other === undefined) return found;
-  throw new Error(`Seed ${other.seed} says nothing about ${bug.name}. Without the bug: ${other.violation}`);
+/** Throws unless the seed breaks the bug's promise with the bug, and holds without it. */
+export async function mustCatch(bug: PlantedBug, seed: number | undefined): Promise<void> {
+  const found = seed === undefined ? undefined : await firstCatch(bug, [seed]);
+  if (found !== undefined) return mustHoldWithout(bug, found.seed);
+  throw new Error(
+    `seeds.json has no seed with which ${bug.name} breaks the promise '${bug.breaks}'.\n` +
+    'To refresh all stale seeds: npm run sim -- --refresh-seeds\n' +
+    `To refresh only this one: npm run sim -- --refresh-seeds ${bug.name}`,
+  );
 }
 
 /**
- * Runs the program without a planted bug. Returns the first seed that shows a broken guarantee, or
- * undefined.
+ * Looks for a seed with which the simulation finds the bug. Returns undefined if neither the
+ * `known` one nor one of the first `SEEDS_TO_CATCH` does.
  */
-async function searchUnchanged(home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
-  return ask(await unchangedThread(entryOf(home)), { home }, seeds);
+export async function hunt(bug: PlantedBug, known = 1): Promise<Catch | undefined> {
+  const seeds = new Set([known, ...Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1)]);
+  return firstCatch(bug, [...seeds]);
+}
+
+async function firstCatch(bug: PlantedBug, seeds: readonly number[]): Promise<Catch | undefined> {
+  const hunter = await inTurn(() => startThread(entryOf(bug.home), patchesOf(bug)));
+  return ask(hunter, bug, seeds).finally(() => hunter.terminate());
 }
 
 /** All calls share one thread, because a new one would have to compile everything again. */
-export async function unchangedThread(entry: string): Promise<Worker> {
-  const thread = unchanged.get(entry) ?? await start(entry, []);
+export const mustHoldWithout = ({ name, home }: PlantedBug, seed: number): Promise<void> => inTurn(async () => {
+  const entry = entryOf(home);
+  const thread = unchanged.get(entry) ?? await startThread(entry, []);
+  // A run that throws ends its thread.
+  unchanged.delete(entry);
+  const other = await ask(thread, { home }, [seed]);
   unchanged.set(entry, thread);
-  return thread;
+  if (other !== undefined) throw new Error(`Seed ${seed} says nothing about ${name}. Without the bug: ${other.violation}`);
+});
+
+let lastTurn: Promise<unknown> = Promise.resolve();
+
+/** Searches run side by side, but they share the builder and the unchanged programs. */
+function inTurn<T>(task: () => Promise<T>): Promise<T> {
+  return lastTurn = lastTurn.then(task, task);
 }
 
 const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' : HUNTERS[home]);
 
-/** A run makes much garbage that dies young, so a large young generation saves collections. */
-const start = async (entry: string, changes: readonly Patch[]): Promise<Worker> =>
-  new Worker(await build(entry, changes), { resourceLimits: { maxYoungGenerationSizeMb: 192 } });
+export async function startThread(entry: string, changes: readonly Patch[]): Promise<Worker> {
+  const file = await build(entry, changes);
+  const remove = (): void => rmSync(file, { force: true });
+  // A run makes much garbage that dies young, so a large young generation saves collections.
+  return new Worker(file, { resourceLimits: { maxYoungGenerationSizeMb: 192 }, execArgv: [] })
+    .once('message', remove).once('exit', remove);
+}
 
 async function ask(
   hunter: Worker, { home, breaks }: { readonly home: Home; readonly breaks?: string }, seeds: readonly number[],
@@ -90,11 +99,14 @@ async function ask(
 
 /** Call this after the last search. Otherwise esbuild and the threads keep the process alive. */
 export async function endHunts(): Promise<void> {
-  for (const builder of contexts.values()) await (await builder).dispose();
-  contexts.clear();
+  await endBuilds();
   for (const hunter of unchanged.values()) await hunter.terminate();
   unchanged.clear();
-  rmSync(folder, { recursive: true, force: true });
+}
+
+export async function endBuilds(): Promise<void> {
+  for (const builder of contexts.values()) await (await builder).dispose();
+  contexts.clear();
 }
 
 /** The patches for the build that is running now, by the path of the file that they change. */
@@ -108,7 +120,7 @@ let builds = 0;
 /** Writes the changed program to a file, and returns its path. */
 async function build(entry: string, changes: readonly Patch[]): Promise<string> {
   mkdirSync(folder, { recursive: true });
-  const outfile = join(folder, `${++builds}.mjs`);
+  const outfile = join(folder, `${process.pid}-${++builds}.mjs`);
   patches = new Map(changes.map((patch) => [join(root, patch.file), patch]));
   planted.clear();
   const { outputFiles = [] } = await (await builderOf(entry)).rebuild();

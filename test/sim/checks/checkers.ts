@@ -419,8 +419,8 @@ function mustNotFailForItsVersion({ id, outcome }: CommitEntry): void {
 
 function mustBeSame(a: CommitEntry, b: CommitEntry, promise: string): void {
   const same = a.csn === b.csn && updateKey(a.id) === updateKey(b.id)
-    && canonical(a.outcome) === canonical(b.outcome)
-    && canonical(a.effects) === canonical(b.effects);
+    && areEqual(a.outcome, b.outcome)
+    && areEqual(a.effects, b.effects);
   must(same, promise, () => `csn ${a.csn}: ${JSON.stringify(a)} / ${JSON.stringify(b)}`);
 }
 
@@ -620,8 +620,8 @@ export function checkEqualRows(a: RowsByTable, b: RowsByTable, promise: string):
     const left = new Map(a[table] ?? []);
     const right = new Map(b[table] ?? []);
     for (const key of new Set([...left.keys(), ...right.keys()])) {
-      const [l, r] = [canonical(left.get(key)), canonical(right.get(key))];
-      must(l === r, promise, () => `${table}/${key}: ${l} / ${r}`);
+      const [l, r] = [left.get(key), right.get(key)];
+      must(areEqual(l, r), promise, () => `${table}/${key}: ${canonical(l)} / ${canonical(r)}`);
     }
   }
 }
@@ -805,6 +805,18 @@ export class SessionChecker {
       if (isSettled) this.#own.delete(receipt);
     }
   }
+}
+
+/** Whether two values have the same `canonical` text. It is much faster than writing both. */
+function areEqual(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return canonical(a) === canonical(b);
+  if (Array.isArray(a) || Array.isArray(b)) {
+    return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, at) => areEqual(item, b[at]));
+  }
+  const names = Object.keys(a);
+  return names.length === Object.keys(b).length
+    && names.every((name) => Object.hasOwn(b, name) && areEqual(Reflect.get(a, name), Reflect.get(b, name)));
 }
 
 /** The same text for equal values, whatever the order of their fields. */

@@ -98,7 +98,7 @@ export class LeanLink implements BinaryLink {
     this.#sending = text;
     const isSent = this.isLean && busy.send(this, text, world.now);
     if (!isSent) send(text);
-    if (!this.isLean) return;
+    if (!this.isLean || this.#spaces.size === 0) return;
     const { kind, space }: Frame = JSON.parse(text);
     const isEnd = kind === 'fail' || kind === 'transfer' || text.includes('"name":".erase"');
     if (isEnd && space !== undefined && [...this.#spaces.values()].includes(space)) {
