@@ -2,10 +2,13 @@
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
-const NEWEST = '1311e094';
+const NEWEST = 'b80b8e0f';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory()).map(({ name }) => name);
+
+export const isBefore05 = (build: string): boolean =>
+  ['a0870e5', '4166b556', 'c37881b0', '1311e094'].includes(build);
 
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Scene, WAIT } from './accounts-scene.js';
+import { isInThisRun } from './builds.js';
 import { DAY, hasPhotoAt, NOTES, notesAt, sendWaiting, signIn, SITE, today } from './office.js';
 import { buildsWithOffice, expectFeedToGoOn, expectJobsToRun, factsOf, takeStoredLock } from './office-scene.js';
 import { OFFICE_SERVER } from './office-servers.js';
@@ -16,7 +17,7 @@ import { writeDatabase, type StoredDatabase } from './stored-database.js';
 
 const YEAR_MS = 365 * 86_400_000;
 
-describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
+describe.each(buildsWithOffice.filter(isInThisRun))('the office that build %s stored:', (build) => {
   /** By default, ten years have passed. Nothing here may end with time. */
   async function withServer(laterMs = 10 * YEAR_MS) {
     const scene = new Scene(build).after(laterMs);

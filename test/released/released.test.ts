@@ -15,7 +15,7 @@ import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { app } from './app.js';
 import { Author } from './author.js';
-import { builds, isInThisRun } from './builds.js';
+import { builds, isBefore05, isInThisRun } from './builds.js';
 import { contentsOf, rowsOf } from './contents.js';
 import { COMMITS, committedRows, conflictsOf, homeRows, storedContents } from './expected.js';
 import { unpackFolder } from './packed-folder.js';
@@ -199,7 +199,7 @@ describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (bui
     for (let hour = 0; hour < 20; hour++) await author.book(written, { id: `gus-${hour}`, hour }).until('committed');
     await expect.poll(() => rowsOf(read, 'committed'), WAIT).toHaveLength(20);
     // It would have ended the link at a frame that it cannot read.
-    expect(welcomes).toEqual([expect.not.stringContaining('quiet')]);
+    expect(welcomes.map((frame) => frame.includes('quiet'))).toEqual([!isBefore05(build)]);
   });
 
   test('a client of that build opens a store that today\'s code has changed, and sends everything', async () => {

@@ -23,7 +23,7 @@ export interface Servers {
   close(): Promise<void>;
 }
 
-type Other = Partial<Pick<ServerOptions, 'app' | 'auth' | 'limits' | 'logger' | 'peers' | 'keep' | 'adminToken'>>;
+type Other = Partial<Pick<ServerOptions, 'app' | 'auth' | 'limits' | 'logger' | 'peers' | 'keep' | 'adminToken' | 'calls'>>;
 
 export const startNode = (
   data: string, limits: ServerOptions['limits'] = {}, peers?: ServerOptions['peers'], other: Other = {},

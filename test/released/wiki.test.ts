@@ -13,6 +13,7 @@ import type { EditorView } from 'prosemirror-view';
 import { describe, expect, test } from 'vitest';
 import { schema } from '../text/schema.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { isBefore05 } from './builds.js';
 import { startNode } from './servers.js';
 import { editRich, rangeOf, shownBy, signIn, synced, today, WIKI_SERVER, type WikiFacts } from './wiki.js';
 
@@ -162,7 +163,8 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     expect(space.mutate.clean('rich').outcome).toEqual({ kind: 'applied' });
     const cleaned = space.query((tx) => tx.body.all());
     await replica.close();
-    expect([rows, cleaned].map((all) => JSON.stringify(all).includes('secret'))).toEqual([true, false]);
+    // Later clients remove the link themselves.
+    expect([rows, cleaned].map((all) => JSON.stringify(all).includes('secret'))).toEqual([isBefore05(build), false]);
     const isDeleted = ({ parts }: TextRow): boolean => parts.every((part) => typeof part === 'number');
     expect(cleaned).toEqual(rows.map((row) => (isDeleted(row) ? { ...row, marks: undefined } : row)));
   });

@@ -7,7 +7,10 @@ import { join } from 'node:path';
 import { file } from '@oxbow/sdk/node';
 import { openText } from '@oxbow/sdk/text';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
+import { joinBackward } from 'prosemirror-commands';
 import type { Node } from 'prosemirror-model';
+import { sinkListItem, splitListItem } from 'prosemirror-schema-list';
+import { TextSelection, type Command } from 'prosemirror-state';
 import { schema } from '../text/schema.js';
 import { packFolder } from './packed-folder.js';
 import { startNode } from './servers.js';
@@ -93,7 +96,29 @@ async function editOffline(pages: Pages): Promise<void> {
     view.dispatch(view.state.tr.split(rangeOf(view, ' Not final')[0]));
     view.dispatch(view.state.tr.setNodeAttribute(0, 'level', 1));
   });
+  await editBlocks(pages);
   await pages.pending().at(-1)?.receipt?.until('saved');
+}
+
+/** Splits and nests items of a list, joins two blocks, and deletes a block and restores it. */
+async function editBlocks(pages: Pages): Promise<void> {
+  const runBefore = (words: string, command: Command): Promise<void> => editRich(pages, (view) => {
+    view.dispatch(view.state.tr.setSelection(TextSelection.create(view.state.doc, rangeOf(view, words)[0])));
+    if (!command(view.state, view.dispatch)) throw new Error(`The command does nothing before '${words}'.`);
+  });
+  const item = node('list_item', node('paragraph')).type;
+  await runBefore('the beans', splitListItem(item));
+  await runBefore('the beans', sinkListItem(item));
+  await runBefore('Ask', joinBackward);
+
+  const rich = openText(pages, 'write', 'rich');
+  const version = rich.content();
+  await editRich(pages, (view) => {
+    const [from, to] = rangeOf(view, ' Not final.');
+    view.dispatch(view.state.tr.delete(from - 1, to + 1));
+  });
+  rich.restore(version);
+  rich.close();
 }
 
 async function merge(data: string, store: string, workspace: string): Promise<WikiFacts['merged']> {

@@ -21,6 +21,7 @@ import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
 import { writeOffice } from './write-office.js';
 import { writeShop } from './write-shop.js';
+import { writeYard } from './write-yard.js';
 
 declare const releasedPage: ReleasedPage;
 
@@ -129,16 +130,16 @@ async function writeClient(): Promise<void> {
         "export * from '@oxbow/sdk/backend';", "export { files } from '@oxbow/sdk/files';",
         "export { group } from '@oxbow/sdk/group';", "export { sqlite } from '@oxbow/sdk/sqlite';",
         "export { app } from './app.ts';", "export { accounts } from './accounts-app.ts';",
-        "export * from '@oxbow/sdk/text';", "export * from '@oxbow/sdk/text/prosemirror';",
+        "export * from '@oxbow/sdk/text';", "export * from '@oxbow/sdk/text/prosemirror';", "export { keepOffline } from '@oxbow/sdk/offline';",
         "export * from '@oxbow/sdk/order';", "export * from '@oxbow/sdk/workspaces';",
         "export * from '@oxbow/sdk/mirror';",
         "export { office } from './office-app.ts';", "export { wiki } from './wiki-app.ts';",
-        "export { shop } from './shop-app.ts';",
+        "export { shop } from './shop-app.ts';", "export { yard } from './yard-app.ts';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
     outfile: join(into, 'client.mjs'), bundle: true, minify: true, format: 'esm', platform: 'node',
-    conditions: ['oxbow-source'], external: ['ws', 'lmdb', 'node-datachannel', 'prosemirror-*'], logLevel: 'error',
+    conditions: ['oxbow-source'], external: ['ws', 'lmdb', 'node-datachannel', 'prosemirror-*', 'zod'], logLevel: 'error',
   });
 }
 
@@ -178,6 +179,7 @@ try {
   await writeAccounts(folder, into);
   await writeOffice(folder, into);
   await writeShop(folder, into);
+  await writeYard(folder, into);
   await writeClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
