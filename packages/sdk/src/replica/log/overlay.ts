@@ -30,20 +30,20 @@ class TableOverlay {
   ): void {
     if (written !== undefined) {
       written.put(entry, row);
-      return this.changed(written, row);
+      return this.changed(written, row, entry);
     }
     const created = new TentativeRow(key, entry, row);
     this.rows.add(created);
-    this.changed(created, row);
+    this.changed(created, row, entry);
   }
 
   /**
    * Tells the indexes about a change. `row`: the version that was just written, or an older one
    * that is visible again because a later one was removed.
    */
-  changed(of: TentativeRow, row: Row | null): void {
+  changed(of: TentativeRow, row: Row | null, entry: LogEntry | undefined): void {
     if (this.#orders.size === 0) return;
-    const change = { of, row };
+    const change = { of, row, entry };
     for (const [name, order] of this.#orders) {
       // Too many places in this index may be outdated. The next scan creates it again.
       if (!order.note(change)) this.#orders.delete(name);
@@ -130,7 +130,7 @@ export class Overlay {
     const row = overlay?.rows.get(key);
     if (overlay === undefined || row?.remove(entry) !== true) return;
     if (row.entry === undefined) overlay.rows.delete(row);
-    overlay.changed(row, row.row);
+    overlay.changed(row, row.row, row.entry);
   }
 
   clear(): void {

@@ -9,12 +9,17 @@
  *
  * Writes must be cheap, and most written rows are never searched. So a write is only noted, and the
  * next scan adds it to the index. The index covers only ranges that were scanned.
+ *
+ * A rebase runs the updates from first to last. If each of them reads the end of a list, it would
+ * have to skip the rows of all later ones, which takes quadratic time. So the index with all
+ * versions lists a version only when the rebase has passed its update.
  */
 import {
   ALL, covers, Hits, isOutside, PARTS_MAX, placesOf, startOf, TableData,
 } from '../../model/index.js';
 import type { IndexHit, IndexShape, Range } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
+import type { LogEntry } from './log.js';
 import type { RowTable } from './row-table.js';
 import { SortedPlaces } from './sorted-places.js';
 import type { PlaceCursor } from './sorted-places.js';
@@ -27,11 +32,14 @@ import type { TentativeRow } from './version.js';
 export interface Change {
   readonly of: TentativeRow;
   readonly row: Row | null;
+  /** The update that wrote `row`. Undefined if the row has no version left. */
+  readonly entry: LogEntry | undefined;
 }
 
 /** One version of a row, with its place in the index. */
 interface Spot extends IndexHit {
   readonly of: TentativeRow;
+  readonly entry: LogEntry;
 }
 
 /**
@@ -39,6 +47,8 @@ interface Spot extends IndexHit {
  * outdated. The limit is higher if there are many rows and versions.
  */
 const CHANGES_MIN = 64;
+/** Listing the versions anew is worth its cost after this many needless skips for each of them. */
+const SKIPS_PER_VERSION = 8;
 
 export class PlaceOrder {
   /** Undefined for the primary index, where the place of a row is its key. */
@@ -56,8 +66,12 @@ export class PlaceOrder {
   /** Changes that are not in `#spots` yet. */
   #changes: Change[] = [];
   #changesCount = 0;
-  /** How many versions in `#spots` were not the newest of their row when they were added. */
+  /** How many versions were not the newest of their row when `#spots` was created. */
   #olderCount = 0;
+  /** Versions that no scan could see yet, with the end of the log first. */
+  #later: Pick<Spot, 'of' | 'entry'>[] = [];
+  /** How many spots the scans have skipped that a new list would not have. */
+  #needlessSkips = 0;
   /** An index of words keeps the newest versions here instead of in `#spots`, which is larger. */
   #newest: TableData | undefined;
 
@@ -95,10 +109,19 @@ export class PlaceOrder {
       this.#changesCount = 0;
       return newest.scan(shape.name, range, reverse);
     }
-    for (const { of, row } of this.#changes) this.#list(of, row);
+    for (const change of this.#changes) this.#list(change);
     this.#changes = [];
     if (!this.#parts.some((part) => covers(part, range))) this.#add(range);
+    const versions = this.#rows.size + this.#olderCount;
+    if (this.#needlessSkips > SKIPS_PER_VERSION * versions) this.#listAnew();
+    this.#listBelow(rank);
     return new VisibleHits(this, this.#spots.scan(range, reverse), rank);
+  }
+
+  /** A scan at position `rank` of the log had no use for this spot. */
+  skipped({ of, entry, row }: Spot, rank: number): void {
+    if (this.#isTop) return;
+    if (entry.rank >= rank || of.writtenBy(entry) !== row) this.#needlessSkips += 1;
   }
 
   placesOf(row: Row, key: KeyText): KeyText[] {
@@ -109,24 +132,39 @@ export class PlaceOrder {
     // A multi-entry index is always whole, because `#list` takes all places of a row anyway.
     const isPart = !this.#shape?.list && this.#parts.length < PARTS_MAX;
     this.#parts = isPart ? [...this.#parts, range] : [ALL];
+    this.#listAnew();
+  }
+
+  #listAnew(): void {
     // Create a new list, because an outer query may still be reading the old one.
     this.#spots = new SortedPlaces();
-    for (const of of this.#rows.values()) {
-      this.#list(of, of.row);
-      if (this.#isTop || of.older === undefined) continue;
-      for (const { row } of of.older) this.#list(of, row);
-      this.#olderCount += of.older.length;
+    this.#needlessSkips = 0;
+    const rows = this.#rows.values();
+    if (this.#isTop) return rows.forEach((of) => this.#list({ of, row: of.row, entry: of.entry }));
+    this.#later = rows.flatMap((of) => of.versions.map(({ entry }) => ({ of, entry })))
+      .sort((a, b) => b.entry.rank - a.entry.rank);
+    this.#olderCount = this.#later.length - rows.length;
+  }
+
+  #listBelow(rank: number): void {
+    for (let next = this.#later.at(-1); next !== undefined; next = this.#later.at(-1)) {
+      const { of, entry } = next;
+      const row = of.writtenBy(entry) ?? null;
+      // An update that has left the log has no rows, and its rank means nothing any more.
+      if (row !== null && entry.rank >= rank) return;
+      this.#later.pop();
+      this.#list({ of, row, entry });
     }
   }
 
-  #list(of: TentativeRow, row: Row | null): void {
-    if (row === null || (this.#isTop && row !== of.row)) return;
+  #list({ of, row, entry }: Change): void {
+    if (row === null || entry === undefined || (this.#isTop && row !== of.row)) return;
     const { key } = of;
     if (this.#shape?.list === undefined) {
       const start = this.#shape === undefined ? key : startOf(this.#shape, row);
       if (this.#parts.every((part) => isOutside(part, start))) return;
     }
-    for (const place of this.placesOf(row, key)) this.#spots.add({ place, key, row, of });
+    for (const place of this.placesOf(row, key)) this.#spots.add({ place, key, row, of, entry });
   }
 }
 
@@ -146,16 +184,18 @@ class VisibleHits extends Hits {
     const cursor = this.#cursor;
     while (cursor.advance()) {
       const spot = cursor.item;
-      const row = spot?.of.below(this.#rank)?.row;
-      if (spot === undefined || !row) continue;
+      if (spot === undefined) continue;
+      const row = spot.of.below(this.#rank)?.row;
       if (row === spot.row) return spot;
       // This reader sees another version of the row than the one listed here. If that version has
       // another place, it is also listed there, so skip it here. If it has this place, return it
       // now, because the list has only one version for each place. Readers of the newest versions
       // (rank `Infinity`) can always skip it, because the newest version is listed itself.
       const { place, key } = spot;
-      if (this.#rank === Infinity || !this.#order.placesOf(row, key).includes(place)) continue;
-      return { place, key, row };
+      if (row && this.#rank !== Infinity && this.#order.placesOf(row, key).includes(place)) {
+        return { place, key, row };
+      }
+      this.#order.skipped(spot, this.#rank);
     }
     return undefined;
   }

@@ -39,6 +39,15 @@ function counted() {
         },
         apply: (tx, a) => tx.item.put(a),
       }),
+      /** Adds an item after the last one of its shelf, or before the first. */
+      extend: declared({
+        args: unchecked<{ id: string; step: number }>(),
+        apply: (tx, { id, step }) => {
+          const shelf = tx.item.index('byShelf').get('a');
+          const end = step > 0 ? shelf.reverse().first() : shelf.first();
+          tx.item.put({ id, shelf: 'a', rank: (end?.rank ?? 0) + step });
+        },
+      }),
       /** Copies the rank of another item. */
       copy: declared({
         args: unchecked<{ id: string; of: string }>(),
@@ -242,4 +251,20 @@ test('a thousand updates that arrive together and move the same row do not each 
     { id: '1', shelf: 'a', rank: moves - 1 },
   ]);
   expect(looks.mock.calls.length).toBeLessThan(100 * moves);
+});
+
+test.each([1, -1])('each rebase of updates that read the end of a list does linear work (step %i)', (step) => {
+  const { one } = counted();
+  const ids = Array.from({ length: 400 }, (_, i) => `own ${i}`);
+  for (const id of ids) one.mutate('extend', { id, step });
+  const looks = vi.spyOn(TentativeRow.prototype, 'below');
+  onTestFinished(() => { looks.mockRestore(); });
+  // The end of the committed list moves in both directions, by a little and by a lot.
+  [1, 2, 1_000, 3, 2].forEach((end, i) => {
+    looks.mockClear();
+    one.commit(putBy([i + 1, 'bob', i + 1], row('theirs', 'a', end * step)));
+    expect(looks.mock.calls.length).toBeLessThan(40 * ids.length);
+    expect(one.space.query((tx) => ids.map((id) => tx.item.get(id)?.rank)))
+      .toEqual(ids.map((_, at) => (end + at + 1) * step));
+  });
 });
