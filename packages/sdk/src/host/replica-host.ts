@@ -53,6 +53,9 @@ export interface HostFiles {
 /** `asleep`: the user has left the page. If the page comes back, another host replaces this one. */
 type Phase = 'new' | 'starting' | 'running' | 'asleep' | 'closing' | 'closed';
 
+/** The errors of a read that may succeed when it is repeated. */
+const PASSING = ['store-failed', 'store-busy', 'store-unavailable'];
+
 export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   readonly config: HostConfig<A>;
   readonly #steady: SteadyClock;
@@ -63,7 +66,14 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   #unopened = new Set<SpaceId>();
   /** The spaces that `openFirst` has asked for, and what waits for them. */
   readonly #first = new Set<SpaceId>();
-  readonly #afterFirst: (() => void)[] = [];
+  readonly #afterFirst: ((error?: OxbowError) => void)[] = [];
+  #releaseSending: (() => void) | undefined;
+  /** Set from a failed read of unsent updates until the next attempt has listed their spaces. */
+  #cancelRetry: (() => void) | undefined;
+  #failedTries = 0;
+  /** Reads of spaces that wait for their turn, because the queue of a store is limited. */
+  readonly #nextReads: (() => void)[] = [];
+  #unansweredReads = 0;
   readonly #asked: Readonly<Record<Use, Set<SpaceId>>> = { app: new Set(), call: new Set() };
   readonly #outputs: ReplicaOutputs;
   protected phase: Phase = 'new';
@@ -218,12 +228,18 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     if (!isSpaceId(space)) return this.later(done, badSpace(space));
     if (this.phase !== 'running') return this.later(done, replicaClosed());
     if (use === 'app' && !this.hasRoomFor(space)) return this.later(done, tooManySpaces());
+    const wasAsked = this.#asked[use].has(space);
     this.#asked[use].add(space);
     // The space may be closing, and must return to its links then.
     if (this.machine.spaces.get(space)?.isDetached === true) this.machine.endTurnSoon();
     this.want(space, (opened) => {
       if (!opened.ok || !this.#isOpeningFirst) return done(opened);
-      this.#afterFirst.push(() => this.want(space, done));
+      this.#afterFirst.push((error) => {
+        // `exportUnsynced` must still be able to rescue what a failing store can read.
+        if (!error || (use === 'call' && !this.isClosed)) return this.want(space, done);
+        if (!wasAsked) this.closeSpace(space, use);
+        done(failed(error));
+      });
     });
   }
 
@@ -304,16 +320,17 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
 
   /**
    * The spaces that may have unsettled updates: all open spaces, and those with updates in the
-   * store. If the store cannot be read, only the open ones are returned.
+   * store. If the store cannot be read, `done` gets only the open ones, and the error.
    */
-  spacesWithUpdates(done: (spaces: readonly SpaceId[]) => void): void {
+  spacesWithUpdates(done: (spaces: readonly SpaceId[], error?: OxbowError) => void): void {
     this.beside((store, end) => {
       const open = this.machine.spaceIds;
       if (store === undefined) return this.config.clock.soon(() => done(open));
       readSpacesWithUpdates(store, this.inTime((read) => {
         end();
-        if (!read.ok) this.config.onReport?.(read.error);
-        done([...new Set([...open, ...read.ok ? read.value : []])]);
+        if (read.ok) return done([...new Set([...open, ...read.value])]);
+        this.config.onReport?.(read.error);
+        done(open, read.error);
       }));
     });
   }
@@ -322,14 +339,17 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * Opens the spaces that have waiting updates, so that these are sent even if the app never opens
    * the spaces again. Calls `counted` as soon as the getter `unshared` includes these spaces.
    */
-  protected openUnsettled(counted: () => void): void {
+  protected openUnsettled(counted?: () => void): void {
     const release = this.machine.joint?.order.hold('all');
-    this.spacesWithUpdates((spaces) => {
-      this.#unopened = new Set(spaces.filter((space) => this.machine.space(space) === undefined));
+    this.spacesWithUpdates((spaces, error) => {
+      this.#cancelRetry?.();
+      this.#cancelRetry = undefined;
+      if (error !== undefined) this.#retryUnsettled(error);
+      else this.#unopened = new Set(spaces.filter((space) => !this.machine.spaces.has(space)));
       if (this.machine.joint === undefined) this.#openNext([...this.#unopened]);
       else if (this.store !== undefined) this.openFirst([...this.#unopened]);
       release?.();
-      counted();
+      counted?.();
     });
   }
 
@@ -338,17 +358,17 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * to follow them. So the app gets no space, and no update is sent, until these spaces are open.
    */
   protected openFirst(spaces: readonly SpaceId[]): void {
-    const release = this.machine.joint?.order.hold('all');
-    if (release === undefined) return;
-    this.#afterFirst.push(release);
+    this.#releaseSending ??= this.machine.joint?.order.hold('all');
+    if (this.#releaseSending === undefined) return;
     for (const space of this.phase === 'running' ? spaces : []) {
       this.#first.add(space);
-      this.want(space, (opened) => this.#reportIfFailed(opened));
+      this.want(space, (opened) => this.#retryIfFailed(opened));
     }
     this.maybeEndFirst();
   }
 
   get #isOpeningFirst(): boolean {
+    if (this.#releaseSending && this.#cancelRetry && this.store) return true;
     for (const space of this.#first) {
       if (this.waiting.has(space)) return true;
       this.#first.delete(space);
@@ -357,11 +377,29 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   protected maybeEndFirst(): void {
-    if (!this.#isOpeningFirst) for (const task of this.#afterFirst.splice(0)) task();
+    if (this.#isOpeningFirst) return;
+    this.#releaseSending?.();
+    this.#releaseSending = undefined;
+    for (const task of this.#afterFirst.splice(0)) task();
   }
 
-  #reportIfFailed(opened: Result<unknown>): void {
-    if (!opened.ok && this.phase === 'running') this.config.onReport?.(opened.error);
+  #retryIfFailed(opened: Result<unknown>): void {
+    if (opened.ok || this.phase !== 'running') return;
+    // One report is enough for an attempt in which hundreds of reads fail.
+    if (this.#cancelRetry === undefined) this.config.onReport?.(opened.error);
+    this.#retryUnsettled(opened.error);
+  }
+
+  /** Updates that could not be read still exist, and newer ones must not overtake them. */
+  #retryUnsettled(error: OxbowError): void {
+    if (this.#cancelRetry || this.phase !== 'running' || !PASSING.includes(error.code)) return;
+    const pauseMs = limits.persistRetryMsMin * 2 ** this.#failedTries++;
+    this.#cancelRetry = this.config.clock.after(Math.min(pauseMs, limits.persistRetryMsMax), () => {
+      if (this.phase === 'running' && this.store !== undefined) this.openUnsettled();
+      else this.#cancelRetry = undefined;
+    });
+    if (this.#failedTries < limits.unsentReadTries) return;
+    for (const task of this.#afterFirst.splice(0)) task(error);
   }
 
   /**
@@ -373,7 +411,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     // Another tab may have taken over the store.
     if (space === undefined || this.phase !== 'running' || this.store === undefined) return;
     this.want(space, (opened) => {
-      this.#reportIfFailed(opened);
+      this.#retryIfFailed(opened);
       this.#openNext(spaces);
     });
   }
@@ -491,6 +529,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     if (error === undefined) this.machine.beforeClose(this.#steady.now());
     this.phase = 'closed';
     this.#cancelTimer?.();
+    this.#cancelRetry?.();
+    for (const task of this.#afterFirst.splice(0)) task(replicaClosed());
     const closed = error === undefined
       ? this.inTime(done, limits.storeWriteTicks)
       : this.inTime<void>(() => done(failed(error)), 1);
@@ -500,13 +540,18 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   protected readSpace(space: SpaceId, done: Done<StoredRecords>): void {
-    readStoredSpace(this.mustStore(), space, this.inTime((read) => {
+    const store = this.mustStore();
+    const start = (): void => readStoredSpace(this.store ?? store, space, this.inTime((read) => {
+      this.#unansweredReads--;
+      this.#nextReads.shift()?.();
       const isLost = !read.ok && read.error.code === 'store-lost';
       // Another store will replace the lost one. The space is read from that store then.
       if (isLost && this.#loss === undefined && this.phase === 'running') {
         this.#afterLoss.push(() => this.readSpace(space, done));
       } else done(read);
     }));
+    if (this.#unansweredReads++ < limits.spaceReadsMax) start();
+    else this.#nextReads.push(start);
   }
 
   protected openRead(space: SpaceId, read: Result<StoredRecords>): Result<SpaceReplica<A>> {

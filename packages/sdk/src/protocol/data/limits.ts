@@ -326,6 +326,10 @@ export const storeKeyUnitsMax = 640;
  * How many reads and writes may wait in a store. A replica needs only a few. Error: `store-busy`.
  */
 export const storeJobsMax = 1024;
+/** How many spaces are read from the store at a time, with one job for each collection. */
+export const spaceReadsMax = 32;
+/** `open` waits for this many attempts to read the unsent updates, and then gives their error. */
+export const unsentReadTries = 5;
 /**
  * Several updates share one record on disk, up to this many chars. A single update may be larger.
  * When one of them is removed, the rest of the record is written again.
