@@ -36,8 +36,10 @@ afterEach(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-it('an update of a new tab follows one that waits in a space which that tab never opens', async () => {
+it.each(['a new', 'an older'])('an update of %s tab follows one that waits in a space which that tab never opens', async (age) => {
   const first = await newTab();
+  const older = age === 'an older' ? await newTab() : undefined;
+  await older?.open('private');
   const work = await first.open('work');
   await work.mutate.put({ id: 'roof', title: 'Roof' }).until('committed');
   first.goOffline();
@@ -45,7 +47,7 @@ it('an update of a new tab follows one that waits in a space which that tab neve
   earlier.push(work.mutate.send({ to: 'inbox', id: 'lunch', title: 'at twelve' }));
   await earlier.at(-1)?.until('saved');
 
-  const second = await newTab();
+  const second = older ?? await newTab();
   const later = (await second.open('private')).mutate.send({ to: 'inbox', id: 'lunch', title: 'make it one' });
   await later.until('saved');
   first.goOnline();

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { tabs } from '@oxbow/sdk';
 import { maintainWorkspaces } from '@oxbow/sdk/backend';
 import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
@@ -15,6 +16,7 @@ import {
 import { createServer, silentLogger, type ServerOptions } from '@oxbow/server';
 import { SignJWT } from 'jose';
 import { expect, onTestFinished } from 'vitest';
+import type { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import app, { type roles } from './workspace-app.js';
 
 const OXBOW = fileURLToPath(new URL('../../packages/server/bin/oxbow.js', import.meta.url));
@@ -37,6 +39,12 @@ export async function moment(): Promise<string> {
   const now = new Date().toISOString();
   await sleep(100);
   return now;
+}
+
+/** Replicas with the same storage are on one device. With a browser, they are its tabs. */
+interface Device {
+  readonly storage?: ReturnType<typeof memory>;
+  readonly browser?: MemoryTabs | undefined;
 }
 
 interface Running {
@@ -68,11 +76,12 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
   });
 
   const reports: string[] = [];
-  async function open(user: string, spaces: Record<string, string>) {
+  async function open(user: string, spaces: Record<string, string>, { storage = memory(), browser }: Device = {}) {
     const token = await new SignJWT({ spaces }).setProtectedHeader({ alg: 'HS256' }).setSubject(user).setExpirationTime('1h')
       .sign(Buffer.from(JWT_SECRET));
     const onReport = ({ message }: Error) => user === 'backend' && reports.push(message);
-    const replica = await openReplica({ app, user, storage: memory(), sync: [server(url, { token })], onReport });
+    const shared = browser ? [tabs({ driver: browser.tab((task) => void setTimeout(task)) })] : [];
+    const replica = await openReplica({ app, user, storage, sync: [server(url, { token }), ...shared], onReport });
     endings.push(() => replica.close());
     return replica;
   }
@@ -81,8 +90,8 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
   const oxbow = (...words: string[]) => promisify(execFile)(process.execPath, [OXBOW, ...words]);
   const door = ['--url', `http://127.0.0.1:${new URL(url).port}`, '--admin-token-file', join(folder, 'admin-token')];
 
-  async function person(user: string) {
-    const replica = await open(user, workspaceRights(user));
+  async function person(user: string, device?: Device) {
+    const replica = await open(user, workspaceRights(user), device);
     const home = await replica.open(homeSpace(user));
     const memberName = `Name of ${user.slice(0, 20)}`;
     const members = (id: string) => replica.open(workspaceSpace(id));

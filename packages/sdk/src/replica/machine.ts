@@ -131,6 +131,8 @@ export interface Extension {
   onOpened?(space: SpaceId, stored: StoredRecords): void;
   /** True if the space must stay open although the app has closed it. */
   isNeeded?(open: OpenSpace): boolean;
+  /** Only the extension for files has this. True while it may have files to send to such spaces. */
+  isUploading?(isMeant: (space: SpaceId) => boolean): boolean;
   /**
    * The rows of the space and the extension's records of it were deleted. `isForgotten`: the app
    * has asked for that. Otherwise the user's right has ended.

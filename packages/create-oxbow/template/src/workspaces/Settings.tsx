@@ -1,6 +1,4 @@
 /** The settings for renaming, leaving and deleting a workspace. */
-import type { SpaceHealth } from '@oxbow/sdk';
-import { useHealth } from '@oxbow/sdk/react';
 import { renameWorkspace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { Form, NameField } from '../frame/Form.tsx';
 import type { Session, Space } from '../session.ts';
@@ -10,20 +8,11 @@ interface SettingsProps {
   session: Session;
   workspace: WorkspaceRow;
   people: Space;
-  team: Space;
 }
 
-function hasUnsentWork({ pending, files }: Pick<SpaceHealth, 'pending' | 'files'>): boolean {
-  return pending > 0 || (files?.unsynced ?? 0) > 0;
-}
-
-export function Settings({ session, workspace, people, team }: SettingsProps) {
+export function Settings({ session, workspace, people }: SettingsProps) {
   const { home, user } = session;
   const { isAdmin, isOnlyAdmin } = useStanding(people, user);
-  // Leaving or deleting ends the user's access, so pending changes must be sent first.
-  const isTeamUnsent = useHealth(team, hasUnsentWork);
-  const arePeopleUnsent = useHealth(people, hasUnsentWork);
-  const mustWait = isTeamUnsent || arePeopleUnsent;
 
   function rename(form: FormData) {
     renameWorkspace(people, String(form.get('name')));
@@ -50,16 +39,15 @@ export function Settings({ session, workspace, people, team }: SettingsProps) {
         </Form>
       )}
       <p className="row wrapping">
-        <button onClick={leave} disabled={isOnlyAdmin || mustWait}>
+        <button onClick={leave} disabled={isOnlyAdmin}>
           Leave this workspace
         </button>
         {isAdmin && (
-          <button className="danger" onClick={deleteForAll} disabled={mustWait}>
+          <button className="danger" onClick={deleteForAll}>
             Delete this workspace
           </button>
         )}
       </p>
-      {mustWait && <p className="hint">You can leave or delete once your changes have synced.</p>}
       {isOnlyAdmin && <p className="hint">To leave, first make another member an admin.</p>}
     </section>
   );

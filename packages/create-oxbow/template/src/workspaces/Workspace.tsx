@@ -45,7 +45,7 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
         <List team={team} user={user} nameOf={nameOf} />
       </fieldset>
       <Members people={people} user={user} />
-      <Settings session={session} workspace={workspace} people={people} team={team} />
+      <Settings session={session} workspace={workspace} people={people} />
     </>
   );
 }

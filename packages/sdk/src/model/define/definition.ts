@@ -100,6 +100,12 @@ export interface MutationDefinition {
    * @hidden
    */
   readonly argsToKeep?: (args: Value) => Value;
+  /**
+   * Only for mutations of this package. Returns true if the update may take away its author's right
+   * to `other`. The device then sends its earlier work in that space first.
+   * @hidden
+   */
+  readonly endsAccessTo?: (other: string, args: Value, home: string) => boolean;
   readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
   readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];

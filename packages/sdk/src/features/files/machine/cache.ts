@@ -206,6 +206,14 @@ export class Cache {
       && this.sendable([copy]).length > 0;
   }
 
+  /** True if `sendable` holds the file back until a pending update has its outcome. */
+  waitsForUpdate(copy: NamedCopy): boolean {
+    const { machine } = this.#parts;
+    const replica = machine.space(copy.space);
+    return replica !== undefined && isCurrent(machine, copy.space)
+      && this.#named.isAwaited(replica, copy.id) && this.sendable([copy]).length === 0;
+  }
+
   /** The app has forgotten the space, or the user's right to it has ended. */
   dropSpace({ space, replica }: OpenSpace): void {
     const { copies } = this.#parts;

@@ -1,6 +1,6 @@
 /**
  * The files of one replica. It extends the replica's state machine, from which it reads the rows
- * and over whose link it gets tickets. Nothing that the replica does waits for a file.
+ * and over whose link it gets tickets. An update only waits for files if it ends the user's access.
  *
  * Each tab adds and reads files itself. The leader tab also does the work in the background, in
  * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), and fetches what is
@@ -57,6 +57,10 @@ const ROUND_MS = 60_000;
 const RETRY_MS = 1_000;
 /** How much of the cache goes when the disk is full. */
 const ROOM_CHUNKS = 64;
+/** After these errors an upload may never succeed, so nothing waits for it. */
+const HOPELESS = [
+  'forbidden', 'file-damaged', 'file-too-large', 'files-off', 'files-quota-used', 'server-outdated',
+];
 const CANCELLED = {
   code: 'upload-cancelled', message: 'The app has cancelled the upload. Add the file again.',
 };
@@ -352,6 +356,14 @@ export class FileMachine implements Extension {
     const isUndone = this.#cache.isUndone(open);
     if (isUndone) this.#wake();
     return isUndone;
+  }
+
+  isUploading(isMeant: (space: SpaceId) => boolean): boolean {
+    if (this.#afterLoad !== undefined || this.#adding.some(isMeant)) return true;
+    return [...this.#copies.all.values()].some((copy) =>
+      isMeant(copy.space) && isWhole(copy) && this.#cache.isUnsent(copy)
+      && !HOPELESS.includes(this.#progress.get(copy.place)?.error?.code ?? '')
+      && !this.#cache.waitsForUpdate(copy));
   }
 
   onOpened(): void {

@@ -24,7 +24,9 @@ export interface Placed {
 type Heads = Map<string, Placed>;
 
 export class Predecessors {
-  readonly #waiting: () => readonly Placed[];
+  readonly waiting: () => readonly Placed[];
+  /** Counts the calls of `forget`. */
+  revision = 0;
   /** Undefined: the logs have changed, and must be read again. */
   #heads: Map<SpaceId, Heads> | undefined;
   /** Settled updates leave their spaces behind in `#heads`. Above this size, it is made anew. */
@@ -34,12 +36,13 @@ export class Predecessors {
 
   /** `waiting` returns the updates of all open spaces that this device must bring to the server. */
   constructor(waiting: () => readonly Placed[]) {
-    this.#waiting = waiting;
+    this.waiting = waiting;
   }
 
   /** Call it when a space was opened or closed, or when updates have arrived in a log. */
   forget(): void {
     this.#heads = undefined;
+    this.revision += 1;
   }
 
   /**
@@ -53,7 +56,14 @@ export class Predecessors {
     for (const space of spacesOf(made, run)) {
       if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.forget();
     }
-    const heads = this.#headsOf(made, run, this.#read());
+    const heads = this.#headsOf(made, spacesOf(made, run), this.#read());
+    const isEnded = accessEndedBy(made);
+    if (isEnded !== undefined) {
+      // This keeps the order if a peer or a file brings the update. See also call-order.ts.
+      const there = this.#headsOf(made, [...this.#read().keys()].filter(isEnded), this.#read());
+      const room = Math.max(0, needsMax - heads.length - needed.length);
+      heads.push(...there.filter((head) => !heads.includes(head)).slice(0, room));
+    }
     const count = heads.length + needed.length;
     if (count === 0 && !isOverSpaces(entry)) return;
     if (count > needsMax) {
@@ -79,7 +89,7 @@ export class Predecessors {
     // `#heads` would keep large arguments in memory long after their commit.
     const { parsed } = made.entry;
     const isLarge = parsed?.kind === 'ready' && parsed.definition.argsToKeep !== undefined;
-    if (isLarge || all.size > this.#sizeMax) this.forget();
+    if (isLarge || accessEndedBy(made) || all.size > this.#sizeMax) this.forget();
   }
 
   of(entry: LogEntry): readonly Predecessor[] {
@@ -89,10 +99,10 @@ export class Predecessors {
     return this.#derived.get(entry) ?? NONE;
   }
 
-  #headsOf(made: Placed, run: Execution, all: ReadonlyMap<SpaceId, Heads>): readonly Placed[] {
+  #headsOf(made: Placed, spaces: readonly SpaceId[], all: ReadonlyMap<SpaceId, Heads>): Placed[] {
     const { replica } = made.entry.update.id;
     const found = new Map<string, Placed>();
-    for (const space of spacesOf(made, run)) {
+    for (const space of spaces) {
       for (const [lane, head] of all.get(space) ?? []) {
         const { home, entry: { own, removed, stage, update: { id } } } = head;
         // In its own space, the context of the update names those of all tabs.
@@ -109,7 +119,7 @@ export class Predecessors {
   #read(): Map<SpaceId, Heads> {
     if (this.#heads !== undefined) return this.#heads;
     const all = new Map<SpaceId, Heads>();
-    const waiting = this.#waiting();
+    const waiting = this.waiting();
     this.#heads = all;
     this.#derived = new WeakMap();
     if (waiting.some(({ entry }) => isOverSpaces(entry) && entry.update.order === undefined)) {
@@ -130,7 +140,7 @@ export class Predecessors {
     const unrecorded = waiting.filter(({ entry }) => entry.update.order === undefined)
       .sort((a, b) => a.entry.update.lamport - b.entry.update.lamport);
     for (const placed of unrecorded) {
-      const heads = this.#headsOf(placed, placed.entry.execution, all);
+      const heads = this.#headsOf(placed, spacesOf(placed), all);
       const follows = heads.slice(-needsMax).map(nameOf);
       this.#derived.set(placed.entry, follows);
       enter(all, placed);
@@ -144,6 +154,15 @@ const SPARE_SPACES = 1_024;
 
 export const isOverSpaces = ({ parsed }: LogEntry): boolean =>
   parsed?.kind === 'ready' && parsed.definition.spaces !== undefined;
+
+/** If the update gives up its author's right to some spaces, returns a test for these spaces. */
+export function accessEndedBy(
+  { home, entry: { parsed } }: Placed,
+): ((space: SpaceId) => boolean) | undefined {
+  if (parsed?.kind !== 'ready') return undefined;
+  const { endsAccessTo } = parsed.definition;
+  return endsAccessTo && ((space) => endsAccessTo(space, parsed.args, home));
+}
 
 /** The home, and the spaces that the update names: for its arguments, and for its alternatives. */
 export function spacesOf({ home, entry }: Placed, run = entry.execution): readonly SpaceId[] {
@@ -164,7 +183,7 @@ export function spacesOf({ home, entry }: Placed, run = entry.execution): readon
 const tabOf = (replica: ReplicaId): string => replica.slice(profileOf(replica).length);
 
 /** The updates of one replica in one home are in order by their numbers. */
-const laneOf = (home: SpaceId, replica: ReplicaId): string => `${replica} ${home}`;
+export const laneOf = (home: SpaceId, replica: ReplicaId): string => `${replica} ${home}`;
 
 /** An update keeps its first id and its time when it gets a new id. */
 const nameOf = ({ home, entry: { firstId: { replica, seq }, update } }: Placed): Predecessor =>

@@ -3,7 +3,7 @@
  *
  * It goes right after them on the same link, without waiting for their commits. The server executes
  * it only when it has executed them (server/src/group/predecessors.ts). So a change of direction
- * between two spaces costs no round trip.
+ * between two spaces costs no round trip. Only a few updates wait for commits (call-order.ts).
  *
  * No update waits for ever for a predecessor that cannot come:
  *
@@ -13,6 +13,7 @@
  * | is neither here nor at the server | goes without it |
  */
 import type { Standing } from '../../../model/index.js';
+import { stallMs } from '../../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
 import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
@@ -20,8 +21,9 @@ import type { LogEntry } from '../../../replica/log/log.js';
 import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
+import { awaitedOutcomes } from './call-order.js';
 import { Overtaking } from './overtaking.js';
-import type { Placed, Predecessors } from './predecessors.js';
+import { accessEndedBy, type Placed, type Predecessors } from './predecessors.js';
 
 /** A right that was just given needs a new token and a new connection. */
 const FORBIDDEN_MS = 5_000;
@@ -58,6 +60,8 @@ export class SendOrder implements AuthorOrder {
   readonly #outOfCircle = new WeakSet<LogEntry>();
   /** For a space, the last update of each other space for which its sent updates wait. */
   readonly #sentAfter = new Map<SpaceId, Map<SpaceId, LogEntry>>();
+  /** The result of `awaitedOutcomes`, and the revision of the predecessors that it is for. */
+  #awaited = { revision: -1, by: new WeakMap<LogEntry, readonly Placed[]>() };
   /** See `hold`. */
   readonly #holds = new Set<{ readonly what: 'all' | 'imported' }>();
   deadlineMs = Infinity;
@@ -104,15 +108,57 @@ export class SendOrder implements AuthorOrder {
     const isImported = entry.update.rescued === true || entry.update.formerly !== undefined;
     for (const { what } of this.#holds) if (what === 'all' || isImported) return undefined;
     const recorded = this.#predecessors.of(entry);
-    if (recorded.length === 0) return entry.update;
     const follows: Predecessor[] = [];
     for (const one of recorded) {
       const verdict = this.#verdict({ home, entry }, one, link);
       if (verdict === 'waits') return undefined;
       if (verdict !== 'dropped') follows.push(verdict);
     }
+    if (entry.isAwaited && this.#waitsForEarlierWork({ home, entry }, link)) return undefined;
     if (this.#blocked.get(home)?.entry === entry) this.#blocked.delete(home);
+    if (recorded.length === 0) return entry.update;
     return { ...entry.update, order: { ...entry.update.order, follows } };
+  }
+
+  /** The server knows nothing of this order, so the earlier work must have arrived for good. */
+  #waitsForEarlierWork(placed: Placed, link: Sending): boolean {
+    for (const before of this.#awaitedBy(placed.entry)) {
+      const { home, entry } = before;
+      if (entry.removed || entry.isDecided === true) continue;
+      const isSent = this.#isSent(before, link);
+      if (!isSent && this.#isInVain(placed, before)) continue;
+      this.#waits(placed, home, isSent ? undefined : entry);
+      return true;
+    }
+    const isEnded = accessEndedBy(placed);
+    if (isEnded === undefined) return false;
+    const { spaces, extensions } = this.#machine;
+    const isForbidden = (space: SpaceId): boolean =>
+      lacksRight(this.#refusalOf(space)) || spaces.get(space)?.right.value === 'r';
+    const mayArrive = (space: SpaceId): boolean =>
+      isEnded(space) && !(isForbidden(space) && this.#hasWaited(placed.entry, FORBIDDEN_MS));
+    const isUploading = extensions.some((one) => one.isUploading?.(mayArrive));
+    if (isUploading) this.#waits(placed, placed.home);
+    return isUploading;
+  }
+
+  #awaitedBy(entry: LogEntry): readonly Placed[] {
+    const { revision, waiting } = this.#predecessors;
+    if (this.#awaited.revision !== revision) {
+      const hasTabs = this.#machine.extensions.some((one) => one.serves !== undefined);
+      const by = awaitedOutcomes(waiting(), (one) => this.#predecessors.of(one), hasTabs);
+      this.#awaited = { revision, by };
+    }
+    return this.#awaited.by.get(entry) ?? [];
+  }
+
+  /**
+   * The server may refuse a predecessor if the user can only read its space. A later update would
+   * then wait there for seconds, and would never get through on links that end sooner.
+   */
+  #isSent({ home, entry }: Placed, link: Sending): boolean {
+    const isReadOnly = entry.isAwaited && this.#machine.spaces.get(home)?.right.value === 'r';
+    return link.hasSent(home, entry.update.id) && !isReadOnly;
   }
 
   #verdict(placed: Placed, one: Predecessor, link: Sending): Verdict {
@@ -120,10 +166,7 @@ export class SendOrder implements AuthorOrder {
     const held = this.#find(one);
     if (held === undefined) return this.#ofAbsent(placed, one, link);
     if (held.isDecided === true) return 'dropped';
-    // The server may refuse the predecessor if the user can only read its space. This update would
-    // then wait there for seconds, and would never get through on links that end sooner.
-    const isReadOnly = held.isAwaited && this.#machine.spaces.get(space)?.right.value === 'r';
-    const isSent = link.hasSent(space, held.update.id) && !isReadOnly;
+    const isSent = this.#isSent({ home: space, entry: held }, link);
     if (isSent && link.keepsOrder && !this.#awaitsUnsent(space, placed.home, link)) {
       const after = this.#sentAfter.get(placed.home) ?? new Map<SpaceId, LogEntry>();
       this.#sentAfter.set(placed.home, after.set(space, held));
@@ -312,7 +355,11 @@ export class SendOrder implements AuthorOrder {
       if (refusal === undefined) continue;
       return { code: 'update-waits', message: `An update waits for an earlier one in '${by}'. ${refusal.message}` };
     }
-    return undefined;
+    const { now, spaces, syncLinks } = this.#machine;
+    const entry = this.#chainOf(home)[0]?.entry;
+    const isLate = syncLinks.size > 0 && now - (spaces.get(home)?.movedMs ?? now) >= stallMs;
+    if (entry === undefined || !isLate || !accessEndedBy({ home, entry })) return undefined;
+    return { code: 'update-waits', message: `'${entry.update.name}' waits until your earlier changes and files have reached the server. Stay online.` };
   }
 
   closed(space: SpaceId): void {

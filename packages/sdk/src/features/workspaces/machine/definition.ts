@@ -25,6 +25,15 @@ const ofWorkspace = fields<{ workspace: string }>({ workspace: isJoinableId });
 const areHomes = (homes: unknown): boolean =>
   Array.isArray(homes) && homes.length <= HOMES_PER_UPDATE_MAX && homes.every(isHomeSpace);
 
+/** These parts of a mutation make it wait for the device's earlier work in the workspace. */
+const givesUpWorkspace = {
+  endsAccessTo: (other: string, { workspace }: { workspace: string }) =>
+    membersSpaceOf(other) === workspaceSpace(workspace),
+};
+const givesUpRole = {
+  endsAccessTo: (other: string, _args: unknown, home: string) => membersSpaceOf(other) === home,
+};
+
 /** The options of {@link defineWorkspaces}. */
 export interface WorkspacesOptions<Role extends string> {
   /** The roles that members can have. A founder gets the first role that has `manage`. */
@@ -109,6 +118,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       },
     }),
     stepDown: define({
+      ...givesUpRole,
       args: fields<{ role: Role }>({
         role: (role) => isRoleOf(roles)(role) && !manages(roles, role),
       }),
@@ -142,6 +152,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
     // Users call these in their homes.
 
     leaveWorkspace: define({
+      ...givesUpWorkspace,
       args: ofWorkspace,
       spaces: ({ workspace }) => [workspaceSpace(workspace)],
       check: mustBeHome,
@@ -157,6 +168,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       },
     }),
     deleteWorkspace: define({
+      ...givesUpWorkspace,
       args: ofWorkspace,
       spaces: ({ workspace }) => [workspaceSpace(workspace)],
       check: mustBeHome,
