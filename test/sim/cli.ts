@@ -28,6 +28,8 @@
  * a database in which other programs lock rows and fill the disk.
  * --world short-logs: the replicas keep only a few commits (clients/log-trims.ts).
  * --world many-commits: the same in a busy space, so that the commits also leave the disk.
+ * --world unreadable: programs restart with unsent updates, which their stores often fail to read.
+ * --world workspaces: users join a workspace, write in it, and leave it (workspaces/).
  * --world resting: a single server ticks rarely while it leads, as a real one does.
  * --combined 1: the seed draws which features are on together (combined.ts). --world offline: a
  * browser keeps spaces offline while rights end, and spaces are erased and restored (offline/).

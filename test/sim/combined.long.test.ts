@@ -11,6 +11,10 @@ test.each([1, 11, 21])('features that are on together keep every guarantee with 
 test('tabs keep every guarantee while spaces are erased', () =>
   mustHold(1, 4, { combined: 1, servers: 1, browsers: 1, features: ['erasure', 'several spaces', 'closed spaces', 'undo stack'] }));
 
+test('updates keep their order when a store fails to read the unsent ones', () => mustHold(1, 6, WORLDS['unreadable']));
+
+test('members who leave a workspace keep every guarantee', () => mustHold(1, 4, WORLDS['workspaces']));
+
 test('spaces that are kept offline follow ending rights, erasures and a restore', () => mustHold(1, 10, WORLDS['offline']));
 
 test('an update is rejected with one of another space that was rejected under a new id', () => {

@@ -33,6 +33,8 @@ export interface Sharing {
   readonly eraseEveryMs: number;
   /** How often the user of a program writes or reads a file. */
   readonly fileEveryMs: number;
+  /** Probability that a program's store fails to read the unsent updates of a space, or of all. */
+  readonly unreadable?: number;
 }
 
 export function drawSharing(random: Random, scene: SharingScene): Sharing {

@@ -23,6 +23,14 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   offline: {
     combined: 1, browsers: 0, features: ['offline spaces', 'rights from rows', 'several spaces', 'erasure', 'restore'],
   },
+  unreadable: {
+    servers: 1, programs: 2, browsers: 0, sharing: 1, files: 0,
+    faults: {
+      sharing: { unreadable: 0.2, unopened: 0.5 },
+      programs: { isCopied: false, powerLoss: 0, crashEveryMs: 1_500, offlineEveryMs: 1_000 },
+    },
+  },
+  workspaces: { combined: 1, browsers: 0, features: ['workspaces'] },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },

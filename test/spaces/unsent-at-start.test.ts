@@ -1,4 +1,4 @@
-/** A replica that starts with unsent updates in closed spaces, and a store that is busy or fails. */
+/** A replica starts with unsent updates in closed spaces, and its store is busy or fails. */
 import { expect, test } from 'vitest';
 import { memory } from '@oxbow/sdk';
 import type { Storage } from '../../packages/sdk/src/drivers/storage/storage.js';

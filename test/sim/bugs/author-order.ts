@@ -43,6 +43,18 @@ const bugs: readonly ListedBug[] = [
     put: 'return [home];',
   },
   {
+    name: 'unread-updates-overtaken',
+    what: 'the app writes and sends although the store has failed to read older unsent updates',
+    breaks: "an author's updates take effect in their order in every space",
+    faults: {
+      sharing: { ...PLAIN, unreadable: 0.4, unopened: 0.5 },
+      programs: { ...OFFLINE.faults?.programs, crashEveryMs: 1_500 },
+    },
+    file: 'packages/sdk/src/host/replica-host.ts',
+    find: 'if (this.#releaseSending && this.#cancelRetry && this.store) return true;',
+    put: '',
+  },
+  {
     name: 'need-elsewhere-unrecorded',
     what: 'an update is applied although it needs a rejected update of another space',
     breaks: 'an update that depends on a rejected one of another space is rejected, and no other',

@@ -102,6 +102,16 @@ const bugs: readonly CombinedBug[] = [
     put: '...left.first(width), undefined,',
   },
   {
+    name: 'rebase-lists-too-late',
+    what: 'an update that runs again does not find the row of the update before it in an index',
+    breaks: 'the tentative view of … is a replay of its log',
+    features: ['ordered lists'],
+    faults: { spaces: ['team'], burst: 6 },
+    file: `${sdk}/replica/log/place-order.ts`,
+    find: 'this.#listBelow(rank);',
+    put: 'this.#listBelow(rank - 1);',
+  },
+  {
     name: 'step-undone-forwards',
     what: 'the undo stack takes back the oldest update of a step first',
     breaks: 'the undo stack takes back the last step that stands, its newest update first',
@@ -147,6 +157,15 @@ const bugs: readonly CombinedBug[] = [
     file: invitations,
     find: ' || (invitation.history ?? history) !== history',
     put: ' && history !== undefined',
+  },
+  {
+    name: 'leaving-overtakes-work',
+    what: 'leaving a workspace does not wait for earlier work in it',
+    breaks: 'what a member wrote before giving up access is committed first',
+    features: ['workspaces'],
+    file: `${sdk}/features/multi-space/machine/predecessors.ts`,
+    find: 'endsAccessTo(space, parsed.args, home)',
+    put: 'false',
   },
   {
     name: 'last-manager-leaves',

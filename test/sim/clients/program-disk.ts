@@ -29,6 +29,8 @@ export class ProgramDisk implements Storage {
   isWhole = true;
   /** True when the faults of the run are over. From then on, no write fails. */
   isSound = false;
+  /** Probability that a read of unsent updates fails. */
+  unreadable = 0;
   /** Called with each transaction that has happened, also if the program gets no answer. */
   onApplied: ((ops: readonly StoreOp[]) => void) | undefined;
   #isGone = false;
@@ -111,6 +113,9 @@ export class ProgramDisk implements Storage {
       kind: 'simulated',
       fresh: false,
       read: (collection, range, done) => {
+        if (collection === 'updates' && !this.isSound && this.unreadable > 0 && this.#random.chance(this.unreadable)) {
+          return this.#later(() => done({ ok: false, error: new OxbowError('store-failed', 'The read has failed.') }));
+        }
         this.#later(() => done(this.#isGone
           ? { ok: false, error: lost() }
           : { ok: true, value: this.read(collection, range) }));

@@ -167,6 +167,7 @@ export class SimProgram implements Viewer, Customer {
     this.version = world.now >= upgradeAtMs && random.chance(newer) ? 2 : 1;
     this.#spaces = new Map();
     this.#closed.clear();
+    this.#disk.unreadable = swarm.sharing?.unreadable ?? 0;
     const unopened = random.fork(`unopened-${world.now}`);
     this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
     if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
@@ -650,6 +651,7 @@ export class SimProgram implements Viewer, Customer {
 
   #open(host: ReplicaHost<typeof app>, name: string, done?: () => void): void {
     host.open(name, this.process.bound((result) => {
+      if (!result.ok && result.error.code === 'store-failed' && this.#disk.unreadable > 0) return this.#open(host, name, done);
       if (!result.ok) throw result.error;
       if (this.#spaces.has(name)) return done?.();
       const replica = result.value;

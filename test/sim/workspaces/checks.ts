@@ -12,6 +12,13 @@ const BY_INVITATION = 'a stranger joins a workspace only by a valid invitation, 
 const BY_MANAGER = 'only a manager changes the members and invitations of a workspace';
 const SERVER_CLOCK = "the server's clock decides when an invitation ends";
 const ONCE = 'a restore revives no invitation that was used';
+const WORK_FIRST = 'what a member wrote before giving up access is committed first';
+
+/** A call of a mutation. Its author, name and time tell its commit, even under a new id. */
+interface Call {
+  readonly name: string;
+  readonly at: number;
+}
 
 interface Roster {
   readonly workspace: WorkspaceRow | undefined;
@@ -20,7 +27,7 @@ interface Roster {
 }
 
 export class WorkspaceChecks {
-  readonly counts = { 'joined a workspace': 0, 'changed in a workspace': 0, 'written in a workspace': 0 };
+  readonly counts = { 'joined a workspace': 0, 'changed in a workspace': 0, 'written in a workspace': 0, 'written before leaving': 0 };
   readonly #setting: Setting;
   /** The event of the world in which each commit was chosen. */
   readonly #events = new Map<CommitEntry, number>();
@@ -28,6 +35,8 @@ export class WorkspaceChecks {
   readonly #tried = new Set<string>();
   /** The invitations that were used in any history, each with the history that has made it. */
   readonly #used = new Set<string>();
+  /** For each call that gives up access: the members' last commit, and the pending work. */
+  readonly #departures = new Map<string, { readonly csn: number; readonly earlier: readonly Call[] }>();
 
   constructor(setting: Setting) {
     this.#setting = setting;
@@ -37,12 +46,17 @@ export class WorkspaceChecks {
     this.#tried.add(`${user} ${invitation}`);
   }
 
+  departs(user: string, { name, at }: Call, earlier: readonly Call[]): void {
+    this.#departures.set(`${user} ${name} ${at}`, { csn: truthOf(this.#setting, MEMBERS_SPACE).entries.length, earlier });
+  }
+
   roleOf(user: string): Role | undefined {
     return this.#roleAt(Infinity, user);
   }
 
   /** Call this for each commit. After a restore, the commits of the backup come again. */
   chosen(space: string, entry: CommitEntry): void {
+    this.#checkDeparture(space, entry);
     if ((space !== MEMBERS_SPACE && space !== CONTENT_SPACE) || this.#events.has(entry)) return;
     const { world } = this.#setting;
     const event = world.events;
@@ -60,6 +74,22 @@ export class WorkspaceChecks {
       const { workspace = [] } = rowsAfter(truthOf(this.#setting, homeSpace(user)).entries);
       if ((workspace.length > 0) === (this.roleOf(user) !== undefined)) continue;
       throw new Violation('a home lists exactly the workspaces of its user', `${user} is ${this.roleOf(user)}`);
+    }
+  }
+
+  #checkDeparture(space: string, { user, body, csn, parts }: CommitEntry): void {
+    const departure = this.#departures.get(`${user} ${body?.name} ${body?.at}`);
+    const elsewhere: Readonly<Record<string, number>> = parts ?? {};
+    const endCsn = space === MEMBERS_SPACE ? csn : elsewhere[MEMBERS_SPACE];
+    if (departure === undefined || endCsn === undefined || user === null) return;
+    // A restore may have lost the work, and a manager may have taken the right to it away.
+    const { entries, formers } = truthOf(this.#setting, CONTENT_SPACE);
+    const roles = Array.from({ length: endCsn - departure.csn }, (_, more) => this.#roleAt(departure.csn + more, user));
+    if (formers.length > 0 || !roles.every((role) => role === 'admin' || role === 'editor')) return;
+    for (const { name, at } of departure.earlier) {
+      this.counts['written before leaving'] += 1;
+      if (entries.some((entry) => entry.user === user && entry.body?.at === at)) continue;
+      throw new Violation(WORK_FIRST, `${body?.name} of ${user} has overtaken ${name} at ${at}`);
     }
   }
 

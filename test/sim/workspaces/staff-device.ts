@@ -18,6 +18,7 @@ import { CONTENT_SPACE, FOUNDER, MEMBERS_SPACE, NONCE, STAFF, WORKSPACE, type Wo
 import type { WorkspaceChecks } from './checks.js';
 
 const SKEW_MS = 3_600_000;
+const DEPARTURES = ['leaveWorkspace', 'deleteWorkspace', 'stepDown'];
 const GIVEN_ROLES = ['admin', 'admin', 'editor', 'viewer'] as const;
 
 export interface StaffParts {
@@ -144,7 +145,9 @@ export class StaffDevice {
 
   #mutate(space: string, name: string, args: object): void {
     this.#parts.setting.world.trace(`${this.process.name} calls ${name} ${JSON.stringify(args)}`);
-    this.#spaces.get(space)?.mutate(name, args, this.process.clock.now());
+    const receipt = this.#spaces.get(space)?.mutate(name, args, this.process.clock.now());
+    if (receipt === undefined || !DEPARTURES.includes(name)) return;
+    this.#parts.checks.departs(this.process.name, receipt, this.#spaces.get(CONTENT_SPACE)?.pending() ?? []);
   }
 
   get #isOpen(): boolean {
