@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { replicaId } from '../../protocol/data/check.js';
-import { defineApp, execute, inverseOf, mutation, parseArgs, table, Tables, unchecked } from '../index.js';
+import { defineApp, execute, inverseOf, mutation, parseArgs, table, Tables, unchecked, type Done } from '../index.js';
 
 interface Seat { readonly id: string; readonly by: string | null }
 interface Wish { readonly id: string; readonly orElse: readonly string[] }
@@ -31,7 +31,7 @@ describe('an inverse', () => {
    * Books the first free seat of `wishes` for Ada; only the seats in `free` are free. Returns the
    * mutation call that undoes this booking.
    */
-  function inverse(free: readonly string[], wishes: readonly string[]) {
+  function inverse(free: readonly string[], wishes: readonly string[], more: Partial<Done> = {}) {
     const tables = new Tables(app);
     const seats = ['a', 'b'].map((id) => ({ id, by: free.includes(id) ? null : 'bob' }));
     tables.apply(seats.map((row) => ({ table: 'seat', key: row.id, row })));
@@ -40,8 +40,15 @@ describe('an inverse', () => {
     const update = { id, name: 'take', version: 1, args, at: 0 };
     const { effects, outcome } = execute(app, tables, { update, user: 'ada', side: 'client', dev: true });
     const before = effects.map(({ table: name, key }) => tables.row(name, key));
-    return inverseOf(app, { parsed: parseArgs(app, 'take', 1, args), outcome, effects, before });
+    return inverseOf(app, { parsed: parseArgs(app, 'take', 1, args), outcome, effects, before, ...more });
   }
+
+  it('reads through the deprecated `watch`, which can see `rows`', () => {
+    const rows = new Tables(app);
+    rows.apply([{ table: 'seat', key: 'a', row: { id: 'a', by: 'cleo' } }]);
+    expect(inverse(['a'], ['a'], { rows, watch: (written, there) => there.rows ?? written }))
+      .toEqual({ name: 'free', args: ['a', 'a', 'cleo', 'cleo'] });
+  });
 
   it('undoes what was done, which may differ from what was asked for', () => {
     expect(inverse(['a', 'b'], ['a', 'b'])).toEqual({ name: 'free', args: ['a', 'a', null, 'ada'] });

@@ -25,6 +25,8 @@ export interface DoneThere extends Written {
    * Default: the space has no other rows than the written ones.
    */
   readonly rowsWith?: ((effects: readonly Effect[]) => Reader) | undefined;
+  /** @deprecated Use `rowsWith`. Only `watch` can see these rows. */
+  readonly rows?: Reader | undefined;
 }
 
 export interface Done extends DoneThere {
@@ -41,6 +43,8 @@ export interface Done extends DoneThere {
     ((home: Transaction, args: Value, readerOf: (there: DoneThere) => Reader) => Others)
     | undefined;
   readonly dev?: boolean;
+  /** @deprecated Use `rowsWith`. This wraps the written rows of a space that has no `rowsWith`. */
+  readonly watch?: ((written: Reader, there: DoneThere) => Reader) | undefined;
 }
 
 /**
@@ -64,7 +68,8 @@ export function inverseOf(
         const effects = effectsOf(there);
         const written = new Tables(app);
         written.apply(effects);
-        return hasAllRows && there.rowsWith ? listing(written, there.rowsWith(effects)) : written;
+        if (!there.rowsWith) return done.watch?.(written, there) ?? written;
+        return hasAllRows ? listing(written, there.rowsWith(effects)) : written;
       };
       const transaction = new Transaction(readerOf(done), undefined, dev);
       transaction.others = others?.(transaction, args, readerOf);
