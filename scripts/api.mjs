@@ -4,11 +4,12 @@
 //
 // With --write the files are written anew. Without it, the script only compares, and fails if they
 // differ. It also fails if the type declarations do not compile in a Node project, which has no
-// browser types.
+// browser types, or if an export or member of a release is gone. --release records the present ones.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { addToReleased, lostSinceRelease, namesIn } from './released-api.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const isWriting = process.argv.includes('--write');
@@ -24,6 +25,12 @@ function snapshot(folder) {
   const checker = program.getTypeChecker();
   const paths = entries.map(([path]) => join(name, path));
   const exported = files.map((file) => exportsOf(program, checker, file));
+  const names = namesIn(checker, new Map(paths.map((path, i) => [path, program.getSourceFile(files[i])])));
+  if (process.argv.includes('--release')) addToReleased(folder, names);
+  for (const lost of lostSinceRelease(folder, names)) {
+    console.error(`${lost} was released, so programs may use it. Bring it back, and mark it as @deprecated.`);
+    process.exitCode = 1;
+  }
   // If several modules export the same thing, it is printed only in the file of the first one.
   const homes = new Map();
   exported.forEach((symbols, i) => {

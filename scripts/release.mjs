@@ -69,6 +69,7 @@ function release(version) {
 
   npm('run', 'build');
   npm('run', 'fixtures');
+  npm('run', 'api', '--', '--release');
   rmSync(join(root, PACKED), { recursive: true, force: true });
   mkdirSync(join(root, PACKED), { recursive: true });
   npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));

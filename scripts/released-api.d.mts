@@ -1,0 +1,7 @@
+import type ts from 'typescript';
+
+type Names = Map<string, string[]>;
+
+export function namesIn(checker: ts.TypeChecker, entries: Map<string, ts.SourceFile | undefined>): Names;
+export function lostSinceRelease(folder: string, present: Names): string[];
+export function addToReleased(folder: string, present: Names): void;
