@@ -21,7 +21,7 @@ export function buildPackage(folder) {
     run(INSTALL, [], true);
   }
   console.error('Compiling …');
-  run(process.execPath, ['node_modules/typescript/bin/tsc', '--build', '--noCheck', folder], false);
+  run(process.execPath, ['node_modules/typescript-7/bin/tsc', '--build', '--noCheck', folder], false);
   if (basename(folder) === 'server') bundleCommand();
   const [docs, copy] = [join(root, 'docs'), join(folder, 'docs')];
   // Leave a good copy alone: another process may be packing it.

@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 export function build({ checksTypes = true } = {}) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
-  step('tsc', ['node_modules/typescript/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
+  step('tsc', ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
   bundleCommand();
   console.error('Building the calendar and the demo …');
   step('calendar', [process.env.npm_execpath ?? '', 'run', 'build', '-w', 'packages/examples/calendar', '--silent']);

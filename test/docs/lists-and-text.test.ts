@@ -109,7 +109,7 @@ test('the recipes for documents import Markdown, keep a comment through a restor
 if (isAtLength) {
   test('all these files have the right types', async () => {
     const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2023', '--types', 'node', '--jsx', 'react-jsx'];
-    const { stdout } = await node(join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...files.keys())
+    const { stdout } = await node(join(root, 'node_modules/typescript-7/bin/tsc'), ...flags, ...files.keys())
       .catch((error: { stdout: string }) => ({ stdout: error.stdout || 'tsc has failed' }));
     expect(stdout).toBe('');
   });

@@ -155,7 +155,7 @@ test('the wiki lists, searches and downloads its pages, hides private ones, and 
 if (isAtLength) {
   test("the wiki's files have the right types", async () => {
     const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2023', '--types', 'node', '--allowImportingTsExtensions'];
-    const { stdout } = await node(join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...files.keys())
+    const { stdout } = await node(join(root, 'node_modules/typescript-7/bin/tsc'), ...flags, ...files.keys())
       .catch((error: { stdout: string }) => ({ stdout: error.stdout || 'tsc has failed' }));
     expect(stdout).toBe('');
   });

@@ -189,6 +189,6 @@ test('the files of the page and those of init pass the type checker', async () =
   const files = ['start', 'shop', 'odd', 'stores'].flatMap((name) =>
     readdirSync(join(top, name)).filter((file) => file.endsWith('.ts')).map((file) => join(top, name, file)));
   const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
-  const checked = promisify(execFile)(process.execPath, ['node_modules/typescript/bin/tsc', ...flags, ...files]);
+  const checked = promisify(execFile)(process.execPath, ['node_modules/typescript-7/bin/tsc', ...flags, ...files]);
   expect(await checked.catch((error: { stdout: string }) => error)).toMatchObject({ stdout: '' });
 });
