@@ -7,12 +7,17 @@ import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** `npm test` leaves the types to `npm run check`: checking them is two thirds of the time. */
+/** `npm test` leaves the types to `npm run check`. */
 export function build({ checksTypes = true } = {}) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
   step('tsc', ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
   bundleCommand();
+  buildCalendar();
+}
+
+/** Needs no other build, because the page takes the SDK from its source. */
+export function buildCalendar() {
   console.error('Building the calendar and the demo …');
   step('calendar', [process.env.npm_execpath ?? '', 'run', 'build', '-w', 'packages/examples/calendar', '--silent']);
 }

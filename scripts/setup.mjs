@@ -4,27 +4,48 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 
+const DEMO_WORKSPACES = ['packages/examples/calendar', 'packages/sdk', 'packages/server'];
+
 /** Does nothing if all packages are installed. npm keeps a list of what it has installed. */
 export function ensureInstalled(root) {
   if (isInstalled(root)) return;
   console.error('Installing dependencies (npm ci). This is needed once, and can take a few minutes …');
+  install(root, []);
+}
+
+/** Installs only what the demo needs, which leaves out the compiler and the tools of the tests. */
+export function ensureDemoInstalled(root) {
+  if (isInstalled(root, DEMO_WORKSPACES)) return;
+  // `npm ci` empties node_modules, so it would take a contributor's other packages away.
+  if (existsSync(join(root, 'node_modules/eslint'))) return ensureInstalled(root);
+  console.error('Installing what the demo needs …');
+  // npm also warns about the engines of packages that it leaves out. --legacy-peer-deps leaves out
+  // the optional peers of the SDK and the server.
+  install(root, ['--omit=dev', '--legacy-peer-deps', '--loglevel=error', ...DEMO_WORKSPACES.map((folder) => `--workspace=${folder}`)]);
+}
+
+function install(root, flags) {
   // On Windows npm is a script, and Node can start a script only through a shell.
-  const run = spawnSync('npm ci --no-audit --no-fund', { cwd: root, stdio: ['ignore', 2, 2], shell: true });
+  const run = spawnSync(`npm ci --no-audit --no-fund ${flags.join(' ')}`, { cwd: root, stdio: ['ignore', 2, 2], shell: true });
   if (run.status !== 0) process.exit(run.status ?? 1);
 }
 
 /**
  * Compares the versions of the packages. The times of the files would not help: switching to
  * another branch changes the time of the lock file, although the packages are rarely different.
+ * With `workspaces`, only the dependencies of these folders must be there.
  */
-export function isInstalled(root) {
+export function isInstalled(root, workspaces) {
   const record = join(root, 'node_modules', '.package-lock.json');
   if (!existsSync(record)) return false;
   const [installed, wanted] = [record, join(root, 'package-lock.json')]
     .map((file) => JSON.parse(readFileSync(file, 'utf8')).packages);
+  const needed = workspaces?.flatMap((folder) => Object.keys(wanted[folder].dependencies).map((name) =>
+    (`${folder}/node_modules/${name}` in wanted ? `${folder}/node_modules/${name}` : `node_modules/${name}`)));
   return Object.entries(wanted).every(([path, { version, optional = false }]) => {
     if (!path.includes('node_modules/')) return true;
+    if (path in installed) return installed[path].version === version;
     // Optional packages are often made for another operating system, so npm has not installed them.
-    return path in installed ? installed[path].version === version : optional;
+    return needed === undefined ? optional : !needed.includes(path);
   });
 }

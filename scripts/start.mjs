@@ -1,11 +1,12 @@
-// npm start: installs the packages, builds the project, and starts a server with its own data. Then
-// it serves the demo and the calendar as web pages.
+// npm start: installs what the demo needs, builds its pages, and serves them beside a sync server
+// with its own data. The server runs from its source, so nothing else has to be compiled.
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from './build.mjs';
+import { buildCalendar } from './build.mjs';
+import { ensureDemoInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const syncPort = process.env.OXBOW_PORT ?? '8787';
@@ -13,6 +14,7 @@ const pagePort = process.env.OXBOW_PAGE_PORT ?? '5173';
 const data = process.env.OXBOW_DATA ?? 'data';
 /** The keys with which the server lets devices connect directly. */
 const peers = join(root, '.tmp/peers.json');
+const FROM_SOURCE = ['--conditions=oxbow-source', '--import', 'tsx'];
 const children = [];
 let stopping = false;
 process.on('SIGINT', () => stop(0));
@@ -22,16 +24,22 @@ process.on('SIGTERM', () => stop(0));
 // a port is in use.
 await mustBeFree(syncPort, 'OXBOW_PORT');
 await mustBeFree(pagePort, 'OXBOW_PAGE_PORT');
-build();
+ensureDemoInstalled(root);
+buildCalendar();
 if (!existsSync(peers)) {
   mkdirSync(dirname(peers), { recursive: true });
   // With --dev-auth anybody can take any name, so anybody may also vouch for any name.
   writeFileSync(peers, '{ "vouchers": ["*"] }', { mode: 0o600 });
-  spawnSync(process.execPath, ['packages/server/bin/oxbow.js', 'peers-key', peers], { cwd: root });
+  const addKey = "import('./packages/server/src/drivers/peers/peers-file.ts').then((file) => file.addPeersKey(process.argv[1]))";
+  const { status } = spawnSync(process.execPath, [...FROM_SOURCE, '--eval', addKey, peers], { cwd: root, stdio: 'inherit' });
+  if (status !== 0) {
+    rmSync(peers);
+    process.exit(1);
+  }
 }
 console.error('Starting the server …');
 children.push(run('server', [
-  'packages/examples/calendar/serve-all.mjs', '--data', data, '--peers', peers,
+  ...FROM_SOURCE, 'packages/examples/calendar/serve-all.mjs', '--data', data, '--peers', peers,
   '--port', pagePort, '--sync-port', syncPort,
 ]));
 await answers(`http://127.0.0.1:${syncPort}/readyz`);
