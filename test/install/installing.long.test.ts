@@ -3,8 +3,8 @@
  * command `oxbow` must start a server, a client in Node must commit an update to it, and the
  * registry must not have been asked for one of our packages.
  */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { printed } from '../e2e/processes.js';
 import { INSTALL_MS, MANAGERS, root, Workbench, type Manager } from './programs.js';
@@ -84,11 +84,7 @@ test.each(['npm', 'pnpm'] as const)('%s installs both packages and the command f
 async function cloneWithChanges(built: readonly string[]): Promise<void> {
   rmSync(clone, { recursive: true, force: true });
   const git = (cwd: string, ...args: string[]) => bench.run(cwd, 'git', ...args);
-  const listed = await git(root, 'ls-files', '--cached', '--others', '--exclude-standard', '--deduplicate');
-  for (const file of listed.split('\n').filter((name) => name !== '' && existsSync(join(root, name)))) {
-    mkdirSync(dirname(join(clone, file)), { recursive: true });
-    cpSync(join(root, file), join(clone, file));
-  }
+  await bench.copyRepository(clone);
   for (const folder of built) cpSync(join(root, folder), join(clone, folder), { recursive: true });
   await git(clone, 'init', '--quiet');
   await git(clone, 'add', '--all', '--force');

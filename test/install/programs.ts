@@ -1,7 +1,7 @@
 /** Runs package managers and other programs as a user would, in folders outside the checkout. */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -76,6 +76,14 @@ export class Workbench {
     mkdirSync(project, { recursive: true });
     for (const [file, text] of Object.entries({ '.npmrc': this.#npmrc, ...files })) writeFileSync(join(project, file), text);
     return project;
+  }
+
+  /** Copies what a clone would have, with the changes that are not committed yet. */
+  async copyRepository(to: string): Promise<void> {
+    const listed = await this.run(root, 'git', 'ls-files', '--cached', '--others', '--exclude-standard', '--deduplicate');
+    for (const file of listed.split('\n').filter((name) => name !== '' && existsSync(join(root, name)))) {
+      cpSync(join(root, file), join(to, file));
+    }
   }
 
   /** Resolves with all that the program has printed. */
