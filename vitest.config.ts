@@ -3,17 +3,18 @@ import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
-import { ALTERNATING_FILES, filesIn, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
+import { filesOf, type TestSet } from './test/sets.js';
 import { OPTIMIZING_LATE } from './test/v8-flags.js';
 
-/** Long tests run with `npm test -- --all`, and when one of them is named. */
+/** Long tests run in the gate and the extended set, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
-const inTurn = filesIn(partOfThisRun());
+// reason: scripts/test.mjs sets the variable.
+const inSet = new Set(filesOf((process.env.OXBOW_SET ?? 'all') as TestSet));
 const exclude = [
   '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
   // Where CI is set, a test that lacks its program runs and fails.
   ...(process.env.CI ? [] : testsLeftOut().map(({ files }) => files)),
-  ...[...ROTATING_FILES, ...ALTERNATING_FILES].filter((file) => !inTurn.includes(file)),
+  ...filesOf('all').filter((file) => !inSet.has(file)),
 ];
 /**
  * These must not run beside the browsers. The first ones add network interfaces, which makes
@@ -25,7 +26,7 @@ const last = [
   'test/cluster/{busy,released,throttled}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
 ];
 const inBrowsers = [
-  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating*.test.ts', 'test/docs/frameworks.long.test.ts',
+  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo}*.test.ts', 'test/docs/frameworks.long.test.ts',
 ];
 const simulated = ['test/sim/**/*.test.ts'];
 /**
@@ -47,7 +48,7 @@ const SHARING_FOLDERS = [
   'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src', 'packages/examples/inspections/src',
   ...[
     'backends', 'bench', 'calls', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
-    'queries', 'released', 'reports', 'spaces', 'text',
+    'queries', 'released', 'reports', 'spaces', 'stage', 'text',
   ].map((name) => `test/${name}`),
 ];
 const NEEDS_OWN_PROCESS = new RegExp([

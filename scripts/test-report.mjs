@@ -5,6 +5,7 @@ import { appendFileSync } from 'node:fs';
 /**
  * @typedef {object} FileReport
  * @property {string} file
+ * @property {string} [project]
  * @property {number} ms
  * @property {number} passed
  * @property {string[]} failures each with its name and the start of its message
@@ -21,6 +22,7 @@ export default class TestReport {
     const failedSuites = [module, ...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
     write({
       file,
+      project: module.project.name,
       ms: Math.round(prepareDuration + setupDuration + collectDuration + duration),
       passed: tests('passed').length,
       failures: [

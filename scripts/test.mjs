@@ -1,7 +1,6 @@
 // npm test: installs the packages, builds the project, finds the browsers, runs the tests, and
-// prints how many have passed. Each kind of test runs briefly. With --all they run at length, and so
-// do the files that end with .long.test.ts. --part 2/8 leaves out what test/rotation.ts gives to the
-// other parts. All other arguments go to vitest.
+// prints how many have passed. By default it runs the quick tests, briefly. --gate, --extended and
+// --all run those sets of test/sets.ts at length. All other arguments go to vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,13 +9,17 @@ import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
 import { ensureBrowsers } from './browsers.mjs';
 import { findNode24 } from './node-24.mjs';
-import { testsLeftOut } from './programs.mjs';
+import { missingFor, testsLeftOut } from './programs.mjs';
 import { ensureInstalled } from './setup.mjs';
+import { printDurations, printLeftOut } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const args = process.argv.slice(2).filter((arg) => arg !== '--all');
-const isAll = args.length < process.argv.length - 2;
-const part = args.includes('--part') ? args.splice(args.indexOf('--part'), 2)[1] ?? '' : undefined;
+const SET_FLAGS = ['--gate', '--extended', '--all'];
+const args = process.argv.slice(2).filter((arg) => !SET_FLAGS.includes(arg));
+const named = SET_FLAGS.filter((flag) => process.argv.includes(flag));
+const isAtLength = named.length > 0;
+const isQuick = !isAtLength && args.length === 0;
+const set = isQuick ? 'quick' : named.length === 1 ? named[0].slice(2) : 'all';
 ensureInstalled(root);
 mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
@@ -28,9 +31,10 @@ const behind = args.length > 0
   ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 })];
 build({ checksTypes: false });
 const missing = ensureBrowsers();
-if (node24 === undefined) missing.push('Node 24');
-const leftOut = testsLeftOut();
-const absent = [...missing, ...new Set(leftOut.flatMap((tests) => tests.missing))];
+if (node24 === undefined && !isQuick) missing.push('Node 24');
+// Besides browsers, the quick tests need only PostgreSQL.
+const programs = isQuick ? missingFor('postgres') : testsLeftOut().flatMap((tests) => tests.missing);
+const absent = [...missing, ...new Set(programs)];
 if (absent.length > 0 && process.env.CI) {
   console.log(`*** No ${absent.join(', no ')}: where CI is set, no test may be left out. ***`);
   console.log('0 passed, 1 failed');
@@ -40,7 +44,7 @@ if (absent.length > 0 && process.env.CI) {
 const runs = await Promise.all(args.length > 0
   ? [vitest('test', args)]
   : [vitest('test', projects('node', 'shared')), vitest('browsers', projects('browsers'), { isQuiet: true, node: node24 })]);
-if (isAll && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
+if (isAtLength && args.length === 0) runs.push(await vitest('last', projects('last')));
 runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
 
@@ -49,21 +53,10 @@ const failures = files.flatMap((file) => file.failures);
 const isFiltered = args.some((arg) => /^(-t|--test-?name-?pattern)/i.test(arg) || /:\d+$/.test(arg));
 const skipped = isFiltered ? [] : files.flatMap((file) => file.skipped);
 if (process.env.CI) failures.push(...skipped.map((name) => `FAILED: ${name}\nWhere CI is set, no test may be skipped.`));
-console.log('The slowest files:');
-for (const { file, ms } of [...files].sort((a, b) => b.ms - a.ms).slice(0, 20)) {
-  console.log(`${(ms / 1000).toFixed(1).padStart(8)} s  ${file}`);
-}
+if (isAtLength) printDurations(files);
 // Whoever reads only the end of a long log must learn what has failed.
 for (const failure of failures.slice(0, 10)) console.log(failure);
-for (const name of skipped) console.log(`*** NOT RUN: ${name} ***`);
-for (const engine of missing) {
-  console.log(`*** NOT RUN: the tests in ${engine}, which is not installed on this machine. ***`);
-}
-for (const tests of leftOut) {
-  console.log(`*** NOT RUN: ${tests.files}, because this machine has no ${tests.missing.join(', no ')}. ***`);
-}
-if (!isAll && args.length === 0) console.log('The tests ran briefly: npm test -- --all runs them at length, and the long ones too.');
-if (part !== undefined) console.log(`Of the tests that take turns, part ${part} has run: without --part, all of them do.`);
+printLeftOut({ isQuick, files: isFiltered ? [] : files, absent });
 console.log(`${files.reduce((sum, file) => sum + file.passed, 0)} passed, ${failures.length} failed`);
 process.exitCode = failures.length === 0 ? 0 : 1;
 
@@ -76,10 +69,10 @@ async function vitest(name, flags, { isQuiet = false, isBehind = false, node = p
   const [report, log] = [`${root}/.tmp/${name}-report.jsonl`, `${root}/.tmp/${name}.log`];
   writeFileSync(report, '');
   const out = isQuiet ? openSync(log, 'w') : 'inherit';
-  const env = { ...process.env, OXBOW_REPORT: report, OXBOW_PART: part, ...(isAll && { OXBOW_TESTS: 'all' }) };
+  const env = { ...process.env, OXBOW_REPORT: report, OXBOW_SET: set, ...(isAtLength && { OXBOW_TESTS: 'all' }) };
   const child = spawn(
     node,
-    ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=./scripts/test-report.mjs', ...flags],
+    ['node_modules/vitest/vitest.mjs', 'run', `--reporter=${isQuick ? 'dot' : 'default'}`, '--reporter=./scripts/test-report.mjs', ...flags],
     { cwd: root, stdio: ['ignore', out, out], env },
   );
   if (isBehind) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);

@@ -16,7 +16,7 @@ export function readSeed(text: string | undefined): number {
 
 export const SEED = readSeed(process.env.SEED);
 
-/** Whether the tests run at length, as with `npm test -- --all`. */
+/** Whether the tests run at length, as they do in the gate and the extended set. */
 export const isAtLength = process.env.OXBOW_TESTS === 'all';
 
 /** How often a random test repeats: `count` times at length, and otherwise a tenth of that. */

@@ -6,7 +6,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { isLeftOut } from '../../scripts/programs.mjs';
 import { isAtLength } from '../chance.js';
-import { inEverySecond, partOfThisRun } from '../rotation.js';
 import { Site } from './site.js';
 import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
@@ -33,15 +32,13 @@ import { rewind } from './topics/rewind.js';
 import { rules } from './topics/rules.js';
 import { runaway } from './topics/runaway.js';
 import { transactions } from './topics/transactions.js';
-import { ways, type Way } from './ways.js';
+import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
   queries, calls, bytes, damage, backups,
 };
-/** These restart their nodes so often that they take as long as all others together. */
-const SLOW: readonly unknown[] = [erasure, damage, backups];
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.
  * So three ways are enough: one without routing, one with partitions, and one on a database.
@@ -50,16 +47,9 @@ const ALIKE_EVERYWHERE: readonly unknown[] = [order, rules, quotas, listing, imp
 /** A brief run has these. The other features have short tests in their own folders. */
 const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway];
 
-/** In CI, a single server has the slow topics in each run, and the other ways in every second. */
-function hasSlowTopics(way: Way): boolean {
-  const place = ways.findIndex(({ name }) => name === way.name);
-  return way.isQuick === true || inEverySecond(place, partOfThisRun());
-}
-
 function isInRun(topic: unknown, way: Way): boolean {
   if (!isAtLength) return BRIEF.includes(topic);
-  if (ALIKE_EVERYWHERE.includes(topic)) return way.hasAllTopics === true;
-  return hasSlowTopics(way) || !SLOW.includes(topic);
+  return way.hasAllTopics === true || !ALIKE_EVERYWHERE.includes(topic);
 }
 
 export function suite(way: Way): void {
