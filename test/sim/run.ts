@@ -18,6 +18,7 @@ import { spacesOf } from './backends/draw.js';
 import { Callers } from './calls/callers.js';
 import { AccessChecks } from './checks/access.js';
 import { Authors } from './checks/authors.js';
+import { checkBlocks } from './checks/blocks.js';
 import {
   checkCounters, checkLifts, checkMoney, checkNeeds, checkNoDoubleBooking, rowsAfter, Truth, Violation,
 } from './checks/checkers.js';
@@ -351,6 +352,7 @@ class Run {
     checkNoDoubleBooking(rows, `the order of ${space}`);
     checkCounters(truth, rows);
     checkText(truth, space);
+    checkBlocks(truth, space);
     checkLists(truth, space);
     checkLifts(rows, this.#servers.isUpgraded);
     checkNeeds(truth);

@@ -125,11 +125,16 @@ const access = {
 
 export const TEXT = 'note/1';
 export const FIRST_TEXT = 'Once upon a time';
+export const RICH_TEXT = 'page';
+const TASK = [{ type: 'list' }, { type: 'task' }, { type: 'paragraph' }];
+export const FIRST_BLOCKS = [
+  { block: [{ type: 'heading' }], keep: 0 }, 'Plan', { block: TASK, keep: 0 }, 'pack', { block: TASK, keep: 1 }, 'go',
+];
 
 const write = textMutation<{ body: TextTable; counter: TableOf<Counter, Counter, 'id', object> }>()({
   table: 'body',
   allow: (tx) => (tx.counter.get('x')?.total ?? 0) % 5 !== 4 || reject('signed'),
-  initial: () => FIRST_TEXT,
+  initial: (_, id) => (id === RICH_TEXT ? FIRST_BLOCKS : FIRST_TEXT),
 });
 
 function makeApp(version: 1 | 2, hasAccess = false) {

@@ -1,10 +1,11 @@
 /**
- * A user who edits the shared text of a space with the real editor, and a page that watches its
+ * A user who edits the shared texts of a space with the real editor, and a page that watches its
  * tables. The editor often does not take over the changes of others, as while its user types.
  */
 import type { ReadTx } from '@oxbow/sdk/model';
-import { textOf, type TextContent, type TextEdit } from '@oxbow/sdk/text';
+import { contentOf, textOf, type TextContent, type TextEdit } from '@oxbow/sdk/text';
 import type { Watch } from '@oxbow/sdk/watch';
+import type { InitialText } from '../../../packages/sdk/src/features/text/machine/apply.js';
 import { restore } from '../../../packages/sdk/src/features/text/machine/restore.js';
 import { prefixOf } from '../../../packages/sdk/src/features/text/machine/rows.js';
 import { INHERITED, TextEditor } from '../../../packages/sdk/src/features/text/machine/text-editor.js';
@@ -16,7 +17,8 @@ import { tentativeRows } from '../checks/oracle.js';
 import { charsIn } from '../checks/text.js';
 import { WatchedCopy } from '../checks/watched.js';
 import type { Random } from '../world/random.js';
-import { FIRST_TEXT, TEXT, type app } from './app.js';
+import { FIRST_BLOCKS, FIRST_TEXT, RICH_TEXT, TEXT, type app } from './app.js';
+import { BlockTypist } from './block-typist.js';
 import type { Drawn } from './workload.js';
 
 const WATCHED = (['booking', 'counter', 'purse', 'body'] as const)
@@ -33,6 +35,7 @@ export class Typist {
   readonly #space: Shown;
   readonly #random: Random;
   readonly #editor: TextEditor<TextEdit>;
+  readonly #blocks: BlockTypist;
   readonly #copies: readonly WatchedCopy<{ readonly id: string }>[];
   /** What the user sees. It changes only by keystrokes, and by what the editor is told. */
   #screen: string;
@@ -49,17 +52,25 @@ export class Typist {
     });
     this.#copies = WATCHED.map(({ table, view }) =>
       new WatchedCopy(`${client} (${table}, ${view})`, watch(table, view) as unknown as Watch<{ id: string }, string>));
-    this.#editor = new TextEditor({
-      text: TEXT, table: 'body', changed: watch('body', 'tentative', prefixOf(TEXT)), rows: (view) => space.replica.rows(view),
-      initial: () => FIRST_TEXT, session: random.uuid().slice(0, 8), mutate: (edit) => edit,
+    const editorOf = (text: string, initial: InitialText): TextEditor<TextEdit> => new TextEditor({
+      text, table: 'body', changed: watch('body', 'tentative', prefixOf(text)), rows: (view) => space.replica.rows(view),
+      initial: () => initial, session: random.uuid().slice(0, 8), mutate: (edit) => edit,
     });
+    this.#editor = editorOf(TEXT, FIRST_TEXT);
+    this.#blocks = new BlockTypist(`${space.name} at ${client}`, editorOf(RICH_TEXT, FIRST_BLOCKS), random.fork('blocks'));
     this.#screen = this.#editor.shown.slice(0, Infinity);
   }
 
   /** Some keystrokes as one call, which the client must make at once. Undefined: do another one. */
   draw(): Drawn | undefined {
+    const random = this.#random;
+    if (random.chance(0.3)) return undefined;
+    const edit = random.chance(0.5) ? this.#blocks.edit() : this.#editPlainText();
+    return edit && { name: 'write', args: { ...edit, wish: random.uint32() } };
+  }
+
+  #editPlainText(): TextEdit | undefined {
     const [random, editor] = [this.#random, this.#editor];
-    if (random.chance(0.4)) return undefined;
     for (let keys = random.int(1, 4); keys > 0; keys--) {
       const { length } = this.#screen;
       const at = random.chance(0.3) ? random.int(0, length + 1) : Math.min(this.#cursor, length);
@@ -76,8 +87,7 @@ export class Typist {
       this.#screen = (this.#version ?? present).screen;
       this.#version = present;
     }
-    const edit = editor.write();
-    return edit && { name: 'write', args: { ...edit, wish: random.uint32() } };
+    return editor.write();
   }
 
   look(): void {
@@ -91,7 +101,12 @@ export class Typist {
     for (const { from, to, insert } of this.#editor.pull()?.changes.toReversed() ?? []) {
       this.#screen = this.#screen.slice(0, from) + insert + this.#screen.slice(to);
     }
-    if (this.#random.chance(0.1)) charsIn(tentativeRows(replica), `${name} at ${this.#client}`);
+    if (this.#random.chance(0.1)) {
+      const rows = tentativeRows(replica);
+      for (const text of [TEXT, RICH_TEXT]) charsIn(rows, text, `${name} at ${this.#client}`);
+    }
+    const content = replica.query((tx: ReadTx<typeof app>) => contentOf(tx.body, RICH_TEXT));
+    this.#blocks.look(content ?? FIRST_BLOCKS.map((piece) => ({ piece })));
     const stored = replica.query((tx: ReadTx<typeof app>) => textOf(tx.body, TEXT)) ?? FIRST_TEXT;
     if (this.#screen === stored && this.#editor.shown.slice(0, Infinity) === stored) return;
     throw new Violation('an editor shows the text of its replica', `${name} at ${this.#client}: ${this.#screen} / ${stored}`);
