@@ -808,7 +808,7 @@ export class SessionChecker {
 }
 
 /** Whether two values have the same `canonical` text. It is much faster than writing both. */
-function areEqual(a: unknown, b: unknown): boolean {
+export function areEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return canonical(a) === canonical(b);
   if (Array.isArray(a) || Array.isArray(b)) {

@@ -9,7 +9,7 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import { PartEntry } from '../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { canonical, Violation } from './checkers.js';
+import { areEqual, canonical, Violation } from './checkers.js';
 
 /**
  * Describes how the rows that the replica shows differ from those that this check computes. Returns
@@ -44,8 +44,8 @@ export function differenceIn(
     for (const table of app.shapes.keys()) {
       const shown = [...overlay.top.scan(table, '', { from: '', to: undefined }, false)]
         .map(({ key, row }) => [key, row]);
-      const [is, must] = [shown, [...tablesOf(space).rows(table)]].map((rows) => canonical(rows));
-      if (is !== must) return `${table} of ${space} is ${is} instead of ${must}`;
+      const replayed = [...tablesOf(space).rows(table)];
+      if (!areEqual(shown, replayed)) return `${table} of ${space} is ${canonical(shown)} instead of ${canonical(replayed)}`;
     }
   }
   return undefined;
