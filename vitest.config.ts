@@ -105,7 +105,8 @@ export default defineConfig({
     globalSetup: ['test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [
-      { extends: true, test: { name: 'simulation', include: simulated, exclude, ...computing } },
+      // These files share their processes, and so the thread of test/sim/bundled.ts.
+      { extends: true, test: { name: 'simulation', include: simulated, exclude, isolate: false, ...computing } },
       {
         extends: true,
         // These files share their processes: loading the modules would take longer than the tests.
