@@ -76,7 +76,7 @@ export class Scene {
   }
 
   /** The command `oxbow` of the released build, and the app built with its SDK. */
-  releasedProgram(name: 'accounts' | 'office' = 'accounts'): { readonly command: string; readonly app: string } {
+  releasedProgram(name: 'accounts' | 'office' | 'yard' = 'accounts'): { readonly command: string; readonly app: string } {
     const app = join(this.folder, 'released-app.mjs');
     writeFileSync(app, `export { ${name} as default } from '${pathToFileURL(this.stored('client.mjs')).href}';\n`);
     return { command: this.stored('server.mjs'), app };

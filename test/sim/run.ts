@@ -30,6 +30,7 @@ import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
 import { countRequests, UndoChecks } from './checks/repeats.js';
+import { checkUniqueIds } from './checks/unique-ids.js';
 import { ServiceCheck } from './checks/service.js';
 import { checkText } from './checks/text.js';
 import { TimestampChecks } from './checks/timestamps.js';
@@ -257,6 +258,7 @@ class Run {
     this.#checkKeeping();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
+    checkUniqueIds(this.#setting.truths);
     for (const truth of this.#setting.truths.values()) countRequests(truth, this.#coverage['no request is applied twice']);
     if (swarm.money.gifts > 0) {
       const { truths, orders, parts, moments } = this.#setting;

@@ -37,7 +37,7 @@ export function withBackends(base: typeof app, lacked?: string) {
     tables: {
       ...tables, ...coordination.tables,
       note: table<Note>()({ key: 'id' }),
-      order: table<Order>()({ key: 'slot' }),
+      order: table<Order & { readonly number: string }>()({ key: 'slot' }),
     },
     mutations: {
       ...coordination.mutations,
@@ -51,7 +51,7 @@ export function withBackends(base: typeof app, lacked?: string) {
         args: unchecked<Order>(),
         spaces: () => ['jobs'],
         check: (tx, { slot }) => !tx.order.has(slot),
-        apply: (tx, order) => tx.order.put(order),
+        apply: (tx, order) => tx.order.put({ ...order, number: tx.id() }),
         server: { after: (tx, { id, at }) => enqueue(tx.in('jobs'), 'deliver', { id }, { at }) },
       }),
     },

@@ -52,7 +52,7 @@ export class JobsRole implements Role {
     for (const backend of backends) turmoil.every(ORDER_EVERY_MS, () => this.#order(backend));
   }
 
-  /** Both shops get an order in the same ms, so that the two updates have the same `tx.id()`. */
+  /** Both shops get an order in the same ms, and the two updates have the same id. */
   #order(backend: SimBackend): void {
     const { random } = this.#parts;
     for (const shop of SHOPS) {

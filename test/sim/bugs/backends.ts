@@ -22,6 +22,12 @@ export function onlyBackends(backends: Partial<BackendSwarm>, meanMs = 1): Fault
   };
 }
 
+const SAME_TIMES = {
+  file: 'packages/sdk/src/replica/identity/update-times.ts',
+  find: 'this.#latest.set(seq, at);',
+  put: '',
+};
+
 const bugs: readonly ListedBug[] = [
   {
     name: 'lease-from-answer',
@@ -121,6 +127,15 @@ const bugs: readonly ListedBug[] = [
     file: `${folder}/rows/jobs.ts`,
     find: 'do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
     put: 'key = tx.id();',
+    // Only older clients draw the same id in two spaces.
+    without: SAME_TIMES,
+  },
+  {
+    name: 'same-id-in-two-spaces',
+    what: 'updates with the same number in two spaces get the same time',
+    breaks: '`tx.id()` is unique',
+    faults: onlyBackends({ roles: ['jobs'] }, 80),
+    ...SAME_TIMES,
   },
   {
     name: 'key-from-time',

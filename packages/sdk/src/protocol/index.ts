@@ -12,7 +12,7 @@ export { checkLimits } from './data/check-limits.js';
 import * as limits from './data/limits.js';
 export { limits };
 export * from './data/version.js';
-export { wholeMs, withWholeTimes } from './data/whole-time.js';
+export { calledAt, wholeMs, withWholeTimes } from './data/whole-time.js';
 export { decodeMessage, encodeMessage } from './wire/codec.js';
 export type { PastPage, PastQuestion } from './wire/past.js';
 export {

@@ -400,7 +400,7 @@ implements SessionOwner, SyncLinkOwner {
       const opened = new OpenSpace({
         app, space, dev, reading, now, guard: this.#guard, owner: this,
         replica: this.#replicaFor(reading), user: this.identity.user,
-        place: this.#companion?.place,
+        place: this.#companion?.place, identity: this.identity,
         neighbours: this.joint?.neighboursOf(space),
       });
       opened.right.read(stored.meta);

@@ -10,6 +10,7 @@ import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several
 import {
   encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
+import { calledAt } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update, UpdateId,
   VersionVector,
@@ -411,7 +412,9 @@ export class SpaceActor {
   }
 
   /** Returns what shows when an update of this space was made, for another space that it uses. */
-  #madeFor(space: SpaceId, { context, formerly, needs, at }: Update): Made {
+  #madeFor(space: SpaceId, update: Update): Made {
+    const { context, formerly, needs } = update;
+    const at = calledAt(update);
     const { undoes } = needs ?? {};
     // An undo brings back rows from before the update that it undoes, so it is as old as that one.
     if (undoes !== undefined) return { at: this.commitOf(undoes)?.at ?? 0 };

@@ -3,7 +3,7 @@
  * replica write here at all? This needs no rows and runs no code of the app.
  */
 import { isNewer, type AppDefinition } from '@oxbow/sdk/model';
-import { limits as protocolLimits } from '@oxbow/sdk/protocol';
+import { calledAt, limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Author } from './ledger/author.js';
 import type { CallKey } from './ledger/call-keys.js';
@@ -152,9 +152,11 @@ export class Admission {
    * or if the author's clock says so. An update that is sent again under a new id says which commit
    * its author had at first. Older clients do not say that, so its time counts, too.
    */
-  #isForDeleted({ id, context, formerly, at }: Update, now: number): boolean {
+  #isForDeleted(update: Update, now: number): boolean {
     const { deleted, space } = this.#parts;
     if (deleted === undefined) return false;
+    const { id, context, formerly } = update;
+    const at = calledAt(update);
     const first = { csn: context.spaces?.[space] ?? Infinity, at, knownAt: context.dates?.[space] };
     if (isMadeBefore(deleted, first, now)) return true;
     if (context.csn >= deleted.csn) return formerly !== undefined && at < deleted.at;

@@ -5,7 +5,9 @@
  */
 import { execute, refusalByNeeds } from '@oxbow/sdk/model';
 import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Effect, ReplicaId, SpaceId, Update, UpdateId,
+} from '@oxbow/sdk/protocol';
 import { ALREADY_RUN, OtherSpaces, remembering, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
 import type { Rejection, Visit } from '../transactions/message.js';
 import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './running/access-rule.js';
@@ -219,6 +221,9 @@ export class Decider<N extends Neighbour> {
     // The server must remember this id for a certain time. Use its own clock for that, because the
     // author's may be wrong.
     if (isTransact) update = { ...update, at: Math.trunc(now) };
+    // Calls over HTTP get the same ids in all spaces, perhaps in the same millisecond. No device
+    // runs them, so the seed of their random numbers can include the space.
+    if (author.call !== undefined) update = { ...update, id: idWithin(this.#space, given.id) };
     const side = 'server';
     const refusal = decided ??
       refusalByNeeds(update.needs, (id) => this.#parts.standingOf(id, update) ?? 'unknown');
@@ -296,6 +301,10 @@ export class Decider<N extends Neighbour> {
       || this.#parts.reissued.isAnothers(first, user);
   }
 }
+
+const idWithin = (space: SpaceId, { replica, seq }: UpdateId): UpdateId =>
+  // reason: the id is only used as a seed.
+  ({ replica: `${replica} ${space}` as ReplicaId, seq });
 
 const NOWHERE: readonly never[] = [];
 

@@ -7,7 +7,7 @@ import type { AppDefinition } from '../../model/index.js';
 import {
   readBundle, readBundleHeader, writeBundle, type BundleHeader,
 } from '../../protocol/exchange/bundle.js';
-import { OxbowError, wholeMs, type Summary } from '../../protocol/index.js';
+import { calledAt, OxbowError, wholeMs, type Summary } from '../../protocol/index.js';
 
 /** If the latest updates are not on disk after this time, the export fails. */
 const SAVED_WITHIN_MS = 30_000;
@@ -33,7 +33,7 @@ function whenReleased<A extends AppDefinition>(
   return closing.race((resolve, reject) => {
     let cancelLook: (() => void) | undefined;
     const look = (): void => {
-      if (log.unreleasedOwn().every(({ update }) => update.at > now)) resolve();
+      if (log.unreleasedOwn().every(({ update }) => calledAt(update) > now)) resolve();
       else cancelLook = clock.after(LOOK_MS, look);
     };
     const cancel = clock.after(SAVED_WITHIN_MS, () => reject(unsaved()));

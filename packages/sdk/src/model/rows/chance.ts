@@ -3,6 +3,9 @@
  * so the seed is the update's first id and its time, hashed to 128 bits (four lanes of multiply and
  * xor, after MurmurHash3's mixing). The stream is sfc32 (Chris Doty-Humphrey, PractRand). Do not
  * use it for secrets: everybody who knows the update can compute its numbers.
+ *
+ * Released builds use this seed too, so it can never change. replica/identity/update-times.ts makes
+ * it differ between spaces.
  */
 import type { UpdateId } from '../../protocol/index.js';
 

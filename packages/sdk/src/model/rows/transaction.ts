@@ -14,8 +14,7 @@ import type { RangeRead, Reader, ReadSet } from './reader.js';
 
 /** What a mutation can learn about the update that it executes. */
 export interface Call {
-  /** `at` is the value of `tx.now`. */
-  readonly update: Pick<Update, 'id' | 'at' | 'formerly'> & { readonly name?: string };
+  readonly update: Pick<Update, 'id' | 'at' | 'formerly'> & Partial<Pick<Update, 'name' | 'context'>>;
   readonly user: string | null;
   readonly isBehind?: boolean | undefined;
   /**

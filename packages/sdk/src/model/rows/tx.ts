@@ -2,7 +2,7 @@
  * The `tx` that mutations and queries get. Each app has its own class with a getter for each table.
  * So `tx.booking` needs no proxy, and a transaction allocates only the tables that it uses.
  */
-import { invariant, OxbowError } from '../../protocol/index.js';
+import { calledAt, invariant, OxbowError } from '../../protocol/index.js';
 import { TableAccess } from './table-access.js';
 import type { TableShape } from './table-shape.js';
 import type { Transaction } from './transaction.js';
@@ -28,7 +28,7 @@ export class TxCore {
   }
 
   get now(): number {
-    return this.#transaction.callNow().update.at;
+    return calledAt(this.#transaction.callNow().update);
   }
 
   get user(): string | null {

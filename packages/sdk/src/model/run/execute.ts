@@ -7,7 +7,7 @@
  * that time. A mutation that fails becomes a rejection without effects, and never blocks the
  * updates after it.
  */
-import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { calledAt, errorMessage, OxbowError } from '../../protocol/index.js';
 import type { Outcome, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import type {
@@ -89,7 +89,7 @@ function executeParsed(
   const server = rules && {
     rules,
     context: invocation.serverContext ??
-      { space, claims: undefined, serverNow: invocation.update.at, isBackend: false },
+      { space, claims: undefined, serverNow: calledAt(invocation.update), isBackend: false },
   };
   const guard = dev ? invocation.guard : undefined;
   const others = definition.spaces && invocation.others;

@@ -96,10 +96,10 @@ export function work<A extends AppDefinition, R>(
   const reader = home === undefined ? undefined : rows.get(home);
   if (home === undefined || reader === undefined) throw new OxbowError('bad-space', 'Name at least one space.');
   const { id, at, user, dev } = call;
-  // `tx.id()` derives new ids from this update id. It contains the id of the work, so each piece of
-  // work gets other ones.
+  // `tx.id()` derives new ids from this update id. It contains the home and the id of the work, so
+  // each piece of work gets other ones.
   // reason: any text can be a replica id.
-  const update = { id: { replica: `transact/${id}` as ReplicaId, seq: 1 }, at };
+  const update = { id: { replica: `transact/${home} ${id}` as ReplicaId, seq: 1 }, at };
   const others = new OtherSpaces({ home, rowsOf: (space) => rows.get(space) });
   const transaction = new Transaction(reader, { update, user, nameJob: jobNames(home, id) }, dev);
   transaction.others = others;

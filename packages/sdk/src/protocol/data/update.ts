@@ -29,6 +29,11 @@ export interface Context {
    */
   readonly vector: VersionVector;
   /**
+   * How far the update's `at` is ahead of its author's clock, so that it draws other random numbers
+   * than the updates with the same id in other spaces. Commits leave it out.
+   */
+  readonly aheadMs?: number | undefined;
+  /**
    * For the other spaces that the update names: the last commit that the author had of each, if
    * any. It shows whether the author knew that such a space was deleted. A reissued update keeps
    * these numbers, and adds the first `csn` of its own space. Commits leave it out.
@@ -92,7 +97,7 @@ export interface Update {
   /** The arguments as the author gave them. Each replica parses them with its own schema. */
   readonly args: Value;
   /**
-   * The author's clock when the mutation was called, in ms since 1970. It is the value of `tx.now`.
+   * The author's clock when the mutation was called, in ms since 1970, plus `context.aheadMs`.
    * No order depends on it.
    */
   readonly at: number;

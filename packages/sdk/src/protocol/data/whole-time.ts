@@ -3,10 +3,15 @@
  * with an empty battery can start before 1970, and some clocks count fractions of a millisecond.
  */
 import { atMax } from './limits.js';
+import type { Context } from './update.js';
 
 /** The nearest time that can be sent. */
 export const wholeMs = (wallMs: number): number =>
   Math.min(atMax, Math.max(0, Math.trunc(wallMs) || 0));
+
+/** What the author's clock showed when the mutation was called. It is the value of `tx.now`. */
+export const calledAt = ({ at, context }: Timed & { readonly context?: Context }): number =>
+  at - (context?.aheadMs ?? 0);
 
 interface Timed {
   readonly at: number;

@@ -308,12 +308,13 @@ const idIn = ({ replica, seq }: Fields): UpdateId =>
 
 function readBody(fields: Fields): UpdateBody {
   const { formerly, needs, app, rescued } = fields;
+  const at = integer(fields.at, 'at', 0, limits.atMax);
   const body: Writable<UpdateBody> = {
-    context: readContext(fields.context),
+    context: readContext(fields.context, at),
     name: name(fields.name, 'name', limits.nameCharsMax),
     version: integer(fields.version, 'version'),
     args: decodeValue(fields.args, fields.argsMeta, 'args'),
-    at: integer(fields.at, 'at', 0, limits.atMax),
+    at,
   };
   if (formerly !== undefined) body.formerly = readId(formerly, 'formerly');
   if (needs !== undefined) body.needs = readNeeds(needs, 'needs');
@@ -322,11 +323,12 @@ function readBody(fields: Fields): UpdateBody {
   return body;
 }
 
-function readContext(value: unknown): Context {
+function readContext(value: unknown, at: number): Context {
   const fields = fieldsOf(value, 'context');
   const context: Writable<Context> = {
     csn: integer(fields.csn, 'context.csn'), vector: vector(fields.vector, 'context.vector'),
   };
+  if (fields.aheadMs !== undefined) context.aheadMs = integer(fields.aheadMs, 'aheadMs', 1, at);
   if (fields.spaces !== undefined) context.spaces = vector(fields.spaces, 'spaces', spaceId);
   if (fields.dates !== undefined) context.dates = vector(fields.dates, 'dates', spaceId);
   return context;

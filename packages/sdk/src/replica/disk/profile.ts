@@ -4,7 +4,7 @@
  * written before anything that depends on it. So after a crash, no space is stored under an id that
  * this record does not have.
  */
-import { isReplicaId, OxbowError, type ReplicaId } from '../../protocol/index.js';
+import { isReplicaId, OxbowError, wholeMs, type ReplicaId } from '../../protocol/index.js';
 import type { PersistOp } from '../primitives/outputs.js';
 
 export interface Profile {
@@ -17,6 +17,8 @@ export interface Profile {
   readonly isVerified: boolean;
   /** The name of the app that writes here. Older stores do not have it. */
   readonly app?: string | undefined;
+  /** The latest time that an update has got ahead of the clock (identity/update-times.ts). */
+  readonly usedUntil?: number | undefined;
 }
 
 /** Other keys start with the name of a space, which is never empty. So no space has this key. */
@@ -36,7 +38,8 @@ export function readProfile(text: string | undefined): Profile | undefined {
     if (isUser && typeof replica === 'string' && isReplicaId(replica)) {
       const isVerified = 'isVerified' in value && value.isVerified === true;
       const app = 'app' in value && typeof value.app === 'string' ? value.app : undefined;
-      return { replica, user, isVerified, app };
+      const usedUntil = 'usedUntil' in value ? wholeMs(Number(value.usedUntil)) : undefined;
+      return { replica, user, isVerified, app, usedUntil };
     }
   }
   throw new OxbowError(

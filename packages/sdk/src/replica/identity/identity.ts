@@ -9,6 +9,10 @@ import type { OxbowError, ReplicaId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Change, PersistOp } from '../primitives/outputs.js';
 import { otherUser, profileOp, type Profile } from '../disk/profile.js';
+import { UpdateTimes } from './update-times.js';
+
+/** A smaller lead over the clock is not stored, because it ends before a program has restarted. */
+const RESTART_MS_MIN = 5;
 
 export class Identity {
   /**
@@ -18,6 +22,7 @@ export class Identity {
   companions: (() => readonly PersistOp[]) | undefined;
   readonly #newId: () => string;
   readonly #userByApp: string | null | undefined;
+  readonly #times = new UpdateTimes();
   #profile: Profile;
   #isUnsaved: boolean;
   /** The last replica id that was replaced because a server refused it, and when that was. */
@@ -36,6 +41,7 @@ export class Identity {
     this.#isUnsaved = profile?.app === undefined;
     const known = profile ?? { replica: this.#fresh(), user: user ?? null, isVerified: false };
     this.#profile = { ...known, app };
+    this.#times.inherited = profile?.usedUntil ?? -1;
     const isOther = user !== undefined && user !== this.#profile.user;
     if (isOther) this.#become({ ...this.#profile, user, isVerified: false });
   }
@@ -60,6 +66,14 @@ export class Identity {
     const all = (): PersistOp[] => [profile, ...this.companions?.() ?? []];
     // A write that is repeated must not bring back an older state of the companions.
     return { get ops() { return all(); }, saved: undefined };
+  }
+
+  /** The time for a new update with this number. Only the leader tab can store anything. */
+  timeFor(seq: number, now: number, isLeaderTab: boolean): number {
+    const at = this.#times.next(seq, now);
+    const usedUntil = this.#times.highest;
+    if (isLeaderTab && at - now >= RESTART_MS_MIN) this.#become({ ...this.#profile, usedUntil });
+    return at;
   }
 
   /** Why this store cannot be used by the user whom the server has verified. */
@@ -97,6 +111,7 @@ export class Identity {
     if (profile === undefined) return this.#moveToEmptyStore(this.#profile);
     this.#isUnsaved = false;
     this.#profile = profile;
+    this.#times.inherited = profile.usedUntil ?? -1;
   }
 
   /**

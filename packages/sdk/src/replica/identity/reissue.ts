@@ -137,9 +137,13 @@ export function reissued(
  * The context of a reissued update. It also says what the author knew when the update was made, so
  * that the update cannot write to a space that was deleted since.
  */
-function contextAfter({ csn, spaces, dates }: Context, { context, space }: Issuer): Context {
+function contextAfter(first: Context, { context, space }: Issuer): Context {
+  const { csn, aheadMs, spaces, dates } = first;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
-  return { ...context, ...(known && { spaces: known }), ...(dates && { dates }) };
+  return {
+    ...context, ...(aheadMs !== undefined && { aheadMs }),
+    ...(known && { spaces: known }), ...(dates && { dates }),
+  };
 }
 
 /**

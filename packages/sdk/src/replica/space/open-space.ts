@@ -13,6 +13,7 @@ import type { IdentityLoss, ReplicaChanges, SpaceOwner, StoredUpdate } from '../
 import type { CheckpointSource, Content } from '../disk/layout.js';
 import type { SpaceDamage, SpaceReading } from '../disk/layout-reading.js';
 import { pageEndOf, withPageEnds, type PageEnd } from '../disk/page-ends.js';
+import type { Identity } from '../identity/identity.js';
 import type { Neighbours } from '../log/ground.js';
 import type { Change, PersistOp } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
@@ -56,6 +57,7 @@ export interface OpenSpaceConfig<A extends AppDefinition> {
   readonly guard: Guard | undefined;
   /** Set if the app has mutations that write to several spaces. */
   readonly neighbours?: Neighbours | undefined;
+  readonly identity: Identity;
   readonly reading: SpaceReading;
   readonly owner: Pick<SpaceOwner, 'endTurnSoon' | 'report'>;
   readonly now: number;
@@ -147,7 +149,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     this.#owner = owner;
     this.replica = new SpaceReplica({
       app, space, replica, user, dev, guard, isLeaderTab, seat: isLeaderTab ? seat : undefined,
-      neighbours: config.neighbours,
+      neighbours: config.neighbours, identity: config.identity,
       stored: reading.stored, owner: this.#asOwner(),
     });
     // That an own update is missing is noticed only when they are put in order. So `reading` does

@@ -11,6 +11,7 @@ import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../mode
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
+import { calledAt } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LedgerLine, Mark, Outcome, PageRow,
   ReceivedBase, Reception, ReplicaId, Row, Sending, Summary, TentativeRun, Told, Update, UpdateId,
@@ -401,7 +402,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   /** When the oldest own update without a commit was made, in ms since 1970. */
   get oldestAt(): number | undefined {
     const { log } = this.#state.ground;
-    return log.ownCount === 0 ? undefined : log.entries.find(({ own }) => own)?.update.at;
+    const oldest = log.ownCount === 0 ? undefined : log.entries.find(({ own }) => own);
+    return oldest && calledAt(oldest.update);
   }
 
   /** Calls the listeners of everything that has changed since the last call. */

@@ -22,6 +22,7 @@ import { Lifting } from '../log/lifting.js';
 import { TentativeLog } from '../log/log.js';
 import type { LogEntry } from '../log/log.js';
 import { Overlay } from '../log/overlay.js';
+import type { Identity } from '../identity/identity.js';
 import type { Ground, Neighbours } from '../log/ground.js';
 import type { FinalOutcome } from '../log/receipt.js';
 import type { Holding } from './reception.js';
@@ -53,6 +54,8 @@ export interface StateConfig<A extends AppDefinition> {
   readonly report?: ((error: OxbowError) => void) | undefined;
   /** Set if the app has mutations that write to several spaces. */
   readonly neighbours?: Neighbours | undefined;
+  /** Set if the replica has other spaces, whose updates must draw other random numbers. */
+  readonly identity?: Identity | undefined;
   readonly stored?: StoredReplicaSpace | undefined;
 }
 
@@ -77,6 +80,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly undos: Undos;
   readonly dev: boolean;
   readonly ids: OwnIds;
+  readonly identity: Identity | undefined;
   isLeaderTab: boolean;
   /** If another tab writes to the disk: which of the profile's updates are on disk. */
   savedByLeaderTab: VersionVector = {};
@@ -150,6 +154,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const { neighbours } = config;
     this.space = space;
     this.dev = dev;
+    this.identity = config.identity;
     this.user = user;
     this.lifting = new Lifting(app, report);
     this.runner = new Runner({ app, space: this.space, dev, guard, lifting: this.lifting });

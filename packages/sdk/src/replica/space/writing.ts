@@ -46,6 +46,10 @@ export function checkedEntry<A extends AppDefinition>(
   };
   if (formerly !== undefined) {
     update = dated({ ...update, formerly }, { space: state.space, at: lostAt });
+  } else if (state.identity !== undefined) {
+    const at = wholeMs(state.identity.timeFor(state.nextSeq, update.at, state.isLeaderTab));
+    const aheadMs = at - update.at;
+    if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);

@@ -8,7 +8,7 @@ import type { Invocation } from '../../../model/run/execution.js';
 import type { Call } from '../../../model/rows/transaction.js';
 import type { TxCore } from '../../../model/rows/tx.js';
 import { Chance } from '../../../model/rows/chance.js';
-import { OxbowError, type ReplicaId, type Value } from '../../../protocol/index.js';
+import { calledAt, OxbowError, type ReplicaId, type Value } from '../../../protocol/index.js';
 import { backendMutation } from './backend-mutation.js';
 import { holds, LOCK_LOST, type TicketTables } from './tickets.js';
 
@@ -149,12 +149,12 @@ export function enqueue(
     throw new OxbowError('bad-job', 'A job needs a kind of 1 to 64 characters. `at` must be a date.');
   }
   const { space, serverContext, update, nameJob } = callOf(tx);
-  // Each space numbers its updates by itself, so two homes can give the same `tx.id()`. And an
-  // author has some influence on that id, so it must never replace another job.
+  // An older client can draw the same `tx.id()` in two homes. And an author has some
+  // influence on that id, so it must never replace another job.
   let key: string;
   do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
   const state = dueAt === undefined ? 'ready' : 'planned';
-  add(tx, { key, kind, state, dueAt: dueAt ?? serverContext?.serverNow ?? update.at }, args);
+  add(tx, { key, kind, state, dueAt: dueAt ?? serverContext?.serverNow ?? calledAt(update) }, args);
 }
 
 /** A job that has used up its attempts. */
