@@ -108,6 +108,8 @@ interface AskedErasure {
   readonly tag: number;
   /** True if the space is closed and the request to delete its data is on its way into the log. */
   isUnderWay: boolean;
+  /** True if the space was read from disk for this request, or that was tried. */
+  isRead?: boolean;
 }
 
 /** How often updates ask whether the time is known, or whether their user has rested. */
@@ -759,9 +761,24 @@ export class Group {
       const { isLoading = false } = this.#transactions ?? {};
       if (isLoading || this.#transactions?.isHeld(erasure.space) === true) continue;
       // Each space can have only one such request at a time.
-      if (asked.isUnderWay || !this.spaces.mayErase(erasure.space, code, message)) continue;
+      if (asked.isUnderWay) continue;
+      if (erasure.what === 'history') this.#keepFirstIds(asked);
+      if (!this.spaces.mayErase(erasure.space, code, message)) continue;
       asked.isUnderWay = true;
       this.#pipeline.erase(erasure);
+    }
+  }
+
+  /**
+   * Turns what the commits say about reissued updates into rows. A closed space is read for that,
+   * but only once, because even a space that cannot be opened must lose its history.
+   */
+  #keepFirstIds(asked: AskedErasure): void {
+    const { space } = asked.erasure;
+    const { now } = this.#node.turn;
+    asked.isRead ||= this.spaces.preload(space);
+    for (const { entry, chars } of this.spaces.actor(space)?.keepFirstIds(now) ?? []) {
+      this.#pipeline.add(space, entry, chars, now);
     }
   }
 

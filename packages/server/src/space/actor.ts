@@ -6,7 +6,7 @@
  */
 import { Refusals, formIn } from '@oxbow/sdk/model';
 import type { Reader, Standing, Tables } from '@oxbow/sdk/model';
-import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
+import { hasRun, partnerEffect, remembering, workIdOf, TRANSACT } from '@oxbow/sdk/several-spaces';
 import {
   encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
@@ -193,7 +193,8 @@ export class SpaceActor {
     });
     this.#decider = new Decider(config, {
       space, ledger, rows: this.#rows, size: this.#size, reissued: this.#reissued,
-      outcomes: this.#outcomes, atOf: (now) => this.atOf(now),
+      firstIds: this.#outcomes.firstIds, atOf: (now) => this.atOf(now),
+      mayBeRepeat: (update, user) => this.#mayBeRepeat(update, user),
       standingOf: (id, neededBy) => this.standingOf(id, neededBy),
       visitTo: (other, update, author) => this.#visitTo(other, update, author),
     });
@@ -316,6 +317,20 @@ export class SpaceActor {
   /** True if `intake` would give the update a commit, as far as this space is concerned. */
   isNext(update: Update, author: Author): boolean {
     return this.admission.objection(update, author) === undefined;
+  }
+
+  /** For an update that was not recognized: true if another copy may be committed all the same. */
+  #mayBeRepeat(update: Update, user: string | null): boolean {
+    if (this.#outcomes.firstIds.mayHaveForgotten(update, user)) return true;
+    const { formerly: first, context, at } = update;
+    if (first === undefined || first.seq > this.#ledger.executedSeq(first.replica)) return false;
+    // Some update was committed under the first id. The sender has ruled out the commits that it
+    // had, and `Reissued` those that are kept, so only the commits in between are in doubt. The
+    // work of `transact` has an id of its own.
+    if (context.csn + 1 >= this.#recent.firstCsn || update.name === TRANSACT) return false;
+    const last = this.#ledger.newestOf(first.replica);
+    if (last?.seq === first.seq && last.madeAt !== at) return false;
+    return !this.#ledger.isAnothers(first.replica, user) && this.commitOf(first) === undefined;
   }
 
   #maybeReport({ failure }: Decided): void {
@@ -541,6 +556,15 @@ export class SpaceActor {
    */
   keepOutcomes(now: number): readonly Executed[] {
     return this.#outcomes.isDue && !this.#isImporting ? this.#writeOutcomes(now) : [];
+  }
+
+  /** Call this before the history is erased, so that reissued updates are still recognized. */
+  keepFirstIds(now: number): readonly Executed[] {
+    const done: Executed[] = [];
+    while (!this.#outcomes.firstIds.isWritten && !this.#isImporting) {
+      done.push(this.#commitOwn(OUTCOMES, this.#outcomes.takeFirstIds(), now));
+    }
+    return done;
   }
 
   /**

@@ -16,8 +16,9 @@ import type { Author } from './ledger/author.js';
 import { keyEffects } from './ledger/call-keys.js';
 import { SPACE_DELETED } from './store/erasure.js';
 import type { Ledger } from './ledger/ledger.js';
-import type { Outcomes } from './ledger/outcomes.js';
+import type { FirstIds } from './ledger/first-ids.js';
 import type { Reissued } from './ledger/reissued.js';
+import { twinOf } from './ledger/unproved-ids.js';
 import { includesWrite, type Ask } from './running/right.js';
 import { serverContext, type Uptime } from './running/server-context.js';
 import type { SpaceSize } from './store/space-size.js';
@@ -70,7 +71,8 @@ export interface DeciderParts {
   readonly ledger: Ledger;
   readonly size: SpaceSize;
   readonly reissued: Reissued;
-  readonly outcomes: Outcomes;
+  readonly firstIds: FirstIds;
+  mayBeRepeat(update: Update, user: string | null): boolean;
   standingOf(id: UpdateId, neededBy: Update): Standing | undefined;
   visitTo(space: SpaceId, update: Update, author: Author): Visit;
   atOf(now: number): number;
@@ -170,11 +172,14 @@ export class Decider<N extends Neighbour> {
 
   #decideAs(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision<N> {
     const { user, mayWrite, hasAll } = author;
-    const outcome = this.#parts.reissued.outcomeOf(update, user)
-      ?? this.#parts.outcomes.earlierOf(update, user);
+    const twin = twinOf(update);
+    const outcome = this.#earlierOf(update, user) ?? (twin && this.#earlierOf(twin, user));
     const isUnentitled = !mayWrite || this.#isBarred(this.#space, author);
     if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };
     if (isUnentitled) return FORBIDDEN;
+    if (this.#parts.mayBeRepeat(update, user) || (twin && this.#parts.mayBeRepeat(twin, user))) {
+      return rejected({ code: 'maybe-applied' });
+    }
     if (update.name === TRANSACT && hasAll?.(this.#space) !== true) return forbiddenIn(this.#space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
     const decision = this.#withKey(this.#run(update, author, now, elsewhere), author, now);
@@ -196,6 +201,12 @@ export class Decider<N extends Neighbour> {
     const refusal = refusedBy(this.#parts, full);
     // Ids grow old only by the days on which the table is written, so a full space must write it.
     return full === 'full' ? refusal : { ...refusal, effects: remembering(this.#rows, '.day', now) };
+  }
+
+  /** The outcome of the same update, if it was committed under another id. */
+  #earlierOf(update: Update, user: string | null): CommitEntry['outcome'] | undefined {
+    const { reissued, firstIds } = this.#parts;
+    return reissued.outcomeOf(update, user) ?? firstIds.outcomeOf(update, user);
   }
 
   /** A rejected call has changed nothing, so its idempotency key stays free. */

@@ -20,6 +20,7 @@ import type {
 } from '@oxbow/sdk/protocol';
 import type { Introductions, Present } from './introductions.js';
 import type { Author } from '../../space/ledger/author.js';
+import { standInFor } from '../../space/ledger/unproved-ids.js';
 import { publicEntry } from '../../space/ledger/private-details.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { RevocationList } from './revocation-list.js';
@@ -144,7 +145,9 @@ export class CertifiedClient implements Present {
   /** For updates of the client itself. */
   withoutFalseIds(message: Updates): Updates {
     const { space, updates } = message;
-    return { ...message, updates: updates.map((update) => this.#withoutFalseId(space, update)) };
+    const believed = (update: Update): Update => (this.#withoutFalseId(space, update) === update
+      ? update : { ...update, formerly: update.formerly && standInFor(update.formerly) });
+    return { ...message, updates: updates.map(believed) };
   }
 
   /**

@@ -199,6 +199,13 @@ export class SpaceDirectory {
     this.#load(space, new Set([guest]));
   }
 
+  /** Begins to read a closed space without a guest. Returns false if it is not closed. */
+  preload(space: SpaceId): boolean {
+    if (this.#spaces.has(space)) return false;
+    this.#load(space, new Set());
+    return true;
+  }
+
   leave(space: SpaceId, guest: Guest): void {
     const held = this.#spaces.get(space);
     if (held === undefined || !held.guests.delete(guest) || held.kind !== 'open') return;

@@ -6,9 +6,7 @@
  * (model/rows/outcome-row.ts). The server does this with commits of its own. The row is deleted
  * when a later update of the same author shows that the author has seen the result.
  *
- * Peers may carry an update for months. Meanwhile its author may send it under a new id. So the
- * result of such an update also gets a row under its first id, which nobody deletes while that id
- * is not used. reissued.ts recognizes the update only as long as its commit is in memory.
+ * The same commits write the rows by which a reissued update is recognized (first-ids.ts).
  *
  * A bundle can show an update under its first id at any later time. So each replica whose updates
  * were committed under new ids has one row for good, with the highest of their first numbers.
@@ -21,12 +19,13 @@ import {
   OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
 } from '@oxbow/sdk/model';
 import type { Standing, Tables } from '@oxbow/sdk/model';
-import { checksum, encodeEntry, encodeRow, isOfKey } from '@oxbow/sdk/protocol';
+import { encodeEntry, encodeRow } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
+  CommitEntry, Effect, KeyText, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { RecentLogBounds } from '../store/recent-log.js';
 import { LIFTER } from '../running/lift.js';
+import { FirstIds, isAboutFirstId } from './first-ids.js';
 
 /**
  * The name of the commits that write these rows. Names of mutations contain no dot, so no mutation
@@ -80,6 +79,7 @@ export interface OutcomesConfig {
 }
 
 export class Outcomes {
+  readonly firstIds: FirstIds;
   readonly #tables: Tables;
   readonly #bounds: OutcomesBounds;
   readonly #isAnothers: OutcomesConfig['isAnothers'];
@@ -103,11 +103,13 @@ export class Outcomes {
     this.#isAnothers = isAnothers;
     this.#tables = tables;
     this.#bounds = bounds;
+    this.firstIds = new FirstIds(tables);
     const before = csn - entries.length;
     const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
-    const rows = [...tables.rows(OUTCOME_TABLE)].filter(([key]) => key !== COVERAGE_KEY)
+    const rows = [...tables.rows(OUTCOME_TABLE)]
+      .filter(([key, row]) => key !== COVERAGE_KEY && !isAboutFirstId(row))
       // reason: all other rows of this table have these fields.
       .map(([key, row]) => ({ key, ...row as { csn: number; replica: ReplicaId } }));
     for (const { replica, csn: at, key } of rows.sort((a, b) => a.csn - b.csn)) {
@@ -115,6 +117,7 @@ export class Outcomes {
     }
     for (const entry of entries) {
       if (entry.csn > this.#coverage.through) this.note(entry, encodeEntry(entry).length);
+      else this.firstIds.note(entry);
     }
   }
 
@@ -140,15 +143,9 @@ export class Outcomes {
     return wouldBeHere ? 'stands' : 'unknown';
   }
 
-  /** The result of the same update, if it was committed under another id long ago. */
-  earlierOf({ id, formerly = id, at }: Update, user: string | null): Outcome | undefined {
-    if (!isOfKey(formerly.replica)) return undefined;
-    return outcomeIn(this.#tables, firstIdKey(formerly, at, user))?.outcome;
-  }
-
   /** True if all results that authors may not know are in the table. */
   get isWritten(): boolean {
-    return this.#unwritten.size === 0;
+    return this.#unwritten.size === 0 && this.firstIds.isWritten;
   }
 
   /**
@@ -161,7 +158,8 @@ export class Outcomes {
   }
 
   /** Call this for each executed update. `chars` is the length of its commit as text. */
-  note({ id, csn, user, outcome, body }: CommitEntry, chars: number): void {
+  note(entry: CommitEntry, chars: number): void {
+    const { id, csn, user, outcome, body } = entry;
     // Do not count the commits that write results. Otherwise they would cause further ones for
     // ever.
     if (id.replica === LIFTER && body?.name === OUTCOMES) return;
@@ -171,15 +169,12 @@ export class Outcomes {
     if (body?.formerly !== undefined && !this.#isAnothers(body.formerly.replica, user)) {
       this.#noteReissued(body.formerly, csn);
     }
-    if (body?.formerly !== undefined && isOfKey(body.formerly.replica)) {
-      const { formerly, at } = body;
-      this.#keep(formerly.replica, firstIdKey(formerly, at, user), { csn, outcome });
-    }
+    this.firstIds.note(entry);
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
     const madeAt = body?.rescued === true ? body.at : undefined;
     if (outcome.kind === 'applied' && madeAt === undefined) return;
-    this.#keep(id.replica, id, { csn, outcome, madeAt });
+    this.#keep(id, { csn, outcome, madeAt });
   }
 
   #noteReissued({ replica, seq }: UpdateId, csn: number): void {
@@ -192,20 +187,16 @@ export class Outcomes {
     this.#unwritten.add(planned);
   }
 
-  /** Plans a row under the key `id`. It stays until `replica` shows that it has seen the commit. */
-  #keep(
-    replica: ReplicaId, id: UpdateId, { csn, outcome, madeAt }: Parameters<typeof outcomeEffect>[1],
-  ): void {
+  /** Plans a row for the update. It stays until its replica shows that it has seen the commit. */
+  #keep(id: UpdateId, { csn, outcome, madeAt }: Parameters<typeof outcomeEffect>[1]): void {
     let effect = outcomeEffect(id, { csn, outcome, madeAt });
-    if (outcome.kind === 'rejected' && encodeRow([effect.key, effect.row]).length > ROW_CHARS_MAX) {
+    if (outcome.kind === 'rejected' && charsOf(effect) > ROW_CHARS_MAX) {
       const { kind, code } = outcome;
       effect = outcomeEffect(id, { csn, outcome: { kind, code }, madeAt });
     }
-    const unseen: Unseen = {
-      csn, key: effect.key, effect: { ...effect, row: { ...effect.row, replica } },
-    };
+    const unseen: Unseen = { csn, key: effect.key, effect };
     this.#unwritten.add(unseen);
-    this.#add(replica, unseen);
+    this.#add(id.replica, unseen);
   }
 
   /**
@@ -213,13 +204,13 @@ export class Outcomes {
    * still false afterwards, another commit is needed.
    */
   take(csn: number): readonly Effect[] {
-    const effects: Effect[] = [];
-    let room = this.#bounds.liftCharsMax;
+    const effects = this.takeFirstIds();
+    let room = effects.reduce((left, one) => left - charsOf(one), this.#bounds.liftCharsMax);
     for (const unseen of this.#unwritten) {
       if (effects.length === ROWS_MAX || room <= 0) break;
       if (unseen.effect !== undefined) {
         effects.push(unseen.effect);
-        room -= encodeRow([unseen.key, unseen.effect.row]).length;
+        room -= charsOf(unseen.effect);
       }
       unseen.effect = undefined;
       this.#unwritten.delete(unseen);
@@ -237,6 +228,18 @@ export class Outcomes {
     this.#entries = 0;
     this.#chars = 0;
     return [...effects, coverageEffect(this.#coverage)];
+  }
+
+  /** Like `take`, but only for the rows of `firstIds`. */
+  takeFirstIds(): Effect[] {
+    const effects: Effect[] = [];
+    let room = this.#bounds.liftCharsMax;
+    for (const effect of this.firstIds.take()) {
+      effects.push(effect);
+      room -= charsOf(effect);
+      if (effects.length === ROWS_MAX || room <= 0) break;
+    }
+    return effects;
   }
 
   #add(replica: ReplicaId, unseen: Unseen): void {
@@ -261,13 +264,7 @@ export class Outcomes {
   }
 }
 
-/**
- * Names the row of an update under its first id. Copies of a replica give the same id to different
- * updates, so the name also depends on the update's time and user. No replica has such an id.
- */
-const firstIdKey = ({ replica, seq }: UpdateId, at: number, user: string | null): UpdateId =>
-  // reason: the id is only used to make a key.
-  ({ replica: `${replica} ${checksum(JSON.stringify([at, user]))}` as ReplicaId, seq });
+const charsOf = ({ key, row }: Effect): number => encodeRow([key, row ?? {}]).length;
 
 export const coverageEffect = (coverage: Coverage): Effect =>
   ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });

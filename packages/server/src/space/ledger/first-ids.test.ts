@@ -1,0 +1,86 @@
+/** Tests that an update is not applied again under another id after its commit is gone. */
+import { describe, expect, test } from 'vitest';
+import type { Outcome, Update } from '@oxbow/sdk/protocol';
+import { replicaOf, spaceOf, TestServer } from '../../group/testing/test-server.js';
+import { FIRST_IDS_MAX } from './first-ids.js';
+
+const TEAM = spaceOf('team');
+const APPLIED = { kind: 'applied' };
+const IN_DOUBT = { kind: 'rejected', code: 'maybe-applied' };
+
+const newServer = (keptEntriesMax = 8) => new TestServer({ limits: { keptEntriesMax } }).start();
+const ofLaptop = (seq = 1) => ({ formerly: { replica: replicaOf('laptop'), seq } });
+const rowsIn = (server: TestServer, name: string) =>
+  server.store.stored(TEAM)?.rows.filter(({ table }) => table === name) ?? [];
+
+/** Sends the first updates of a replica. Returns the outcome of the last, and if it wrote a row. */
+function send(
+  server: TestServer, replica: string, all: readonly Partial<Update>[] = [{}], user = 'ann',
+): [Outcome | undefined, boolean] {
+  const client = server.client(replica, user).open('team');
+  const updates = all.map((more) => client.update('add', { id: 'c', by: 1 }, more));
+  while (updates.length > 0) {
+    client.bring('team', ...updates.splice(0, 200));
+    server.settle();
+  }
+  const last = server.store.stored(TEAM)?.entries.findLast(({ id }) => id.replica === replica);
+  return [last?.outcome, last?.effects.some(({ table }) => !table.startsWith('.')) === true];
+}
+
+function muchLater(server: TestServer): TestServer {
+  send(server, 'busy', Array.from({ length: 30 }, () => ({})), 'cid');
+  server.store.keptEntries = 8;
+  return server.restarted();
+}
+
+function erased(server: TestServer): TestServer {
+  server.machine.erase(TEAM, 'history', 1, server.now);
+  server.settle();
+  expect(server.store.stored(TEAM)?.entries).toHaveLength(1);
+  return server;
+}
+
+describe.each([
+  ['many commits and a restart', muchLater],
+  ['the history of the open space was erased', erased],
+  ['the history of the closed space was erased', (server: TestServer) => erased(server.restarted())],
+])('after %s', (_, forget) => {
+  function after(replica: string, all: readonly Partial<Update>[]): TestServer {
+    const server = newServer();
+    send(server, replica, all);
+    return forget(server);
+  }
+
+  test('a reissued update is recognized under its first id and under a third one', () => {
+    expect(send(after('phone', [ofLaptop()]), 'laptop')).toEqual([APPLIED, false]);
+    expect(send(after('phone', [ofLaptop()]), 'tablet', [ofLaptop()])).toEqual([APPLIED, false]);
+  });
+
+  test('another update with the same first id is applied', () => {
+    expect(send(after('phone', [ofLaptop()]), 'laptop', [{ at: 6 }])).toEqual([APPLIED, true]);
+    expect(send(after('phone', [ofLaptop()]), 'laptop', [{}], 'bob')).toEqual([APPLIED, true]);
+    expect(send(after('laptop', [{ at: 6 }]), 'phone', [ofLaptop()])).toEqual([APPLIED, true]);
+  });
+
+  test('an update that may be committed under its first id is left to its author', () => {
+    expect(send(after('laptop', [{}, {}]), 'phone', [ofLaptop()])).toEqual([IN_DOUBT, false]);
+  });
+
+  test('an update is applied if its sender has seen that another one has its first id', () => {
+    const server = after('laptop', [{ at: 6 }, { at: 6 }]);
+    const context = { csn: server.store.stored(TEAM)?.head.csn ?? 0, vector: {} };
+    expect(send(server, 'copy', [{ ...ofLaptop(), context }])).toEqual([APPLIED, true]);
+  });
+});
+
+test('the rows stay bounded, and an update whose row is gone is left to its author', () => {
+  const server = newServer(1_000);
+  send(server, 'phone', Array.from({ length: FIRST_IDS_MAX + 50 }, (_, at) => ofLaptop(at + 1)));
+  erased(server);
+  // The three others are the summary, the coverage, and the highest reissued number.
+  expect(rowsIn(server, '.outcome')).toHaveLength(FIRST_IDS_MAX + 3);
+  expect(send(server, 'a', [ofLaptop(51)])).toEqual([APPLIED, false]);
+  expect(send(server, 'b', [ofLaptop(50)])).toEqual([IN_DOUBT, false]);
+  expect(send(server, 'c', [{ ...ofLaptop(49), at: 6 }])).toEqual([APPLIED, true]);
+  expect(send(server, 'd', [ofLaptop(48)], 'bob')).toEqual([APPLIED, true]);
+}, 120_000);

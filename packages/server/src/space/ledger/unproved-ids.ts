@@ -1,0 +1,24 @@
+/**
+ * A client whose app no longer uses `peers()` cannot prove that it owned its former replica id. The
+ * commits of its reissued updates must not name that id, or anybody could displace the updates that
+ * peers have shown them. But a peer may still bring the originals. So these commits name a stand-in
+ * for the id, which means nothing to clients, and by which the server recognizes a repeat from the
+ * same user.
+ */
+import { isOfKey, type ReplicaId, type Update, type UpdateId } from '@oxbow/sdk/protocol';
+
+/** Replaces the version of the UUID, which is 8 in an id that was made from a key. */
+const withVersion = ({ replica, seq }: UpdateId, version: string): UpdateId =>
+  // reason: one letter or digit is replaced by another.
+  ({ replica: `${replica.slice(0, 14)}${version}${replica.slice(15)}` as ReplicaId, seq });
+
+export const standInFor = (id: UpdateId): UpdateId => withVersion(id, 'u');
+
+/** The update with the stand-in for its first id, or the reverse. Undefined: it has neither. */
+export function twinOf(update: Update): Update | undefined {
+  const { id, formerly: first = id } = update;
+  if (isOfKey(first.replica)) return { ...update, formerly: standInFor(first) };
+  if (first.replica[14] !== 'u') return undefined;
+  const formerly = withVersion(first, '8');
+  return isOfKey(formerly.replica) ? { ...update, formerly } : undefined;
+}
