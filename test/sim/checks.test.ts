@@ -35,15 +35,23 @@ function twice(first: object, again: object, between: (truth: Truth) => void): T
 }
 
 describe('a request that is applied twice', () => {
-  const reissued = { formerly: idOf('old'), args: { wish: 1 } };
+  const original = { args: { wish: 1 } };
+  const reissued = { ...original, formerly: idOf('old') };
 
   test('is refused while the server must remember it', () => {
     expect(() => twice(reissued, reissued, () => undefined)).toThrow('no request is applied twice');
   });
 
-  test('is excused, and nothing else is, if the server was restarted without its commit', () => {
+  test('is refused after a restart if it was reissued, or if its sender cannot have seen its commit', () => {
+    for (const [first, again] of [[reissued, reissued], [original, { ...original, formerly: idOf('a') }]] as const) {
+      expect(() => twice(first, again, (truth) => truth.woke())).toThrow('no request is applied twice');
+    }
+  });
+
+  test('is excused, and nothing else is, if it was reissued after a commit that is gone', () => {
     const tally = newTally();
-    countRequests(twice(reissued, reissued, (truth) => truth.woke()), tally);
+    const again = { ...original, formerly: idOf('a'), context: { csn: 2, vector: {} } };
+    countRequests(twice(original, again, () => undefined), tally);
     expect([tally.examined, excusedIn(tally)]).toEqual([2, 1]);
   });
 });

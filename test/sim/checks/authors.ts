@@ -35,7 +35,7 @@ interface Placed {
 }
 
 /** The server gives these rejections without running the update. */
-const UNRUN: ReadonlySet<string> = new Set(['forbidden', 'space-deleted', 'replica-cloned', 'overtaken']);
+const UNRUN: ReadonlySet<string> = new Set(['forbidden', 'space-deleted', 'replica-cloned', 'overtaken', 'maybe-applied']);
 
 export class Authors {
   readonly #world: World;

@@ -7,7 +7,7 @@
  */
 import { FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
 import {
-  isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
+  updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { Transacted } from '../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../packages/sdk/src/model/rows/partner-row.js';
@@ -332,12 +332,17 @@ export class Truth {
     const others = this.#byWish.get(wish) ?? [];
     const other = others.at(-1);
     this.#byWish.set(wish, [...others, entry]);
+    if (isInDoubt(entry)) {
+      const firstCsn = this.csnByUpdate.get(firstIdOf(entry)) ?? 0;
+      must(firstCsn <= (this.#forgottenCsns[entry.csn]?.ofOthers ?? 0), 'an update is in doubt only if the commit with its first id is gone', () => key);
+    }
     // Two undos of one update have the same arguments. repeats.ts checks them.
     if (entry.body?.needs?.undoes !== undefined) return;
     if (entry.user !== null && entry.of === undefined) this.requests.push(entry);
     // If an update arrives a second time under another id, the server commits the second copy, too,
-    // but this commit must change no row.
-    const isIdle = entry.effects.length === 0 && canonical(entry.outcome) === canonical(other?.outcome);
+    // but this commit must change no row. It repeats the outcome, or says that it is in doubt.
+    const isIdle = entry.effects.length === 0
+      && (isInDoubt(entry) || others.some(({ outcome }) => areEqual(withoutDetail(entry.outcome), withoutDetail(outcome))));
     if (other !== undefined && !isIdle && this.mayHaveMissed(other, entry)) {
       this.repeated.add(entry);
       return;
@@ -347,18 +352,16 @@ export class Truth {
   }
 
   /**
-   * True if the server may have forgotten the first copy of an update that arrives again. The
-   * server remembers updates that have a new id, or came from a file, until it is restarted. After
-   * that, and for all other updates, it must find the first copy in its log, which an operator may
-   * have erased.
+   * True if neither the server nor the sender need recognize an update that arrives again. The
+   * server knows a reissued update until the space is deleted. It knows any other only while it
+   * keeps the commit, and relies on the sender for the commits that the sender had.
    */
   mayHaveMissed(first: CommitEntry, again: CommitEntry): boolean {
     if (firstIdOf(first) !== firstIdOf(again)) return false;
-    // Peers may carry an update for long, so the server stores its first id if it had a key.
+    if (this.deletions.some(({ csn }) => first.csn < csn && csn < again.csn)) return true;
     const { formerly, rescued = false } = first.body ?? {};
-    if (formerly !== undefined && isOfKey(formerly.replica) && first.csn > this.erasedEntries.length) return false;
-    if (formerly !== undefined || rescued) return this.mayHaveForgotten(first, again);
-    return first.csn <= (this.#forgottenCsns[again.csn]?.ofOthers ?? 0);
+    if (formerly !== undefined || (again.body?.context.csn ?? 0) < first.csn) return false;
+    return rescued ? this.mayHaveForgotten(first, again) : first.csn <= (this.#forgottenCsns[again.csn]?.ofOthers ?? 0);
   }
 
   /** The same for a commit that the server remembers until it is restarted, such as an undo. */
@@ -394,6 +397,9 @@ const wishOf = ({ id, formerly = id, name, args, at }: Call): string =>
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === SPACE_DELETED;
+
+const isInDoubt = ({ outcome }: CommitEntry): boolean =>
+  outcome.kind === 'rejected' && outcome.code === 'maybe-applied';
 
 /** True if the commit lacks its arguments, as it does if its author may not write. */
 const isUnentitled = ({ body, effects }: CommitEntry): boolean =>
@@ -745,7 +751,7 @@ export function checkNeeds(truth: Truth): void {
     if (body !== undefined && truth.asked({ ...body, id })[0] !== entry) continue;
     const code = outcome.kind === 'rejected' ? outcome.code : '';
     // These rejections come before the server looks at what an update needs.
-    if (isUnentitled(entry)) continue;
+    if (isUnentitled(entry) || isInDoubt(entry)) continue;
     if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden' || code === 'overtaken') continue;
     // An answer may depend on an update of another space (authors.ts).
     if (body?.name === 'answer') continue;
