@@ -104,6 +104,8 @@ export interface StallFacts {
    * connections in a row have brought nothing.
    */
   readonly idleMs: number;
+  /** See `PageStaging.isOutrun`. */
+  readonly isOutrun?: boolean;
 }
 
 export function stallOf(facts: StallFacts): Stall | undefined {
@@ -118,7 +120,9 @@ export function stallOf(facts: StallFacts): Stall | undefined {
   if (!isLinked) return notConnected(links);
   if (forbidden !== undefined || idleMs < limits.stallMs) return forbidden;
   const seconds = Math.round(idleMs / 1000);
-  return { code: 'no-progress', message: `No data was transferred for ${seconds} s.` };
+  const message = facts.isOutrun ? 'The space changes faster than this connection can load it.'
+    : `No data was transferred for ${seconds} s.`;
+  return { code: 'no-progress', message };
 }
 
 const CLONED: Stall = {

@@ -343,7 +343,7 @@ implements SessionOwner, SyncLinkOwner {
       forbidden: peers.length > 0 ? undefined : forbidden,
       isWaiting: replica.awaitedCount > 0 || (behind ?? 0) > 0 || (isOnline && !isLoaded),
       refusal: this.joint?.order.stallOf(space) ?? this.spaceRefusal(space),
-      idleMs: now - open.movedMs,
+      idleMs: now - open.movedMs, isOutrun: open.staging.isOutrun,
     });
     const { unsynced, unsaved } = replica.stages.unshared;
     return {
@@ -607,6 +607,10 @@ implements SessionOwner, SyncLinkOwner {
 
   isFetching(link: LinkId): boolean | undefined {
     return this.syncLinks.get(link)?.isFetching;
+  }
+
+  transitMs(link: LinkId): number | undefined {
+    return this.syncLinks.get(link)?.window.transitMs;
   }
 
   owedAck(link: LinkId): Ack | undefined {

@@ -76,6 +76,8 @@ export class OpenQuestions<Answer> implements Extension {
     const { sessions, syncLinks, now } = this.#machine;
     const session = sessions.byLink(link);
     if (session === undefined) return false;
+    // On a slow link, the answer to a ping may wait behind many of these.
+    if (this.#kind.isCounted) session.heard(now);
     const ack = this.#kind.isCounted && syncLinks.get(link)?.window.onReceived(text.length, now);
     if (ack) session.send(ack);
     const [id, answer] = this.#kind.decode(text);

@@ -252,7 +252,8 @@ export class SpaceFeed implements Holder {
     if (entries === 'trimmed') return entries;
     const unreadable = entries.findLast(hasUnreadableRows);
     if (unreadable === undefined) return entries.map((entry) => this.#told(entry));
-    // The client gets all rows instead.
+    // The client gets all rows instead, from a snapshot that includes this commit.
+    this.#actor.snapshots.trimmed(unreadable.csn + 1);
     this.#group.spaces.commitUnreadable(this.#actor, unreadable.csn);
     return 'trimmed';
   }
@@ -278,21 +279,15 @@ export class SpaceFeed implements Holder {
     return { updates: NONE, cursor };
   }
 
-  snapshot(theirHistory = ''): BaseSnapshot | undefined {
+  snapshot(theirHistory = '', begunCsn?: number): BaseSnapshot | undefined {
     if (this.#client.isInDoubt()) return undefined;
     const author = this.#client.author();
-    const { replica } = author;
-    if (this.#actor.mustCompleteSnapshot && this.#group.isHeld(this.#actor.space)) {
-      this.#group.tellWhenFree(this.#actor.space);
-      return undefined;
-    }
-    const outcomes = this.#actor.completeSnapshot(this.#node.turn.now);
-    if (outcomes.length > 0) this.#group.add(this.#actor, outcomes);
-    // The space may still have an older copy of its rows for this client. Do not use it if the
-    // client needs a newer one.
-    const state = this.#actor.snapshots.for(
-      this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
+    const { begun } = this.#actor.snapshots;
+    const mayResume = begunCsn !== undefined && !this.#isBaseOwed;
+    const state = (mayResume ? begun.find(author, begunCsn) : undefined)
+      ?? this.#newSnapshot(author, theirHistory);
     if (state === undefined) return undefined;
+    begun.note(author, state);
     this.#isBaseOwed = false;
     const ledger = state.ledger.lines(this.#replicasFor(author, theirHistory));
     const names = [...state.tables.names()]
@@ -301,6 +296,23 @@ export class SpaceFeed implements Holder {
       ? sinceOnThisServer(state.tables, state.outcomesSince) : state.outcomesSince;
     const parts = { history: this.#history, names, ledger };
     return baseOf({ ...state, outcomesSince }, parts, author, this.#addressee);
+  }
+
+  #newSnapshot({ replica }: Author, theirHistory: string): StateSnapshot | undefined {
+    if (this.#actor.mustCompleteSnapshot && this.#group.isHeld(this.#actor.space)) {
+      this.#group.tellWhenFree(this.#actor.space);
+      return undefined;
+    }
+    const outcomes = this.#actor.completeSnapshot(this.#node.turn.now);
+    if (outcomes.length > 0) this.#group.add(this.#actor, outcomes);
+    // The space may still have an older copy of its rows for this client. Do not use it if the
+    // client needs a newer one.
+    return this.#actor.snapshots.for(
+      this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
+  }
+
+  delivered(): void {
+    this.#actor.snapshots.begun.end(this.#client.author());
   }
 
   /** The replicas whose lines of the ledger the client gets with all rows. Undefined: all. */

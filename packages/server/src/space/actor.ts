@@ -266,7 +266,9 @@ export class SpaceActor {
     const { entry } = done;
     this.snapshots.changing(update.id.replica);
     this.#config.changing?.(this.space, entry.effects, this.#tables);
+    const bytesBefore = this.#size.bytes;
     this.#size.change(entry.effects);
+    this.snapshots.begun.replaced(done.chars + Math.max(0, bytesBefore - this.#size.bytes));
     this.files.change(entry.effects);
     this.#tables.apply(entry.effects);
     this.#rows.apply(entry.effects);

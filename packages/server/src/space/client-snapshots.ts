@@ -4,6 +4,7 @@
  * now, and given later.
  */
 import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { BegunSnapshots } from './begun-snapshots.js';
 import { GivenSnapshot, type StateSnapshot } from './given-snapshot.js';
 
 export interface SnapshotSource {
@@ -15,6 +16,7 @@ export interface SnapshotSource {
 }
 
 export class ClientSnapshots {
+  readonly begun = new BegunSnapshots();
   readonly #source: SnapshotSource;
   /**
    * A copy of the rows that was made before all its commits were chosen. Clients can get it when
@@ -73,11 +75,13 @@ export class ClientSnapshots {
   changing(replica: ReplicaId): void {
     this.#held?.ledger.keep(replica);
     this.#given.changing(replica);
+    this.begun.changing(replica);
     this.#latest = undefined;
   }
 
   /** The space has only the commits from `firstCsn` on in memory now. */
   trimmed(firstCsn: number): void {
     this.#given.letGo(firstCsn, this.#source.chosenCsn());
+    this.begun.trimmed(firstCsn);
   }
 }

@@ -152,6 +152,11 @@ export const longFrameMs = 90_000;
  */
 export const slowCharsPerMs = 5;
 /**
+ * On a busy link, an exchange waits this many times as long before it asks again. That is enough
+ * for a whole window on the slowest link.
+ */
+export const busyPatience = 32;
+/**
  * If missing data does not arrive for some time, the replica reports a stall. A new link restarts
  * this time, but only this often in a row.
  */

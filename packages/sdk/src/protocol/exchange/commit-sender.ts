@@ -38,10 +38,17 @@ export class CommitSender {
   readonly #from: From;
   readonly #peer: PeerState;
   #transfer: TransferSender | undefined;
+  #begunCsn: number | undefined;
 
-  constructor(from: From, peer: PeerState) {
+  /** `begunCsn`: see `Open.begunCsn`. */
+  constructor(from: From, peer: PeerState, begunCsn?: number) {
+    this.#begunCsn = begunCsn;
     this.#from = from;
     this.#peer = peer;
+  }
+
+  get isTransferring(): boolean {
+    return this.#transfer !== undefined;
   }
 
   onHave(have: Have): void {
@@ -52,7 +59,7 @@ export class CommitSender {
   beat(): boolean {
     if (this.#transfer?.isOverdue === true) this.#beginTransfer();
     else this.#transfer?.beat();
-    return this.#transfer !== undefined;
+    return this.isTransferring;
   }
 
   /**
@@ -105,7 +112,11 @@ export class CommitSender {
    */
   #beginTransfer(): number {
     const { space, holder, out, messageChars } = this.#from;
-    const snapshot = holder.snapshot(this.#peer.history);
+    const { history, csn } = this.#peer;
+    // The peer refuses rows that are not newer than its own.
+    const isPast = history === holder.summary().history && (this.#begunCsn ?? 0) <= csn;
+    if (isPast) this.#begunCsn = undefined;
+    const snapshot = holder.snapshot(history, this.#begunCsn);
     if (snapshot === undefined) return 0;
     this.#transfer = new TransferSender(space, snapshot, out, messageChars);
     return this.#transfer.offer();

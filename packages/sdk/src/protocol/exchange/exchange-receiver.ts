@@ -126,7 +126,7 @@ export class ExchangeReceiver {
 
   /** Tells the peer what we hold and asks for the rest. */
   ask(): void {
-    const { space, holder, wants, peer, out } = this.#config;
+    const { space, holder, wants, peer, out, staging: { begunCsn } } = this.#config;
     if (wants === 'nothing') return;
     const summary = holder.summary();
     this.#state = 'asked';
@@ -143,6 +143,7 @@ export class ExchangeReceiver {
       kind: 'open', space, round: this.#round, wants, summary, settledSeq,
       ...(holder.keepsOrder === true && { keepsOrder: true }),
       ...(holder.right && { right: holder.right }),
+      ...(begunCsn !== undefined && { begunCsn }),
     };
     out(newest === undefined ? open : { ...open, newest });
   }
@@ -173,11 +174,12 @@ export class ExchangeReceiver {
 
   /**
    * Call this as often as pings are sent. Asks again if nothing arrives, because a question or the
-   * end of a transfer may have been lost.
+   * end of a transfer may have been lost. `isBusy`: see `LinkExchanges.isBusy`.
    */
-  beat(): void {
+  beat(isBusy = false): void {
     const isWaiting = this.#state === 'asked' || this.#transfer !== undefined;
-    if (isWaiting || this.#isOverdue) this.#beats += 1;
+    if (this.#isOverdue) this.#beats += 1;
+    else if (isWaiting) this.#beats += isBusy ? 1 / limits.busyPatience : 1;
     if (this.#beats > (this.#isOverdue ? this.#patience : 1)) this.ask();
   }
 

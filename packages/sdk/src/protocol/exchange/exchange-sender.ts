@@ -107,7 +107,7 @@ export class ExchangeSender {
     this.#peer.csn = open.summary.csn;
     const { Commits } = this.#config;
     this.#commits = open.wants === 'all' && Commits !== undefined
-      ? new Commits(this.#config, this.#peer) : undefined;
+      ? new Commits(this.#config, this.#peer, open.begunCsn) : undefined;
     this.#rewindUpdates(open);
     // A server is not told that everything was sent. The updates themselves are enough for it.
     this.#owed = open.wants === 'all' ? 'now' : 'nothing';
@@ -116,6 +116,7 @@ export class ExchangeSender {
   }
 
   onHeld(held: Held): void {
+    if (this.#commits?.isTransferring === false) this.#config.holder.delivered?.();
     if (this.#owed === 'answer' && held.completion === this.#completion) this.#owed = 'nothing';
   }
 

@@ -173,9 +173,9 @@ export class Exchange {
   }
 
   /** Call this about every `limits.pingIntervalMs`. It repeats messages that may have been lost. */
-  beat(): void {
+  beat(isBusy?: boolean): void {
     if (this.#isStopped) return;
-    this.#receiver.beat();
+    this.#receiver.beat(isBusy);
     this.#sender.beat();
   }
 

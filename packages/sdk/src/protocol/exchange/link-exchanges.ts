@@ -44,6 +44,11 @@ export type SpaceFail = Fail & { readonly space: SpaceId };
 export type SpaceOffer = Pick<ExchangeConfig, 'holder' | 'wants' | 'self' | 'peer' | 'staging'>;
 
 export class LinkExchanges {
+  /**
+   * True if a link that loses no frames has carried much before the last `beat`. An answer that is
+   * missing then probably waits behind other data, and asking again would have it all sent twice.
+   */
+  isBusy = false;
   readonly #config: LinkExchangesConfig;
   readonly #Commits: typeof CommitSender | undefined;
   readonly #flow: LinkFlow;
@@ -223,7 +228,8 @@ export class LinkExchanges {
   /** Call it about every `limits.pingIntervalMs`. It repeats messages that may have been lost. */
   beat(nowMs: number): void {
     this.#nowMs = nowMs;
-    for (const exchange of this.#exchanges.values()) exchange.beat();
+    this.isBusy = this.#config.isQuiet === true && this.#flow.isBusy(nowMs);
+    for (const exchange of this.#exchanges.values()) exchange.beat(this.isBusy);
   }
 
   #toExchange(exchange: Exchange, message: SpaceMessage, chars: number): void {

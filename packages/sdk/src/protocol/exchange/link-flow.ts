@@ -27,6 +27,10 @@ export class LinkFlow {
   #acked = 0;
   /** When the last ack came in, or when we began to wait for one. */
   #progressMs = 0;
+  /** The long frames that are not acknowledged, each with the value of `#sent` after it. */
+  #long: { readonly chars: number; readonly end: number }[] = [];
+  /** When a long frame, or a slice of one, has last crossed the link. */
+  #busyMs = -Infinity;
   // reported ≤ received
   #received = 0;
   #reported = 0;
@@ -53,9 +57,30 @@ export class LinkFlow {
     return Math.max(0, limits.windowChars - this.inFlightChars);
   }
 
+  /**
+   * How long the slowest link needs for the longest frame that is on its way. The other side hears
+   * nothing of a frame before its end, so acks and pongs may take that much longer.
+   */
+  get transitMs(): number {
+    let longest = 0;
+    for (const { chars } of this.#long) longest = Math.max(longest, chars);
+    return Math.floor(longest / limits.slowCharsPerMs);
+  }
+
+  /** True if long frames are on their way, or have arrived lately. */
+  isBusy(nowMs: number): boolean {
+    return this.#long.length > 0 || nowMs < this.#busyMs + limits.pongTimeoutMs;
+  }
+
+  /** A slice of a long frame has crossed the link, in either direction. Acks wait behind those. */
+  onSlice(nowMs: number): void {
+    this.#busyMs = this.#progressMs = nowMs;
+  }
+
   onSent(chars: number, nowMs: number): void {
     if (this.inFlightChars === 0) this.#progressMs = nowMs;
     this.#sent += chars;
+    if (chars >= limits.lateAckChars) this.#long.push({ chars, end: this.#sent });
   }
 
   /** If the link duplicates frames, an ack can name more than was sent. The surplus is ignored. */
@@ -63,6 +88,7 @@ export class LinkFlow {
     const acked = Math.min(ack.received, this.#sent);
     if (acked <= this.#acked) return;
     this.#acked = acked;
+    if (this.#long.length > 0) this.#long = this.#long.filter(({ end }) => end > acked);
     this.#progressMs = nowMs;
   }
 
@@ -75,6 +101,7 @@ export class LinkFlow {
   onReceived(chars: number, nowMs: number): Ack | undefined {
     if (this.#received === this.#reported) this.#receivedMs = nowMs;
     this.#received += chars;
+    if (chars >= limits.lateAckChars) this.#busyMs = nowMs;
     // An ack may wait behind this frame on a slow link. So the time that the frame needed does not
     // count as silence.
     const tookMs = Math.floor(chars / limits.slowCharsPerMs);
@@ -97,15 +124,18 @@ export class LinkFlow {
    * if that is not long enough to call the link stalled.
    */
   stalledSince(nowMs: number): number | undefined {
-    const isStalled = this.inFlightChars > 0 && nowMs >= this.#progressMs + limits.stallMs;
-    return isStalled ? this.#progressMs : undefined;
+    return nowMs >= this.#stallAtMs ? this.#progressMs : undefined;
   }
 
   /** When to check again, in ms; undefined if there is nothing to wait for. */
   get wakeAtMs(): number | undefined {
-    const stallMs = this.inFlightChars > 0 ? this.#progressMs + limits.stallMs : Infinity;
-    const nextMs = Math.min(this.#ackAtMs, stallMs);
+    const nextMs = Math.min(this.#ackAtMs, this.#stallAtMs);
     return nextMs === Infinity ? undefined : nextMs;
+  }
+
+  get #stallAtMs(): number {
+    if (this.inFlightChars === 0) return Infinity;
+    return this.#progressMs + Math.max(limits.stallMs, this.transitMs + limits.pingIntervalMs);
   }
 
   get #ackAtMs(): number {

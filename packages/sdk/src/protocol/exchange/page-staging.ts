@@ -4,7 +4,7 @@
  * even if the peer has committed other changes in the meantime.
  */
 import * as limits from '../data/limits.js';
-import { LEDGER_TABLE, type PageRow } from '../wire/message.js';
+import type { PageRow } from '../wire/message.js';
 
 export interface StagedPage {
   readonly table: string;
@@ -14,10 +14,16 @@ export interface StagedPage {
 }
 
 export class PageStaging {
+  /** See `Open.begunCsn`. */
+  begunCsn: number | undefined;
   readonly #charsMax: number;
   readonly #pagesByHash = new Map<string, StagedPage>();
+  /** The same pages by their table and first key, which a newer form of a page usually shares. */
+  readonly #byStart = new Map<string, { readonly hash: string; readonly chars: number }>();
   #isHolderTrusted = true;
   #chars = 0;
+  #rows = 0;
+  #setbacks = 0;
 
   constructor(charsMax: number = limits.stagedCharsMax) {
     this.#charsMax = charsMax;
@@ -29,7 +35,12 @@ export class PageStaging {
    */
   put(hash: string, page: StagedPage, chars: number): boolean {
     if (this.#chars + chars > this.#charsMax) return false;
-    this.#chars += chars;
+    const start = `${page.table} ${page.rows[0]?.[0]}`;
+    const before = this.#byStart.get(start) ?? { hash, chars: 0 };
+    const isSame = before.hash === hash;
+    if (!isSame) this.drop(before.hash);
+    this.#chars += isSame ? chars : chars - before.chars;
+    this.#byStart.set(start, { hash, chars: isSame ? chars + before.chars : chars });
     this.#pagesByHash.set(hash, page);
     return true;
   }
@@ -50,18 +61,27 @@ export class PageStaging {
     return this.#isHolderTrusted;
   }
 
-  /** How many chars have arrived since the last complete transfer. */
+  /** The size of the pages that are kept. */
   get chars(): number {
     return this.#chars;
   }
 
-  /** How many rows of the app's tables have arrived; undefined if there are none. */
+  /** The transfer of the rows at `csn` has got as far as this many rows of the app's tables. */
+  reached(csn: number, rows: number): void {
+    if (rows > this.#rows) this.#setbacks = 0;
+    else if (csn !== this.begunCsn) this.#setbacks += 1;
+    this.#rows = Math.max(this.#rows, rows);
+    this.begunCsn = csn;
+  }
+
+  /** How far any transfer has got, in rows of the app's tables; undefined if there are none. */
   get rows(): number | undefined {
-    let count = 0;
-    for (const { table, rows } of this.#pagesByHash.values()) {
-      if (table !== LEDGER_TABLE) count += rows.length;
-    }
-    return count || undefined;
+    return this.#rows || undefined;
+  }
+
+  /** True if the transfer keeps starting over with newer rows, and gets no further. */
+  get isOutrun(): boolean {
+    return this.#setbacks > limits.vainLinksMax;
   }
 
   get pagesByHash(): ReadonlyMap<string, StagedPage> {
@@ -71,6 +91,8 @@ export class PageStaging {
   clear(): void {
     this.#pagesByHash.clear();
     this.#isHolderTrusted = true;
-    this.#chars = 0;
+    this.#byStart.clear();
+    this.#chars = this.#rows = this.#setbacks = 0;
+    this.begunCsn = undefined;
   }
 }

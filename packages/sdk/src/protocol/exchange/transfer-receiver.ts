@@ -23,6 +23,8 @@ export class TransferReceiver {
   readonly #pages: SnapshotPage[] = [];
   readonly #ledger: LedgerLine[] = [];
   #nextIndex = 0;
+  /** How many rows the complete pages have. */
+  #rows = 0;
 
   constructor(head: Transfer, staging: PageStaging) {
     this.head = head;
@@ -39,7 +41,10 @@ export class TransferReceiver {
     if (page.index > this.#nextIndex) return 'gap';
     if (page.rows !== undefined) {
       const reception = this.#stage(page, page.rows, chars);
-      if (reception !== 'ok' || page.more === true) return reception;
+      if (reception !== 'ok') return reception;
+      const rows = page.table === LEDGER_TABLE ? 0 : (page.from ?? 0) + page.rows.length;
+      this.#staging.reached(page.csn, this.#rows + rows);
+      if (page.more === true) return reception;
     }
     const staged = this.#staging.pagesByHash.get(page.hash);
     const rows = staged?.more === false ? staged.rows : sink.pageByHash(page.hash);
@@ -49,7 +54,10 @@ export class TransferReceiver {
     }
     this.#nextIndex += 1;
     if (page.table === LEDGER_TABLE) this.#ledger.push(...rows.map(ledgerLine));
-    else this.#pages.push({ table: page.table, hash: page.hash, rows });
+    else {
+      this.#pages.push({ table: page.table, hash: page.hash, rows });
+      this.#rows += rows.length;
+    }
     return 'ok';
   }
 

@@ -224,6 +224,7 @@ function readOpen(fields: Fields): Open {
     ...(fields.newest === undefined ? {} : { newest: readMark(fields.newest) }),
     ...(fields.keepsOrder === true && { keepsOrder: true }),
     ...((fields.right === 'r' || fields.right === 'rw') && { right: fields.right }),
+    ...(fields.begunCsn !== undefined && { begunCsn: integer(fields.begunCsn, 'begunCsn') }),
   };
 }
 

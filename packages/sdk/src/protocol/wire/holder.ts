@@ -124,9 +124,11 @@ export interface HolderSource {
   /**
    * All committed rows for a full transfer. Undefined if they cannot be read now; the exchange
    * tries again later. `theirHistory` is the history of the receiver. It is empty if the receiver
-   * has no data.
+   * has no data. `begunCsn`: see `Open.begunCsn`.
    */
-  snapshot(theirHistory?: string): BaseSnapshot | undefined;
+  snapshot(theirHistory?: string, begunCsn?: number): BaseSnapshot | undefined;
+  /** The receiver has confirmed that it has all that was sent. */
+  delivered?(): void;
 }
 
 /** The part of a holder that an exchange needs to receive. */

@@ -124,6 +124,11 @@ export interface Open {
    * sends `open` again. Older servers leave it out.
    */
   readonly right?: 'r' | 'rw';
+  /**
+   * The `csn` of a full transfer of which the sender has a part. A server goes on with those rows
+   * if it still has them. Older programs ignore this field.
+   */
+  readonly begunCsn?: number;
 }
 /**
  * The answer to `open`: what the sender holds, and how far the receiver's own updates are settled

@@ -102,6 +102,8 @@ export interface SessionOwner {
    * heard before its end.
    */
   isFetching(link: LinkId): boolean | undefined;
+  /** See `LinkFlow.transitMs`. */
+  transitMs?(link: LinkId): number | undefined;
   /** Returns an ack for what has arrived on the link, unless all of it is acknowledged. */
   owedAck?(link: LinkId): Ack | undefined;
   /** The state of the connection, which the app sees as `health`, has changed. */
@@ -440,11 +442,7 @@ export class Session {
    * must handle.
    */
   onMessage(message: Message, now: number): boolean {
-    this.#heardMs = now;
-    if (now < (this.#answerByMs ?? 0)) {
-      this.#slowMs = Math.max(limits.slownessKept * this.#slowMs, now - (this.#askedMs ?? now));
-    }
-    this.#answerByMs = undefined;
+    this.heard(now);
     switch (message.kind) {
       case 'ping':
         this.#answerPing();
@@ -464,6 +462,15 @@ export class Session {
         return false;
       default: return this.#isForSpaces(message, now);
     }
+  }
+
+  /** A frame has arrived, so the link works. */
+  heard(now: number): void {
+    this.#heardMs = now;
+    if (now < (this.#answerByMs ?? 0)) {
+      this.#slowMs = Math.max(limits.slownessKept * this.#slowMs, now - (this.#askedMs ?? now));
+    }
+    this.#answerByMs = undefined;
   }
 
   /**
@@ -536,13 +543,15 @@ export class Session {
    * The server may be sending us a long message. Nothing is heard of it before its end, and the
    * answer to the ping comes after it. So slow links get more time to answer. If commits are
    * missing after a quiet link was cut for its silence, the time doubles, or each link would end
-   * within the same long message.
+   * within the same long message. The ping itself may wait behind a long message of ours.
    */
   #ping(leastMs: number, now: number, isFetching?: boolean): void {
     const usualMs = Math.max(leastMs, 4 * this.#slowMs, 4 * (this.#roundTripMs ?? 0));
     const factor = 2 ** this.#suspicions;
     const mostMs = limits.pongTimeoutMs * (isFetching && this.isQuiet ? Math.min(factor, 8) : 1);
-    this.#answerByMs = now + Math.min(usualMs * factor, mostMs);
+    const { link } = this;
+    const transitMs = link === undefined ? 0 : this.#config.owner.transitMs?.(link) ?? 0;
+    this.#answerByMs = now + transitMs + Math.min(usualMs * factor, mostMs);
     this.#askedMs = now;
     this.send({ kind: 'ping' });
   }

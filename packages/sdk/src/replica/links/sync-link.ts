@@ -382,6 +382,7 @@ export class SyncLink {
     if (talk === undefined) return;
     talk.theirs = summary;
     talk.round = round;
+    talk.space.isBehind = !!this.aheadBy(space);
     this.session.leaderless?.delete(space);
     if (summary.history !== '') talk.history = summary.history;
     const ours = summary.vector[talk.space.self] ?? 0;
@@ -495,9 +496,13 @@ export class SyncLink {
     const { space: { space, isWaiting, movedMs }, remindedMs, refusal } = talk;
     const isDone = !isWaiting && !this.aheadBy(space);
     if (isDone || refusal !== undefined) return;
-    if (now - Math.max(movedMs, remindedMs) < limits.stallMs) return;
+    const patienceMs = this.#exchanges.isBusy
+      ? limits.busyPatience * limits.pingIntervalMs : limits.stallMs;
+    const idleMs = now - Math.max(movedMs, remindedMs);
+    // The space has stalled now, which the app must hear.
+    if (idleMs >= limits.stallMs) this.#owner.onHealth();
+    if (idleMs < patienceMs) return;
     talk.remindedMs = now;
     this.#exchanges.restart(space);
-    this.#owner.onHealth();
   }
 }

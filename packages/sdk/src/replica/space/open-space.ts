@@ -95,6 +95,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * begin to wait, and when a connection opens.
    */
   movedMs = 0;
+  /** True if a server had more commits when it last said so, and none has arrived since. */
+  isBehind = false;
   /** True while the space is on no link, because the app has closed it (unasked-spaces.ts). */
   isDetached = false;
   /** How often the store was replaced by an empty one. Extensions then save their records again. */
@@ -135,7 +137,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   #progress = { csn: -1, count: 0, chars: 0 };
   /**
    * How many connections have opened since data last moved. Only counted while own updates wait, or
-   * nothing has arrived yet.
+   * commits are missing.
    */
   #links = 0;
 
@@ -286,7 +288,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * time without progress, unless many connections come and go in vain.
    */
   linked(now: number): void {
-    if (this.replica.isLoaded && !this.isWaiting) this.#links = 0;
+    if (this.replica.isLoaded && !this.isWaiting && !this.isBehind) this.#links = 0;
     if (this.#links++ < limits.vainLinksMax) this.movedMs = now;
   }
 
@@ -407,9 +409,10 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    */
   noteProgress(now: number): boolean {
     const { csn, awaitedCount: count } = this.replica;
-    const { chars } = this.staging;
+    const { chars, isOutrun } = this.staging;
     const before = this.#progress;
-    const hasCome = csn !== before.csn || chars !== before.chars;
+    const hasCome = csn !== before.csn || (chars !== before.chars && !isOutrun);
+    if (csn !== before.csn) this.isBehind = false;
     if (!hasCome && count === before.count) return false;
     this.#progress = { csn, count, chars };
     if (hasCome || count < before.count || before.count === 0) {

@@ -277,9 +277,10 @@ export class SpaceDirectory {
       // A transaction may keep a space whose import has ended, and nothing tells when it lets go.
       if (held?.kind !== 'open' || !held.actor.hasEndedImport) this.#changed.delete(space);
       if (held?.kind !== 'open') continue;
-      const { fullness, bytes, replicas, keptChars } = held.actor;
+      const { fullness, bytes, replicas, keptChars, snapshots } = held.actor;
       this.#memory.set(space, bytes);
-      this.#keptChars.set(space, keptChars);
+      // A snapshot goes when the commits after it do, so a shorter log frees both.
+      this.#keptChars.set(space, keptChars + snapshots.begun.chars);
       this.#fullness.set(space, fullness);
       if (fullness >= FILLING) this.#warnOnce('space-nearly-full', space, { bytes, replicas });
       this.#maybeEndImport(space, held);
