@@ -150,9 +150,12 @@ export async function openReplica<A extends AppDefinition>(
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
   // Load these parts in advance. If that fails, the page is offline, which needs no report: a call
   // that needs a part reports the error, and the next page that has a network makes the check.
-  const stopChecks = offlinePart('the checks').then(({ reportStalls, tendStoredSpaces }) => {
-    reportStalls(page, clock, { onReport, dev, app });
-    return page.ask(tendStoredSpaces);
+  const stopChecks = offlinePart('the checks').then((part) => {
+    part.reportStalls(page, clock, { onReport, dev, app });
+    return page.ask((host) => {
+      new part.SlicedLinks(host.machine);
+      return part.tendStoredSpaces(host);
+    });
   }, () => undefined);
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);

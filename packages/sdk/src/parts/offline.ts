@@ -11,5 +11,6 @@ export { forget } from '../features/stored-spaces/forget.js';
 export { stored } from '../features/stored-spaces/stored.js';
 export { discard, tendStoredSpaces } from '../features/stored-spaces/stored-spaces.js';
 export { reportStalls } from '../host/stall-report.js';
+export { SlicedLinks } from '../replica/sliced-links.js';
 // See host/on-demand.ts.
 export {} from '../host/replica-host.js';

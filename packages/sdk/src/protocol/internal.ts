@@ -7,7 +7,8 @@ export {
   type CallFrame, type CallRefusal, type CallResult,
 } from './wire/calls.js';
 export { kindOf, ruleOf, type FrameKind } from './wire/frames.js';
-export { DEFLATE_PAST, QUIET } from './wire/message.js';
+export { DEFLATE_PAST, QUIET, SLICES } from './wire/message.js';
+export { SLICE_KEPT_MS, SLICED, SliceReceiver, SliceSender } from './exchange/slices.js';
 export * from './wire/queries.js';
 export { encodeValue, type EncodedValue } from './data/value.js';
 export {

@@ -212,6 +212,8 @@ implements SessionOwner, SyncLinkOwner {
   readonly extensions: Extension[] = [];
   /** Undefined: no mutation of the app writes to several spaces. */
   readonly joint: JointSpaces | undefined;
+  /** Returns true if it has sent the frame in slices (sliced-links.ts). */
+  sendSliced: ((session: Session, frame: string) => boolean) | undefined;
   readonly #healthListeners = newListeners();
   #isHealthNew = false;
   #lastNumber = 0;
@@ -578,7 +580,9 @@ implements SessionOwner, SyncLinkOwner {
 
   onLive(session: Session, link: LinkId, welcome: Welcome): void {
     const now = this.#nowMs;
-    const send = (frame: string): void => this.out.send(link, frame);
+    const send = (frame: string): void => {
+      if (!this.sendSliced?.(session, frame)) this.out.send(link, frame);
+    };
     let how: Pick<SyncLinkConfig, 'role' | 'encode'> | undefined;
     for (const extension of this.extensions) how ??= extension.onWelcome?.(session, link, welcome);
     const peer = new SyncLink({

@@ -13,6 +13,7 @@ import { SUPERSEDED, TOO_MANY_LINKS, type Refused } from './refused.js';
 import { loggedRights, RightsMemory } from './rights-memory.js';
 import { Shares } from './shares.js';
 import { TickList } from './tick-list.js';
+import { UnfinishedUploads } from './unfinished-uploads.js';
 
 export class ConnectionTable<Handler extends ClientHandler> {
   readonly contact: Contact = { heard: 0, heardQuiet: 0, complaints: 0 };
@@ -32,13 +33,19 @@ export class ConnectionTable<Handler extends ClientHandler> {
     parts: ConnectionParts, serve: (connection: ClientConnection, client: Client) => Handler,
   ) {
     this.#ticks = new TickList(parts.limits.tickMs);
-    this.#parts = { ...parts, contact: this.contact, ticks: this.#ticks };
+    this.#parts = {
+      ...parts, contact: this.contact, ticks: this.#ticks, slices: new UnfinishedUploads(),
+    };
     this.#serve = serve;
     this.#rights = new RightsMemory(parts.limits.rememberedRightsMax);
   }
 
   get size(): number {
     return this.#connections.size;
+  }
+
+  get needsTicks(): boolean {
+    return this.size > 0 || !this.#parts.slices.isEmpty;
   }
 
   /** A client has connected. It has not sent its token yet. */
@@ -79,6 +86,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
     // The oldest first, so that the order does not depend on who has rested.
     const due = this.#ticks.due(elapsedMs).sort((a, b) => a.id - b.id);
     for (const connection of due) connection.tick();
+    this.#parts.slices.expire(elapsedMs);
   }
 
   /** The next tick visits every connection. */

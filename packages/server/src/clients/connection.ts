@@ -7,7 +7,10 @@
  * An invalid frame, or a bug that it triggers, closes this connection with an error code and
  * disturbs no other client.
  */
-import { CALLS, DEFLATE_PAST, kindOf, QUERIES, QUIET, type FrameKind } from '@oxbow/sdk/internal';
+import {
+  CALLS, DEFLATE_PAST, kindOf, QUERIES, QUIET, ruleOf, SLICED, SliceReceiver, SLICES, SliceSender,
+  type FrameKind,
+} from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
@@ -23,12 +26,13 @@ import type {
   Claims, ClientWatches, ConnectionOutputs, Counter, LinkId, Refusal,
 } from './outputs.js';
 import {
-  EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
+  EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, SLICE_LOST, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
 } from './refused.js';
 import { EVERYBODY, Renewal } from './renewal.js';
 import { isExpired } from './rights.js';
 import type { TickList } from './tick-list.js';
 import type { Turn } from './turn.js';
+import type { UnfinishedUploads } from './unfinished-uploads.js';
 
 /** A client whose token is valid. */
 export interface Client {
@@ -45,6 +49,8 @@ export interface ClientHandler {
    * see `kindOf`.
    */
   onFrame(frame: string, kind: FrameKind | undefined): void;
+  /** Much data is crossing the link, so the client's acks and answers may come late. */
+  onBusy?(): void;
   /** The same user has other claims from now on, or the same ones with another end. */
   changeClaims(claims: Claims): void;
   tick(): void;
@@ -85,6 +91,8 @@ export interface Contact {
 export interface TableParts extends ConnectionParts {
   readonly contact: Contact;
   readonly ticks: TickList<ClientConnection>;
+  /** By the client's replica id. */
+  readonly slices: UnfinishedUploads<SliceReceiver>;
 }
 
 type Phase<Handler> =
@@ -118,6 +126,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #replica: ReplicaId | undefined;
   #renewal: Renewal | undefined;
   #listing: Listing | undefined;
+  /** Undefined until the client asks for slices. */
+  #slicer: SliceSender | undefined;
   #watches: ClientWatches | undefined;
   /** Users whose rights have changed while the first token was being checked. */
   #changedUsers: Set<string | null | undefined> | undefined;
@@ -177,6 +187,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
         if (this.#pingAtMs !== Infinity) this.#onQuietFrame(kind);
         if (kind === 'list') this.#onListQuestion(frame, phase.client.claims);
         else if (kind === 'watch') this.#onHeadsQuestion(frame, phase.client.claims);
+        else if (ruleOf(kind).feature === SLICES) this.#onSliceFrame(frame, kind, phase);
         else phase.handler.onFrame(frame, kind);
       }
     } catch (error) {
@@ -191,6 +202,33 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #onQuietFrame(kind: FrameKind | undefined): void {
     this.#parts.contact.heardQuiet += 1;
     if (kind === 'ack' || kind === 'pong') this.#planPing();
+  }
+
+  #onSliceFrame(
+    frame: string, kind: FrameKind | undefined,
+    { client, handler }: Phase<Handler> & { readonly kind: 'live' },
+  ): void {
+    const { hello: { replica, features }, claims: { user } } = client;
+    if (features?.includes(SLICES) !== true) return this.unexpected(String(kind));
+    if (kind === 'sliced') return handler.onBusy?.();
+    const { slices, turn: { elapsedMs: atMs } } = this.#parts;
+    const upload = slices.get(user, replica) ?? new SliceReceiver();
+    try {
+      if (kind === 'slices') {
+        (this.#slicer ??= new SliceSender()).onAsked(frame);
+        upload.expire(atMs);
+        return this.send(upload.ask());
+      }
+      const reception = upload.take(frame, atMs);
+      if (reception.kind === 'gap') return this.refuse(SLICE_LOST);
+      this.send(SLICED);
+      handler.onBusy?.();
+      if (reception.kind === 'whole') this.onFrame(reception.frame);
+    } catch (error) {
+      this.blame(error);
+    } finally {
+      slices.set(replica, { user, upload, size: upload.chars, atMs });
+    }
   }
 
   #planPing(): void {
@@ -216,7 +254,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       case 'ping':
         return this.send(PONG);
       case 'pong':
-        return;
+        // A router gets no pings. Its pong says that its client's link is busy.
+        return this.isForwarded ? this.handler?.onBusy?.() : undefined;
       case 'fail':
         return message.space === undefined ? this.end('client-refused') : this.unexpected('fail');
       default:
@@ -228,7 +267,9 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     if (this.#phase.kind === 'ended') return;
     this.count('frames_sent');
     this.wake();
-    this.#parts.outputs.send(this.id, frame);
+    const sliced = this.#slicer?.slice(frame);
+    if (sliced === undefined) this.#parts.outputs.send(this.id, frame);
+    else for (const slice of sliced.frames) this.#parts.outputs.send(this.id, slice);
   }
 
   count(counter: Counter): void {
@@ -313,7 +354,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
     const { features: usual = featuresOf(this.#parts) } = this.#parts;
-    const onRequest = this.#parts.takesCalls === true ? [CALLS, QUIET] : [QUIET];
+    const onRequest = this.#parts.takesCalls === true ? [CALLS, QUIET, SLICES] : [QUIET, SLICES];
     const features = [...usual, ...onRequest.filter((one) => client.hello.features?.includes(one))];
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,

@@ -37,3 +37,7 @@ export const TOO_MANY_LINKS: Refused = {
 export const FAILED: Refused = {
   code: 'internal-error', message: 'The server failed on this link. Its log says why.', isPassing: true,
 };
+export const SLICE_LOST: Refused = {
+  code: 'server-busy', isPassing: true,
+  message: 'The server no longer has the first part of a long message. Send it again.',
+};

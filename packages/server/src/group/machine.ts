@@ -396,7 +396,7 @@ export class GroupMachine {
   #wake(): void {
     const { outputs, turn, config: { limits: { tickMs } } } = this.#node;
     if (!this.#isTicking) this.#tickAt = turn.elapsedMs + tickMs;
-    this.#isTicking = this.#connections.size > 0 || this.#group.spaces.size > 0 ||
+    this.#isTicking = this.#connections.needsTicks || this.#group.spaces.size > 0 ||
       this.#group.heads.isWatched;
     const leftMs = Math.max(1, Math.round(this.#tickAt - turn.elapsedMs));
     const atMs = this.#isTicking ? turn.now + leftMs : Infinity;

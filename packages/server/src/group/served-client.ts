@@ -699,6 +699,10 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#exchanges.beat(elapsedMs);
   }
 
+  onBusy(): void {
+    this.#exchanges.window.onBusy(this.#node.turn.elapsedMs);
+  }
+
   /** See `limits.longFrameMs`. A client that is gone is still noticed by its silence. */
   get #mayBeReading(): boolean {
     const { window } = this.#exchanges;

@@ -105,8 +105,8 @@ describe('a link over WebSocket', () => {
   });
 
   it('asks for compressed frames only if it can inflate them', () => {
-    expect(viaWs('ws://a.example/').features).toEqual(['quiet', 'deflate', 'deflate-past']);
-    expect(socketTransport('ws://a.example/', {}, () => ({})).features).toEqual(['quiet']);
+    expect(viaWs('ws://a.example/').features).toEqual(['quiet', 'slices', 'deflate', 'deflate-past']);
+    expect(socketTransport('ws://a.example/', {}, () => ({})).features).toEqual(['quiet', 'slices']);
   });
 
   it('reports why the server closed it', async () => {

@@ -6,7 +6,7 @@
  */
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import { DEFLATE_PAST, QUIET } from '../../protocol/wire/message.js';
+import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
 import type { ReadBinary } from './inflate.js';
 import type { LinkEvents, Transport } from './transport.js';
 
@@ -74,7 +74,7 @@ export function socketTransport(
   const transport: Transport = {
     name: options.name ?? withoutQuery(first),
     addresses, preferFirst: options.preferFirst,
-    features: newReader ? [QUIET, DEFLATE, DEFLATE_PAST] : [QUIET],
+    features: newReader ? [QUIET, SLICES, DEFLATE, DEFLATE_PAST] : [QUIET, SLICES],
     // reason: each kind of socket declares its handlers with its own event classes. The parts used
     // here agree.
     connect: (events, address = first) =>

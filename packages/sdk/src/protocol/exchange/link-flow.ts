@@ -72,8 +72,8 @@ export class LinkFlow {
     return this.#long.length > 0 || nowMs < this.#busyMs + limits.pongTimeoutMs;
   }
 
-  /** A slice of a long frame has crossed the link, in either direction. Acks wait behind those. */
-  onSlice(nowMs: number): void {
+  /** Data that is not counted here, such as a slice, has crossed the link. Acks wait behind it. */
+  onBusy(nowMs: number): void {
     this.#busyMs = this.#progressMs = nowMs;
   }
 

@@ -31,6 +31,7 @@ const LISTS = { of: 'link', feature: 'lists' } as const;
 const HEADS = { of: 'link', feature: 'heads' } as const;
 const QUERY = { of: 'space', feature: 'queries' } as const;
 const KEEP = { of: 'link', feature: 'keep' } as const;
+const SLICES = { of: 'link', feature: 'slices' } as const;
 const CALLS = { of: 'space', feature: 'calls' } as const;
 
 export const FRAMES = {
@@ -39,6 +40,8 @@ export const FRAMES = {
   'open': SPACE, 'opened': SPACE, 'held': SPACE, 'leave': SPACE, 'updates': DATA, 'commits': DATA,
   'transfer': SPACE, 'have': SPACE, 'page': DATA, 'transferred': SPACE,
   'barrier': SPACE, 'barrier-at': SPACE, 'barrier-failed': SPACE,
+  // ../exchange/slices.ts
+  'slices': SLICES, 'slice': SLICES, 'sliced': SLICES,
   // calls.ts
   'call': CALLS, 'called': CALLS,
   // peer-message.ts

@@ -21,6 +21,11 @@ export const DEFLATE_PAST = 'deflate-past';
  */
 export const QUIET = 'quiet';
 /**
+ * A feature of `Hello`, which the welcome repeats if the server agrees. Long frames may travel in
+ * slices (../exchange/slices.ts).
+ */
+export const SLICES = 'slices';
+/**
  * A feature of `Hello`: a first load needs the rows, and not the commits that have made them. A
  * reader of the feed does not announce it.
  */

@@ -415,11 +415,13 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     if (csn !== before.csn) this.isBehind = false;
     if (!hasCome && count === before.count) return false;
     this.#progress = { csn, count, chars };
-    if (hasCome || count < before.count || before.count === 0) {
-      this.movedMs = now;
-      this.#links = 0;
-    }
+    if (hasCome || count < before.count || before.count === 0) this.moved(now);
     return true;
+  }
+
+  moved(now: number): void {
+    this.movedMs = now;
+    this.#links = 0;
   }
 
   #asOwner(): SpaceOwner {

@@ -84,6 +84,7 @@ const PROOF_CHARS_MAX = 1_024;
 /** After this many frames with updates, the router first looks for a client's main leader. */
 const UPDATES_SAMPLED = 16;
 const MAIN_SHARE = 0.75;
+const BUSY_TOLD_MS = 5_000;
 
 export class RoutedClient implements ClientHandler {
   readonly connection: ClientConnection;
@@ -92,6 +93,8 @@ export class RoutedClient implements ClientHandler {
   readonly #routes = new Map<number, Route>();
   readonly #flow = new ForwardedFlow();
   #toldTaken = 0;
+  #lastAcked = 0;
+  #busyToldMs: number;
   /** Undefined until the client asks a named query. */
   #queries: RoutedQueries | undefined;
   /** The client's proofs that it holds its keys (`certify`). Each leader needs them. */
@@ -103,11 +106,13 @@ export class RoutedClient implements ClientHandler {
     this.connection = connection;
     this.#client = client;
     this.#parts = parts;
+    this.#busyToldMs = parts.turn.elapsedMs;
   }
 
   // Frames of the client.
 
   onFrame(frame: string, given: FrameKind | undefined): void {
+    if (frame.length >= protocolLimits.lateAckChars) this.onBusy();
     try {
       const isOfPeers = ruleOf(given).feature === 'peers';
       // A node that certifies nobody does not know these frames.
@@ -167,7 +172,22 @@ export class RoutedClient implements ClientHandler {
     for (const proof of proofs) this.#parts.outputs.sendForwarded(forwarded.id, proof);
   }
 
+  /**
+   * Each leader sees only its own frames. It would end a slow link on which those, or their acks,
+   * wait behind the data of another group.
+   */
+  onBusy(): void {
+    const { outputs, turn: { elapsedMs } } = this.#parts;
+    if (elapsedMs < this.#busyToldMs + BUSY_TOLD_MS) return;
+    this.#busyToldMs = elapsedMs;
+    for (const { forwarded } of this.#routes.values()) {
+      if (forwarded) outputs.sendForwarded(forwarded.id, encodeMessage({ kind: 'pong' }));
+    }
+  }
+
   #onAck(received: number): void {
+    if (received - this.#lastAcked >= protocolLimits.lateAckChars) this.onBusy();
+    this.#lastAcked = received;
     for (const { id, acked } of this.#flow.acked(received)) {
       this.#parts.outputs.sendForwarded(id, encodeMessage({ kind: 'ack', received: acked }));
     }

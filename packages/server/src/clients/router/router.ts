@@ -144,6 +144,6 @@ export class Router {
 
   #wake(): void {
     const { outputs, turn, limits: { tickMs } } = this.#parts;
-    outputs.wakeAt(this.#connections.size > 0 ? turn.now + tickMs : undefined);
+    outputs.wakeAt(this.#connections.needsTicks ? turn.now + tickMs : undefined);
   }
 }
