@@ -38,6 +38,7 @@
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --text 1 (--world text): clients edit a shared text, and watch tables (clients/typist.ts).
+ * --world train: large transfers over a slow link that never stops breaking (train/).
  * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --serverless 1: a device is the primary, and deputies take over (serverless/).
  * --reads 1: all programs and tabs make linearizable reads, as in most of the named worlds.

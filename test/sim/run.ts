@@ -54,6 +54,8 @@ import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
+import { drawRide } from './train/draw.js';
+import { playRide } from './train/ride.js';
 import { STAFF, WORKSPACE_SPACES } from './workspaces/app.js';
 import { Staff } from './workspaces/staff.js';
 import { LeanLinks } from './world/lean-links.js';
@@ -100,10 +102,8 @@ export interface RunOptions {
 
 export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {}): RunResult {
   const random = new Random(seed);
-  const swarm = drawSwarm(random.fork('swarm'), scene);
   const world = new World(random, keepLog);
-  world.trace(`swarm ${JSON.stringify(swarm)}`);
-  const run = new Run({ world, random, swarm }, scene?.lean !== 0);
+  const run = newRun(seed, world, random, scene);
   let violation: string | undefined;
   const resultOf = (): RunResult => {
     const { figures } = run;
@@ -121,6 +121,19 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
     world.trace(`VIOLATION ${error.message}`);
   }
   return resultOf();
+}
+
+function newRun(seed: number, world: World, random: Random, scene: Scene | undefined): Pick<Run, 'play' | 'figures'> {
+  if (scene?.train !== undefined) {
+    const ride = { ...drawRide(seed, random.fork('ride')), ...scene.train };
+    world.trace(`ride ${JSON.stringify(ride)}`);
+    const deeds = { [`rides with ${ride.errand}`]: 1 };
+    const figures = { deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
+    return { figures, play: () => playRide(world, random, ride) };
+  }
+  const swarm = drawSwarm(random.fork('swarm'), scene);
+  world.trace(`swarm ${JSON.stringify(swarm)}`);
+  return new Run({ world, random, swarm }, scene?.lean !== 0);
 }
 
 class Run {
