@@ -14,7 +14,14 @@ export interface OpenQuery {
   readonly dueMs: number;
   endTurn(turn: QueryTurn): void;
   /** Only a live query has these. */
+  readonly parts?: ReadonlyMap<string, AskedPart>;
   readonly live?: LiveInsides;
+}
+
+interface AskedPart {
+  /** How many links in a row have ended before the answer came. */
+  readonly missedLinks: number;
+  look(queries: OpenQueries, turn: QueryTurn): void;
 }
 
 /** What the inspector and the tests of apps see of a live query. */
@@ -43,6 +50,7 @@ const PAUSES = { baseMs: 100, maxMs: 5_000 };
 export class OpenQueries implements Extension {
   readonly machine: ReplicaMachine;
   readonly all = new Set<OpenQuery>();
+  #links = '';
 
   static of(machine: ReplicaMachine): OpenQueries {
     return machine.extensions.find((one) => one instanceof OpenQueries) ?? new OpenQueries(machine);
@@ -94,6 +102,15 @@ export class OpenQueries implements Extension {
       machine, links: isLive ? [...machine.syncLinks.keys()].join() : '',
       refusal: code === undefined ? undefined : { code, message: reason },
     };
+    if (turn.links !== this.#links && isLive) this.#askMissedFirst(turn);
+    this.#links = turn.links;
     for (const query of [...this.all]) if (this.all.has(query)) query.endTurn(turn);
+  }
+
+  /** In the usual order, links that keep breaking would always carry the same first answers. */
+  #askMissedFirst(turn: QueryTurn): void {
+    const missed = [...this.all].flatMap(({ parts }) => [...parts?.values() ?? []])
+      .filter(({ missedLinks }) => missedLinks > 0);
+    for (const part of missed.sort((a, b) => b.missedLinks - a.missedLinks)) part.look(this, turn);
   }
 }

@@ -41,6 +41,7 @@ export class QueryPart implements PartFacts {
   /** True if asking again would not help. */
   isRefused = false;
   isAwaited = true;
+  missedLinks = 0;
   readonly #owner: PartOwner;
   #result: Result | undefined;
   #isCurrent = false;
@@ -165,6 +166,9 @@ export class QueryPart implements PartFacts {
   }
 
   #onAnswer(answer: QueryAnswer, dev: boolean): void {
+    const isCut = 'code' in answer && answer.code === 'not-connected';
+    if (!isCut) this.missedLinks = 0;
+    else if (this.#line?.isUnanswered) this.missedLinks += 1;
     if ('code' in answer) return this.#onRefusal(answer);
     const { history, csn } = answer;
     // Networks may repeat frames.

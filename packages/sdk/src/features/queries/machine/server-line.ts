@@ -20,6 +20,8 @@ const TOO_SLOW_PAUSE_MS = 30_000;
 export class ServerLine {
   /** When `look` will ask again. Infinity: it waits for an answer, or for another link. */
   dueMs = 0;
+  /** True from when the question is sent until its first answer has been passed on. */
+  isUnanswered = false;
   readonly #question: QueryQuestion;
   readonly #backoff: Backoff;
   readonly #answered: (answer: QueryAnswer) => void;
@@ -46,9 +48,11 @@ export class ServerLine {
         this.dueMs = machine.now + this.#backoff.nextMs();
       } else if (answer.code === 'query-too-slow') this.dueMs = machine.now + TOO_SLOW_PAUSE_MS;
       this.#answered(answer);
+      this.isUnanswered = false;
     };
     const asked = refusal === undefined
       ? askQuery(machine, this.#question, answered) : { ...refusal, isPassing: true };
+    this.isUnanswered = typeof asked === 'function';
     if (typeof asked === 'function') this.#stop = asked;
     else answered({ ...asked, ends: true });
   }
