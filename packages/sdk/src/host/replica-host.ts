@@ -47,6 +47,7 @@ export interface HostFiles {
    * if all of them that the server has are here. `fetches`: download the others while it is open.
    */
   pin(space: SpaceId, fetches: boolean): boolean;
+  readonly partsMoved?: number;
   stop(): void;
 }
 

@@ -1,13 +1,14 @@
 /**
  * What a node does for a request to the routes for files (protocol/files/routes.ts of the SDK),
  * without HTTP. `admit` decides from the address alone, so that no byte of a stranger's body is
- * kept. A node remembers nothing about an upload: each request may go to another one.
+ * kept. Each request may go to another node, except that one node collects the parts of a chunk.
  */
 import type { FileRow } from '@oxbow/sdk/model';
 import {
   chunkCount, FILE_STATUS, hashOfList, pieceBytes, sizeOfFile,
 } from '@oxbow/sdk/protocol';
 import type { FileRequest, OxbowError, Piece, Upload } from '@oxbow/sdk/protocol';
+import { UnfinishedUploads } from '../clients/unfinished-uploads.js';
 import type { FileRefusal, Grant } from '../space/file-orders.js';
 import type { PlacedFile } from './file-copies.js';
 import type { FileParts } from './file-parts.js';
@@ -40,6 +41,7 @@ type Taken = (why?: FileRefusal) => void;
 
 const MISSING_TOLD_MAX = 1_024;
 const FAILURES_LOGGED_MS = 60_000;
+const EXPIRY_CHECK_MS = 60_000;
 const SHARE_USED = 'This user has uploaded as much lately as is left for all others, or as --user-files-mb ' +
   'allows. Further uploads wait. If they are wanted, give the files more room.';
 const TAKEN: Reply = { status: 204, body: new Uint8Array() };
@@ -72,6 +74,8 @@ export class FileRoutes {
   readonly #tickets: Tickets;
   readonly #shares: UploadShares;
   readonly #loggedAt = new Map<string, number>();
+  readonly #begun = new UnfinishedUploads<{ readonly bytes: Uint8Array; have: number }>();
+  #cancelExpiry: (() => void) | undefined;
 
   constructor(parts: FileParts, service: FileService, tickets: Tickets) {
     this.#parts = parts;
@@ -82,6 +86,10 @@ export class FileRoutes {
 
   get chunkBytes(): number {
     return this.#parts.rules.chunkBytes;
+  }
+
+  stop(): void {
+    this.#cancelExpiry?.();
   }
 
   /** A whole request for a piece. `target` is the result of `fileTarget`. */
@@ -98,8 +106,9 @@ export class FileRoutes {
     const grant = this.#tickets.grantOf(method, request);
     if (grant === undefined) return refusal('ticket-invalid');
     if (grant.endsAt <= clock.now()) return refusal('ticket-ended');
-    const { id, piece } = request;
+    const { id, piece, part } = request;
     if (typeof piece === 'number' && piece >= chunkCount(id, chunkBytes)) return refusal('bad-request');
+    if (part && part[1] > pieceBytes(id, piece ?? 0, chunkBytes)) return refusal('bad-request');
     if (method === 'GET') return { ...request, grant, bodyBytes: undefined };
     if (piece === undefined) return refusal('bad-request');
     if (grant.right !== 'rw') return refusal('forbidden');
@@ -113,23 +122,55 @@ export class FileRoutes {
       }
       return refusal('files-quota-used');
     }
-    return { ...request, grant, bodyBytes: pieceBytes(id, piece, chunkBytes) };
+    const bodyBytes = part ? part[1] - part[0] : pieceBytes(id, piece, chunkBytes);
+    return { ...request, grant, bodyBytes };
   }
 
   /** Answers a request for a piece. */
   answer(request: Admitted, body: Body | undefined, done: Replied): void {
-    const { piece, bodyBytes } = request;
+    const { piece, part, bodyBytes } = request;
     const refuse = (why: FileRefusal): void => done(refused(why));
     if (piece === undefined) return refuse(refusal('bad-request'));
     if (bodyBytes === undefined) {
-      return this.find(request, refuse, (file) =>
-        this.read(file, piece, refuse, (bytes) => done({ status: 200, body: bytes })));
+      return this.find(request, refuse, (file) => this.read(file, piece, refuse, (bytes) =>
+        done({ status: 200, body: part ? bytes.subarray(...part) : bytes })));
     }
     if (body?.bytes.length !== bodyBytes) return refuse(refusal('file-hash-wrong'));
     if (piece === 'list') {
       return this.#takeList(request, body, refuse, (upload) => done(json(200, upload)));
     }
-    this.#takeChunk(request, piece, body, (why) => done(why ? refused(why) : TAKEN));
+    const whole = part ? this.#collect(request, piece, part[0], body.bytes) : body;
+    if ('have' in whole) return done(json(202, whole));
+    this.#takeChunk(request, piece, whole, (why) => done(why ? refused(why) : TAKEN));
+  }
+
+  /** Returns the chunk if this part completes it. A part that would leave a gap is dropped. */
+  #collect(
+    { id, grant: { space, user } }: Admitted, chunk: number, from: number, part: Uint8Array,
+  ): Body | { readonly have: number } {
+    const name = `${id} ${chunk} ${space}`;
+    const known = this.#begun.get(user, name);
+    const have = known?.have ?? 0;
+    if (from > have || from + part.length <= have) return { have };
+    const size = pieceBytes(id, chunk, this.chunkBytes);
+    const upload = known ?? { bytes: new Uint8Array(size), have };
+    upload.bytes.set(part, from);
+    upload.have = from + part.length;
+    const isWhole = upload.have === size;
+    const { clock, sha256 } = this.#parts;
+    this.#begun.set(name, { user, upload, size: isWhole ? 0 : size, atMs: clock.now() });
+    this.#expireLater();
+    return isWhole ? { bytes: upload.bytes, hash: sha256(upload.bytes) } : { have: upload.have };
+  }
+
+  #expireLater(): void {
+    const { clock } = this.#parts;
+    if (this.#begun.isEmpty) return;
+    this.#cancelExpiry ??= clock.after(EXPIRY_CHECK_MS, () => {
+      this.#cancelExpiry = undefined;
+      this.#begun.expire(clock.now());
+      this.#expireLater();
+    });
   }
 
   find(

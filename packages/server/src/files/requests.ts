@@ -14,7 +14,11 @@ export function readTarget(target: string): FileRequest | undefined {
   const [grant, signature] = [fields.get('grant'), fields.get('signature')];
   if (!isFileId(id) || (name !== undefined && piece === undefined)) return undefined;
   if (grant === undefined || signature === undefined) return undefined;
-  return { id, piece, grant, signature, type: fields.get('type'), name: fields.get('name') };
+  const whole = { id, piece, grant, signature, type: fields.get('type'), name: fields.get('name') };
+  if (!fields.has('part')) return whole;
+  const [, from, to] = /^(\d{1,9})-(\d{1,9})$/.exec(fields.get('part') ?? '') ?? [];
+  const isPart = typeof piece === 'number' && Number(from) <= Number(to);
+  return isPart ? { ...whole, part: [Number(from), Number(to)] } : undefined;
 }
 
 function decoded(text: string): string | undefined {

@@ -151,6 +151,7 @@ export class Node<E extends ServingEngine = Engine> {
   /** Completes accepted updates and closes everything, even after a failure. */
   stop(done: () => void): void {
     this.files?.collector.stop();
+    this.files?.routes?.stop();
     this.files?.replicator?.stop();
     this.keep?.stop();
     this.#router.stop();

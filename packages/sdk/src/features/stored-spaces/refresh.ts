@@ -61,6 +61,8 @@ const ROOM_CHECK_MS = 1_000;
 /** This much of the quota stays free, or a tenth if that is less. */
 const RESERVE_BYTES = 50e6;
 const RENEW_MS = 30_000;
+/** The first pages of a space wait this long in memory for the link to come back. */
+const BEGUN_KEPT_MS = 600_000;
 
 export class Refresher<A extends AppDefinition> implements Extension {
   readonly #host: ReplicaHost<A>;
@@ -69,6 +71,9 @@ export class Refresher<A extends AppDefinition> implements Extension {
   readonly #running = new Set<Job>();
   #cancelLook: (() => void) | undefined;
   #cancelRenewal: (() => void) | undefined;
+  /** The spaces whose downloads were interrupted. */
+  readonly #begun = new Set<SpaceId>();
+  #cancelKeeping: (() => void) | undefined;
   #roomCheckedMs = -Infinity;
   #isDiskFull = false;
   #fileBytes = 0;
@@ -112,6 +117,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
   stop(): void {
     this.#cancelLook?.();
     this.#cancelRenewal?.();
+    this.#cancelKeeping?.();
   }
 
   #obstacle(): OxbowError | undefined {
@@ -172,7 +178,10 @@ export class Refresher<A extends AppDefinition> implements Extension {
       if (hasFiles || job.task.files !== 'fetch') return this.#save(job, open, { rows, hasFiles });
     }
     const idleMs = host.now - Math.max(job.movedMs ?? 0, open.movedMs);
-    if (idleMs > limits.stallMs) this.#end(job, failed(noProgress(space)));
+    // On a slow link, a space may wait for minutes behind the data of others.
+    const isBusy = [...machine.syncLinks.values()].some(({ window }) => window.isBusy(host.now));
+    const patienceMs = isBusy ? limits.busyPatience * limits.pingIntervalMs : limits.stallMs;
+    if (idleMs > patienceMs) this.#end(job, failed(noProgress(space)));
   }
 
   /** Why no server sends the space. A server that only refuses our updates still sends it. */
@@ -212,7 +221,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
     if (files === undefined) return app.files === undefined;
     if (files.pin(job.task.space, job.task.files === 'fetch')) return true;
     // Files come one after the other, so it is progress if any of them grows.
-    const bytes = files.health()?.hereBytes ?? 0;
+    const bytes = (files.health()?.hereBytes ?? 0) + (files.partsMoved ?? 0);
     if (bytes !== this.#fileBytes) for (const one of this.#running) one.movedMs &&= now;
     this.#fileBytes = bytes;
     return false;
@@ -229,7 +238,25 @@ export class Refresher<A extends AppDefinition> implements Extension {
   }
 
   #end(job: Job, result: Parameters<Done<Refreshed>>[0]): void {
-    if (this.#running.delete(job)) job.done(result);
+    if (!this.#running.delete(job)) return;
+    if (!result.ok && ['not-connected', 'no-progress'].includes(result.error.code)) {
+      this.#begun.add(job.task.space);
+      this.#keepBegun();
+    }
+    job.done(result);
+  }
+
+  /** A space that left the memory would lose the pages that have arrived, and start over. */
+  #keepBegun(): void {
+    const { machine, now, isClosed, config: { clock } } = this.#host;
+    for (const space of this.#begun) {
+      const open = isClosed ? undefined : machine.spaces.get(space);
+      if (open?.staging.chars && now < open.movedMs + BEGUN_KEPT_MS) machine.linger(space, now);
+      else this.#begun.delete(space);
+    }
+    this.#cancelKeeping?.();
+    if (this.#begun.size === 0) return;
+    this.#cancelKeeping = clock.after(limits.lingerMs / 2, () => this.#keepBegun());
   }
 
   #checkRoom(): void {

@@ -8,6 +8,10 @@
  * | `POST ID/N` | chunk N | 204 when a majority of the servers has it on disk |
  * | `GET ID/list`, `GET ID/N` | | 200, the bytes |
  * | `GET ID` | | 200 or 206, the file or a `Range` of it, for `<video>` and links |
+ * | `GET ID/N?part=A-B` | | 200, the bytes of the chunk from A to before B |
+ * | `POST ID/N?part=A-B` | these bytes | 202, `{ have }`: where to go on. At the end, 204 |
+ *
+ * Parts are for links that break before a whole chunk has crossed. Older servers ignore `part`.
  *
  * To upload, post the list, then the missing chunks, and repeat both until the answer is `stored`.
  * A refusal has one of `FILE_STATUS`, and `{ code, message }` as JSON.
@@ -18,6 +22,8 @@ export interface FileRequest {
   readonly id: FileId;
   /** Undefined: the whole file. */
   readonly piece?: Piece | undefined;
+  /** Only these bytes of the chunk. */
+  readonly part?: readonly [from: number, to: number] | undefined;
   readonly grant: string;
   /** See `signableFile`. */
   readonly signature: string;
@@ -65,8 +71,10 @@ export const filesUrlOf = (linkUrl: string): string =>
   `${linkUrl.replace(/^ws/, 'http').replace(/\/?(?:[?#].*)?$/, '')}/files/`;
 
 /** The rest of the address. */
-export function fileTarget({ id, piece, grant, signature, type, name }: FileRequest): string {
-  const query = Object.entries({ grant, signature, type, name }).flatMap(([key, value]) =>
+export function fileTarget(request: FileRequest): string {
+  const { id, piece, grant, signature, type, name } = request;
+  const part = request.part?.join('-');
+  const query = Object.entries({ grant, signature, type, name, part }).flatMap(([key, value]) =>
     (value === undefined ? [] : `${key}=${encodeURIComponent(value.replace(LONE, '_'))}`));
   return `${id}${piece === undefined ? '' : `/${piece}`}?${query.join('&')}`;
 }

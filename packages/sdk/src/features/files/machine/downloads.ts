@@ -24,6 +24,8 @@ export interface DownloadParts {
   readonly copies: Copies;
   readonly sources: readonly FileSource[];
   readonly chunkBytes: number;
+  /** See `FileServer.partsMoved`. */
+  partsMoved(): number;
   /** False if the file is not to be cached. */
   fits(space: SpaceId, id: FileId): boolean;
   /** The error for a file that no source has. */
@@ -61,13 +63,15 @@ export class Downloads {
     this.#parts = parts;
   }
 
-  /** Tries again for `timeoutMs` after the first failure. A slow download is no failure. */
+  /** Tries again for `timeoutMs` after a failure. A download that gets further has not failed. */
   *patiently<T>(timeoutMs: number, newTask: () => Task<T>): Task<T> {
-    const { out, sleep } = this.#parts;
+    const { out, sleep, partsMoved } = this.#parts;
     let endMs: number | undefined;
     for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      const moved = partsMoved();
       const result = yield* attempt(newTask());
       if (result.ok) return result.value;
+      if (result.error.code === 'files-unavailable' && partsMoved() > moved) endMs = undefined;
       endMs ??= out.now() + timeoutMs;
       if (out.now() >= endMs) throw result.error;
       yield* sleep(pauseMs);

@@ -118,7 +118,7 @@ export class FileMachine implements Extension {
     this.#wishes = wishes;
     const { chunkBytes } = rules;
     const copies = this.#copies = new Copies(out, (word) => this.#tell(word));
-    const server = this.#server = new FileServer(machine, out);
+    const server = this.#server = new FileServer(machine, out, chunkBytes);
     const sources: FileSource[] = [server];
     const wake = (delayMs: number): void => this.#wake(delayMs);
     this.#cache = new Cache({
@@ -130,7 +130,7 @@ export class FileMachine implements Extension {
       progress: (place, progress) => this.#tell({ kind: 'progress', place, progress }),
     });
     const downloads = this.#downloads = new Downloads({
-      out, copies, sources, chunkBytes, wake,
+      out, copies, sources, chunkBytes, wake, partsMoved: () => server.partsMoved,
       fits: (space, id) => !this.#isStopped && this.#afterLoad === undefined
         && (sizeOfFile(id) <= this.#budget || this.#wanted(space).has(id)),
       absent: (space, id) => this.#absent(space, id),
@@ -225,6 +225,11 @@ export class FileMachine implements Extension {
     done: Done<FileAddress | undefined>,
   ): void {
     this.#patiently(timeoutMs, () => this.#address(space, what), done);
+  }
+
+  /** Grows while chunks cross a bad link in parts, long before `health` shows that. */
+  get partsMoved(): number {
+    return this.#server.partsMoved;
   }
 
   state(space: SpaceId, id: FileId): FileState {
@@ -371,7 +376,7 @@ export class FileMachine implements Extension {
   }
 
   onRowsDropped(open: OpenSpace): void {
-    this.#server.forget(open.space);
+    this.#server.drop(open.space);
     this.#whenLoaded(() => this.#cache.dropSpace(open));
   }
 

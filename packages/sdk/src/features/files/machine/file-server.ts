@@ -3,7 +3,7 @@
  * with which the replica is connected, so they follow its choice of nodes, and end if that is lost.
  */
 import { fileTarget, filesUrlOf } from '../../../protocol/files/routes.js';
-import { hexOf } from '../../../protocol/files/file-id.js';
+import { hexOf, pieceBytes } from '../../../protocol/files/file-id.js';
 import {
   OxbowError, type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
 } from '../../../protocol/index.js';
@@ -13,7 +13,7 @@ import type { FileRow } from '../../../model/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs, FilePiece } from './outputs.js';
-import { call, Shared, Slots, type Done, type Task } from './task.js';
+import { attempt, call, Shared, Slots, type Done, type Task } from './task.js';
 
 /** One chunk needs 210 s on the slowest supported link. */
 const REQUEST_MS = 300_000;
@@ -23,6 +23,12 @@ const REQUEST_MS = 300_000;
  */
 const QUICK_MS = 10_000;
 export const CHUNKS_AT_ONCE = 4;
+/**
+ * After a request has failed, chunks travel in parts, because a whole one may never fit between two
+ * cuts. Each failure halves the parts, and each quick part doubles them.
+ */
+const PART = { firstBytes: 128 * 1_024, leastBytes: 16 * 1_024, quickMs: 2_000 };
+const BEGUN_MAX = 16;
 
 export const rowOnServer = (replica: SpaceReplica | undefined, id: FileId): FileRow | undefined =>
   fileOfRow(replica?.base.row(FILE_TABLE, fileKey(id)));
@@ -45,6 +51,8 @@ export interface FileAddress {
 type HeldTicket = Ticket & { readonly renewMs: number; readonly endsAt: number };
 
 export class FileServer {
+  /** How many parts have arrived, in either direction. */
+  partsMoved = 0;
   readonly #machine: ReplicaMachine;
   readonly #out: FileOutputs;
   readonly #tickets = new Map<SpaceId, HeldTicket>();
@@ -52,9 +60,14 @@ export class FileServer {
   readonly #slots = { GET: new Slots(), POST: new Slots() };
   /** For each request under way: the function that ends it, and the address of its node. */
   readonly #requests = new Map<(why: string) => void, string>();
+  readonly #chunkBytes: number;
+  #partBytes = Infinity;
+  /** The chunks of which the first parts are here, the oldest first. */
+  readonly #begun = new Map<string, { space: SpaceId; bytes: Bytes; have: number }>();
   #isStopped = false;
 
-  constructor(machine: ReplicaMachine, out: FileOutputs) {
+  constructor(machine: ReplicaMachine, out: FileOutputs, chunkBytes: number) {
+    this.#chunkBytes = chunkBytes;
     this.#machine = machine;
     this.#out = out;
   }
@@ -70,7 +83,54 @@ export class FileServer {
   }
 
   get(space: SpaceId, id: FileId, piece: Piece): Task<Bytes> {
-    return this.inTurn('GET', this.request('GET', { space, id, piece }));
+    return this.inTurn('GET', this.#get({ space, id, piece }));
+  }
+
+  *#get(what: FilePiece): Task<Bytes> {
+    const { space, id, piece } = what;
+    const [name, size] = [`${id} ${piece} ${space}`, pieceBytes(id, piece, this.#chunkBytes)];
+    const known = this.#begun.get(name);
+    const isWhole = piece === 'list' || (!known && size <= this.#partBytes);
+    if (isWhole) return yield* this.request('GET', what);
+    const begun = known ?? { space, bytes: new Uint8Array(size), have: 0 };
+    while (begun.have < size) {
+      const [from, to] = [begun.have, Math.min(size, begun.have + this.#partBytes)];
+      const bytes = yield* this.request('GET', { ...what, part: [from, to] });
+      this.#begun.delete(name);
+      // An older server sends the whole chunk. The caller checks whatever has come.
+      if (bytes.length !== to - from) return bytes;
+      begun.bytes.set(bytes, from);
+      begun.have = to;
+      if (to < size) this.#begun.set(name, begun);
+      for (const old of [...this.#begun.keys()].slice(0, -BEGUN_MAX)) this.#begun.delete(old);
+      this.partsMoved += 1;
+    }
+    return begun.bytes;
+  }
+
+  /** Sends one chunk. Errors: as for `request`. */
+  *put(what: FilePiece, bytes: Bytes): Task<void> {
+    const isSent = bytes.length > this.#partBytes && (yield* this.#putInParts(what, bytes));
+    if (!isSent) yield* this.request('POST', what, bytes);
+  }
+
+  /**
+   * The first part is empty, and asks how much the server has. Returns false if parts are of no
+   * use, because the server is too old for them, or a proxy spreads them over several nodes.
+   */
+  *#putInParts(what: FilePiece, bytes: Bytes): Task<boolean> {
+    for (let [from, to, setbacks] = [0, 0, 0]; setbacks < 2;) {
+      const answer = yield* attempt(
+        this.request('POST', { ...what, part: [from, to] }, bytes.slice(from, to)));
+      if (!answer.ok && to === 0 && answer.error.code === 'file-hash-wrong') break;
+      if (!answer.ok) throw answer.error;
+      const { have } = jsonOf(answer.value);
+      if (typeof have !== 'number' || have >= bytes.length) return to === bytes.length;
+      if (have < to) setbacks += 1;
+      else if (to > 0) this.partsMoved += 1;
+      [from, to] = [have, Math.min(bytes.length, have + this.#partBytes)];
+    }
+    return false;
   }
 
   /** Runs the task when fewer than the allowed requests with this method are under way. */
@@ -83,17 +143,25 @@ export class FileServer {
    * make the request. Errors: `files-unavailable`, `server-outdated`, and the server's own codes.
    */
   *request(
-    method: FileHttpRequest['method'], { space, id, piece }: FilePiece, body?: Bytes,
+    method: FileHttpRequest['method'], what: FilePiece & Pick<FileRequest, 'part'>, body?: Bytes,
     isStillDue?: () => boolean,
   ): Task<Bytes> {
+    const { space, id, piece, part } = what;
     const slots = this.#slots[method];
     for (let isLast = false; ; isLast = true) {
-      const { url } = yield* this.url(method, space, { id, piece });
+      const { url } = yield* this.url(method, space, { id, piece, part });
       if (isStillDue?.() === false) throw unavailable('the space has changed');
       const startMs = this.#out.now();
       const { status, bytes } = yield* call<FileHttpAnswer>((done) => {
         this.#send({ method, url, body }, (result) => {
-          const isQuick = result.ok && this.#out.now() - startMs < QUICK_MS;
+          const tookMs = this.#out.now() - startMs;
+          if (!result.ok) {
+            const halfBytes = Math.min(PART.firstBytes, this.#partBytes / 2);
+            this.#partBytes = Math.max(PART.leastBytes, halfBytes);
+          } else if (part && part[1] - part[0] >= this.#partBytes && tookMs < PART.quickMs) {
+            this.#partBytes *= 2;
+          }
+          const isQuick = result.ok && part === undefined && tookMs < QUICK_MS;
           if (!isQuick || piece !== 'list') slots.width = isQuick ? CHUNKS_AT_ONCE : 1;
           done(result);
         });
@@ -140,6 +208,12 @@ export class FileServer {
 
   forget(space: SpaceId): void {
     this.#tickets.delete(space);
+  }
+
+  /** The rows of the space were deleted, so the first parts of its chunks go, too. */
+  drop(space: SpaceId): void {
+    this.forget(space);
+    for (const [name, begun] of this.#begun) if (begun.space === space) this.#begun.delete(name);
   }
 
   stop(): void {

@@ -65,14 +65,17 @@ export class Uploads {
   }
 
   #begin(copy: NamedCopy): void {
-    const { out, progress, wake } = this.#parts;
+    const { out, server, progress, wake } = this.#parts;
+    const { partsMoved } = server;
     const { place } = copy;
     const sent = { bytes: 0, chunks: 0 };
     this.#running.add(place);
     run(this.#upload(copy, sent), (result) => {
       this.#running.delete(place);
+      const isCut = !result.ok && result.error.code === 'files-unavailable';
+      const hasMoved = sent.chunks > 0 || (isCut && server.partsMoved > partsMoved);
       // After a success the pause gives the file's row time to arrive.
-      const vain = sent.chunks > 0 ? 0 : (this.#pauses.get(place)?.vain ?? 0) + 1;
+      const vain = hasMoved ? 0 : (this.#pauses.get(place)?.vain ?? 0) + 1;
       const untilMs = out.now() + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** vain);
       this.#pauses.set(place, { vain, untilMs });
       if (result.ok) this.#reported = undefined;
@@ -138,7 +141,7 @@ export class Uploads {
     const chunk = queue.shift();
     if (chunk === undefined) return 0;
     const bytes = yield* this.#read(copy, chunk, list);
-    yield* this.#parts.server.request('POST', { ...copy, piece: chunk }, bytes);
+    yield* this.#parts.server.put({ ...copy, piece: chunk }, bytes);
     return bytes.length;
   }
 
