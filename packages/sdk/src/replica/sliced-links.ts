@@ -3,8 +3,7 @@
  * each reader, so a client asks for it only after a link that did not last. The core does not
  * import this file: it joins a machine when the page has started.
  */
-import { OxbowError, type SpaceId } from '../protocol/index.js';
-import * as limits from '../protocol/data/limits.js';
+import type { SpaceId } from '../protocol/index.js';
 import { SLICE_KEPT_MS, SLICED, SliceReceiver, SliceSender } from '../protocol/exchange/slices.js';
 import { SLICES } from '../protocol/wire/message.js';
 import type { Session } from './links/session.js';
@@ -17,18 +16,12 @@ const END = Infinity;
 
 /** How far a long frame has got in one direction, over all links. */
 class Headway {
-  /** How many links in a row have begun a frame, and got no further than an earlier link. */
-  vainLinks = 0;
   #furthest = 0;
-  #link: LinkId | undefined;
 
   /** Returns true if this is progress. */
-  reached(link: LinkId, place: number): boolean {
-    if (link !== this.#link) this.vainLinks += 1;
-    this.#link = link;
+  reached(place: number): boolean {
     if (place <= this.#furthest) return false;
     this.#furthest = place === END ? 0 : place;
-    this.vainLinks = 0;
     return true;
   }
 }
@@ -78,7 +71,6 @@ export class SlicedLinks implements Extension {
       receiver, down, up, link, sender: new SliceSender(), sent: [],
       steadyAtMs: now + SLICE_KEPT_MS, isSteady: false,
     });
-    if (down.vainLinks === limits.vainLinksMax + 1) out.report(outrun());
     const isNeeded = before && (!before.isSteady || before.sent.length + receiver.chars > 0);
     if (isNeeded) out.send(link, receiver.ask());
   }
@@ -98,7 +90,7 @@ export class SlicedLinks implements Extension {
 
   #onSliced({ link, sent, up }: Line): void {
     const slice = sent.shift();
-    if (slice) this.#moved(link, up.reached(link, slice.place) ? slice.space : undefined);
+    if (slice) this.#moved(link, up.reached(slice.place) ? slice.space : undefined);
   }
 
   #handler(handle: (line: Line, session: Session, frame: string) => void) {
@@ -120,10 +112,10 @@ export class SlicedLinks implements Extension {
     this.deadlineMs = machine.now + SLICE_KEPT_MS;
     machine.out.send(link, SLICED);
     if (reception.kind === 'begun') {
-      const isProgress = line.down.reached(link, reception.chars);
+      const isProgress = line.down.reached(reception.chars);
       return this.#moved(link, isProgress ? reception.space : undefined);
     }
-    line.down.reached(link, END);
+    line.down.reached(END);
     machine.frame(link, reception.frame, machine.now);
   }
 
@@ -154,8 +146,3 @@ export class SlicedLinks implements Extension {
     }
   }
 }
-
-const outrun = (): OxbowError => new OxbowError(
-  'no-progress',
-  'A large result changes faster than this connection can load it. Let the query return less.',
-);

@@ -13,6 +13,8 @@ import { all, run, type Task } from './task.js';
 const FILES_AT_ONCE = 2;
 /** An answer with so many missing chunks may have left out the later ones. */
 const LONG_ANSWER = 1_024;
+/** After this many cuts, even the smallest part of a chunk has failed to cross the link. */
+const VAIN_CUTS_MAX = 6;
 const PAUSE_MS = 1_000;
 const PAUSE_MS_MAX = 60_000;
 
@@ -36,6 +38,8 @@ export class Uploads {
   readonly #confirmed = new Set<string>();
   #wanted = new Set<string>();
   #reported: string | undefined;
+  /** The attempts in a row that a lost link has ended before anything had arrived. */
+  #vainCuts = 0;
 
   constructor(parts: UploadParts) {
     this.#parts = parts;
@@ -78,19 +82,21 @@ export class Uploads {
       const vain = hasMoved ? 0 : (this.#pauses.get(place)?.vain ?? 0) + 1;
       const untilMs = out.now() + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** vain);
       this.#pauses.set(place, { vain, untilMs });
+      this.#vainCuts = isCut && !hasMoved ? this.#vainCuts + 1 : 0;
+      const isHopeless = this.#vainCuts >= VAIN_CUTS_MAX;
       if (result.ok) this.#reported = undefined;
-      else if (this.#wanted.has(place)) {
+      else if (this.#wanted.has(place) || isHopeless) {
         const { code, message } = result.error;
         progress(place, { error: { code, message } });
-        this.#report(result.error, vain);
+        // A single failure is normal on a mobile link.
+        if (vain >= 2 || isHopeless) this.#report(result.error);
       }
       wake(0);
     });
   }
 
-  /** A single failure is normal on a mobile link. */
-  #report(error: OxbowError, vain: number): void {
-    if (vain < 2 || error.code === this.#reported) return;
+  #report(error: OxbowError): void {
+    if (error.code === this.#reported) return;
     this.#reported = error.code;
     this.#parts.out.report(error);
   }

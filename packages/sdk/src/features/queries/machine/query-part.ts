@@ -33,6 +33,12 @@ interface Result {
 
 /** These obstacles are part of each change of leader, link or token, and are not worth showing. */
 const ROUTINE: ReadonlySet<string> = new Set(['not-connected', 'not-leader', 'token-expired']);
+/** Even the largest result arrives over fewer links, unless they are hardly usable. */
+const MISSED_LINKS_MAX = 8;
+const NO_PROGRESS = {
+  code: 'no-progress',
+  message: 'Connections keep breaking before the result has arrived. Try a steadier network, or let the query return less.',
+};
 const ACCESS_ENDED = { code: 'access-ended', message: 'Your right to this result has ended.' };
 
 export class QueryPart implements PartFacts {
@@ -179,6 +185,7 @@ export class QueryPart implements PartFacts {
   }
 
   #onRefusal({ code, message, isPassing }: QueryRefusal): void {
+    if (this.missedLinks > MISSED_LINKS_MAX) return this.#wait(NO_PROGRESS);
     if (isPassing === true) return this.#wait(ROUTINE.has(code) ? undefined : { code, message });
     const stall = { code, message };
     this.#refuse(lacksRight(stall) && this.#hadResult ? ACCESS_ENDED : stall);
