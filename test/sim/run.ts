@@ -123,13 +123,14 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   return resultOf();
 }
 
-function newRun(seed: number, world: World, random: Random, scene: Scene | undefined): Pick<Run, 'play' | 'figures'> {
+function newRun(seed: number, world: World, random: Random, scene: Scene | undefined): Pick<Run, 'play' | 'checkIdleLinks' | 'figures'> {
   if (scene?.train !== undefined) {
     const ride = { ...drawRide(seed, random.fork('ride')), ...scene.train };
     world.trace(`ride ${JSON.stringify(ride)}`);
     const deeds = { [`rides with ${ride.errand}`]: 1 };
     const figures = { deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
-    return { figures, play: () => playRide(world, random, ride) };
+    // A ride ends with the passenger offline, and the teammate at work.
+    return { figures, play: () => playRide(world, random, ride), checkIdleLinks: () => undefined };
   }
   const swarm = drawSwarm(random.fork('swarm'), scene);
   world.trace(`swarm ${JSON.stringify(swarm)}`);

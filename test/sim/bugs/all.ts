@@ -35,6 +35,7 @@ import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
 import { TAB_BUGS } from './tabs.js';
 import { TEXT_BUGS } from './text.js';
 import { TIME_BUGS } from './time.js';
+import { TRAIN_BUGS } from './train.js';
 import { TRANSACTION_BUGS } from './transactions.js';
 
 export const ALL_BUGS: readonly PlantedBug[] = [
@@ -43,7 +44,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
-  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS,
+  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS,
 ];
 
 /**

@@ -24,6 +24,8 @@ export interface Ride extends LineQuality {
   readonly hopeless?: string;
 }
 
+export const TRAIN: Partial<Ride> = { roundTripMs: 600, bytesPerMs: 50, openMs: 20_000, tunnelMs: 0 };
+
 /** Consecutive seeds take the errands in turn. */
 export const drawRide = (seed: number, random: Random): Ride => ({
   errand: ERRAND_NAMES[seed % ERRAND_NAMES.length] ?? 'a first load',

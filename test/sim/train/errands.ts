@@ -26,6 +26,8 @@ export interface Errand {
   /** How much must cross the line. */
   readonly bytes: number;
   isDone(): boolean;
+  /** Why it is stuck, if the app does not learn that from `health` or from a report. */
+  stalled?(): string | undefined;
   /** What has arrived, and what should have. */
   results(): readonly [unknown, unknown];
 }
@@ -146,7 +148,7 @@ function ask(office: Office, spaces: readonly string[], bytes: number): Errand {
   query.follow(spaces);
   query.join(passenger.host.machine);
   return {
-    bytes, isDone: () => query.get().parts.size === spaces.length,
+    bytes, isDone: () => query.get().parts.size === spaces.length, stalled: () => query.get().error?.message,
     results: () => [[...query.get().parts.values()], spaces.map((space) => teammate.texts(space))],
   };
 }

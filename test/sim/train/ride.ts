@@ -65,7 +65,7 @@ function mustSayWhy(world: World, { host, reports }: Device, errand: Errand, wor
   host.machine.onHealthChange(() => said.add(host.facts(spaceId(TEAM))?.stalled?.message));
   for (const endMs = world.now + HOPELESS_MS; world.now < endMs && !errand.isDone();) {
     world.run(world.now + 1_000);
-    if ([...said, ...reports.map(({ message }) => message)].some((message) => message?.includes(words))) return;
+    if ([...said, errand.stalled?.(), ...reports.map(({ message }) => message)].some((message) => message?.includes(words))) return;
   }
   throw new Violation('a transfer that cannot make progress says why', `done: ${errand.isDone()}, said: ${[...said].join()}`);
 }
