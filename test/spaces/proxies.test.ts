@@ -68,7 +68,7 @@ test.each([['commits', 60], ['all rows', 600]])('%s of a space reach a device th
 test('the app is told if a single update is too large for the gateway, and the update is kept', async () => {
   const { device, reports } = await behind({ bytesMax: 32 * 1024 });
   const notes = await device.open('notes');
-  notes.mutate.put({ id: 'long', title: 'a'.repeat(40_000) });
+  notes.mutate.put({ id: 'long', title: '漢'.repeat(40_000) });
   await expect.poll(() => reports.map(({ code }) => code), PATIENT).toContain('message-too-large');
   expect(notes.pending()).toHaveLength(1);
 }, 60_000);
