@@ -39,6 +39,7 @@
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --text 1 (--world text): clients edit a shared text, and watch tables (clients/typist.ts).
  * --world train: large transfers over a slow link that never stops breaking (train/).
+ * --train '{"bytesPerMs":12}': the same, with some values of the ride fixed (train/draw.ts).
  * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --serverless 1: a device is the primary, and deputies take over (serverless/).
  * --reads 1: all programs and tabs make linearizable reads, as in most of the named worlds.
@@ -127,6 +128,7 @@ function parsed() {
         serverless: { type: 'string' },
         outage: { type: 'string' },
         role: { type: 'string' },
+        train: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         'refresh-seeds': { type: 'boolean', default: false },
@@ -156,7 +158,7 @@ if (outage !== values.outage) misused(`There is no outage ${values.outage}: ${OU
 const role = ROLE_NAMES.find((name) => name === values.role);
 if (role !== values.role) misused(`There is no role ${values.role}: ${ROLE_NAMES.join(', ')}.`);
 const given: Scene = { ...counts, ...(outage && { outage }), ...(role && { role }) };
-const scene: Scene = { ...world, ...given };
+const scene: Scene = { ...world, ...given, ...(values.train && { train: JSON.parse(values.train) }) };
 if (scene.postgres === 1) {
   if (scene.partitions === 0) misused('A database has at least one partition.');
   if (outage !== undefined && outage !== 'none' && !DATABASE_OUTAGES.includes(outage)) {
@@ -219,7 +221,7 @@ function reportVerdict(seeds: number, commands: readonly string[]): boolean {
 
 function replayCommand(seed: number, world: string | undefined): string {
   const flags = Object.entries({ ...(world && { world }), ...given }).map(([name, count]) => ` --${name} ${count}`).join('');
-  return `npm run sim -- --seed ${seed}${flags}`;
+  return `npm run sim -- --seed ${seed}${flags}${values.train ? ` --train '${values.train}'` : ''}`;
 }
 
 function failed({ seed, violation }: RunResult): never {

@@ -18,7 +18,8 @@ const SLACK_ITEMS = 20;
 export async function mustHold(
   from: number, to: number, scene: Scene = {}, busy: readonly CountedCheck[] = [],
 ): Promise<void> {
-  const flags = Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');
+  const flags = scene.train ? ` --train '${JSON.stringify(scene.train)}'`
+    : Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');
   const failures: string[] = [];
   const coverage = emptyCoverage();
   for (let seed = from; seed <= to; seed++) {

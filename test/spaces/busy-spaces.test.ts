@@ -229,5 +229,5 @@ test('a page asks for compressed frames only where it has `DecompressionStream`'
   expect(pageServer('ws://127.0.0.1/').features).toEqual(server('ws://127.0.0.1/').features);
   vi.stubGlobal('DecompressionStream', undefined);
   onTestFinished(() => void vi.unstubAllGlobals());
-  expect(pageServer('ws://127.0.0.1/').features).toEqual(['quiet']);
+  expect(pageServer('ws://127.0.0.1/').features).toEqual(['quiet', 'slices']);
 });

@@ -2,7 +2,7 @@
  * How many frames a write and an idle link cost, and how soon a broken link is noticed. A real
  * server and real replicas run in virtual time.
  */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { memory, memoryTransport, openReplica, type Transport } from '@oxbow/sdk';
 import { server as socketServer } from '@oxbow/sdk/node';
 import type { Clock } from '../../packages/sdk/src/drivers/clock.js';
@@ -196,6 +196,17 @@ describe('on a quiet link that breaks silently', () => {
       await pass(seconds + 1);
       expect(wire.links).toBe(2);
     });
+
+  test('a client connects again within 35 s even in the middle of a large update', async () => {
+    const { pass, device } = await startWorld();
+    const { wire, write } = await device();
+    // The code for slices is loaded in the background.
+    await vi.dynamicImportSettled();
+    wire.loses = () => wire.links === 1;
+    write('a'.repeat(900_000));
+    await pass(36);
+    expect(wire.links).toBe(2);
+  });
 
   test('the server gives up 30 s after a commit that is not acknowledged', async () => {
     const { frames, pass, device } = await startWorld();

@@ -1,13 +1,14 @@
 /** Planted bugs in transfers over a slow link that keeps breaking (../train/). */
+import type { Scene } from '../swarm.js';
 import { TRAIN, type Ride } from '../train/draw.js';
 import type { PlantedBug } from './planted-bug.js';
 
 const [sdk, server] = ['packages/sdk/src', 'packages/server/src'];
 const PROGRESS = 'a transfer makes progress while the link keeps breaking';
 const HANG_UP = 'nobody ends a link that carries data';
-const on = (ride: Partial<Ride>): PlantedBug['home'] => ({ train: { ...TRAIN, ...ride } });
+const on = (ride: Partial<Ride>): Scene => ({ train: { ...TRAIN, ...ride } });
 
-export const TRAIN_BUGS: readonly PlantedBug[] = [
+export const TRAIN_BUGS: readonly (PlantedBug & { readonly home: Scene })[] = [
   {
     name: 'new-snapshot-for-each-link',
     what: 'an interrupted first load gets a new snapshot',

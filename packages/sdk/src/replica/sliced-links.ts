@@ -4,7 +4,9 @@
  * import this file: it joins a machine when the page has started.
  */
 import type { SpaceId } from '../protocol/index.js';
-import { SLICE_KEPT_MS, SLICED, SliceReceiver, SliceSender } from '../protocol/exchange/slices.js';
+import {
+  SLICE_CHARS_MAX, SLICE_KEPT_MS, SLICED, SliceReceiver, SliceSender,
+} from '../protocol/exchange/slices.js';
 import { SLICES } from '../protocol/wire/message.js';
 import type { Session } from './links/session.js';
 import type { Extension, ReplicaMachine } from './machine.js';
@@ -81,6 +83,7 @@ export class SlicedLinks implements Extension {
     const sliced = line.sender.slice(frame);
     if (sliced === undefined) return false;
     const { space, frames } = sliced;
+    this.#machine.syncLinks.get(line.link)?.window.onSliced(SLICE_CHARS_MAX);
     for (const [index, slice] of frames.entries()) {
       line.sent.push({ space, place: index + 1 < frames.length ? index + 1 : END });
       this.#machine.out.send(line.link, slice);

@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ROWS_FIRST, protocolVersions } from '@oxbow/sdk/protocol';
-import { replicaOf, TestClient, TestServer } from './testing/test-server.js';
+import { replicaOf, spaceOf, TestClient, TestServer } from './testing/test-server.js';
 
 it.each([
   ['the rows, if the commits are long', 40, [ROWS_FIRST], false],
@@ -20,4 +20,67 @@ it.each([
   server.settle();
   bob.open('team');
   expect([bob.entries('team').length > 0, bob.all('transfer').length > 0]).toEqual([getsCommits, !getsCommits]);
+});
+
+describe('a first load that was interrupted while others wrote', () => {
+  function interrupted() {
+    const server = new TestServer({ limits: { keptEntriesMax: 8 } }).start();
+    const space = spaceOf('team');
+    const ann = server.client('r1').open('team');
+    const write = (count: number): void => {
+      for (let at = 0; at < count; at++) ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
+      server.settle();
+    };
+    write(20);
+    const begunCsn = server.client('r2', 'bob').open('team').all('transfer')[0]?.csn ?? 0;
+    write(2);
+    const resume = (user = 'bob') => {
+      const client = server.client('r2', user);
+      const summary = { history: '', csn: 0, vector: {} };
+      client.say({ kind: 'open', space, round: 1, wants: 'all', summary, settledSeq: 0, begunCsn });
+      server.settle();
+      return { client, csn: client.all('transfer')[0]?.csn };
+    };
+    return { server, space, write, begunCsn, resume };
+  }
+
+  it('goes on with the same rows and ledger, which the server drops when they have arrived', () => {
+    const { server, space, begunCsn, resume } = interrupted();
+    const { client, csn } = resume();
+    expect(csn).toBe(begunCsn);
+    client.say({ kind: 'have', space, csn: begunCsn, hashes: [] });
+    server.settle();
+    const rows = client.all('page').flatMap((page) => page.rows ?? []);
+    expect(rows.map(([, row]) => row)).toContainEqual({ id: 'c', total: 20 });
+    expect(new Map(rows).get('r1')).toMatchObject({ seq: 20 });
+    expect(client.entries('team')[0]?.csn).toBe(begunCsn + 1);
+    client.say({ kind: 'held', space, completion: 1 });
+    expect(resume().csn).toBeGreaterThan(begunCsn);
+  });
+
+  it('gives no other user the rows of that time', () => {
+    const { begunCsn, resume } = interrupted();
+    expect(resume('cem').csn).toBeGreaterThan(begunCsn);
+  });
+
+  it('gets nothing after the right has ended', () => {
+    const { server, space, begunCsn } = interrupted();
+    const bob = server.client('r2', 'bob', { spaces: {} });
+    bob.say({ kind: 'open', space, round: 1, wants: 'all', summary: { history: '', csn: 0, vector: {} }, settledSeq: 0, begunCsn });
+    server.settle();
+    expect([bob.fails, bob.all('transfer')]).toEqual([['forbidden'], []]);
+  });
+
+  it.each(['space', 'history'] as const)('gets newer rows after the %s was erased', (what) => {
+    const { server, space, begunCsn, resume } = interrupted();
+    server.machine.erase(space, what, 1, server.now);
+    server.pass(1_000);
+    expect(resume().csn).toBeGreaterThan(begunCsn);
+  });
+
+  it('gets newer rows when the commits after its own are gone', () => {
+    const { write, begunCsn, resume } = interrupted();
+    write(8);
+    expect(resume().csn).toBeGreaterThan(begunCsn);
+  });
 });

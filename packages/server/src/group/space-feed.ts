@@ -14,6 +14,7 @@ import type {
 } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import type { SpaceActor } from '../space/actor.js';
+import type { Reader } from '../space/begun-snapshots.js';
 import type { Author } from '../space/ledger/author.js';
 import { ANY_USER } from '../space/store/erasure.js';
 import { seatsOf, type StateSnapshot } from '../space/given-snapshot.js';
@@ -75,6 +76,7 @@ export class SpaceFeed implements Holder {
   readonly #history: string;
   readonly #client: FeedClient;
   readonly #addressee: Addressee;
+  readonly #reader: Reader;
   /**
    * The replicas of which the client had tentative updates when it last opened the space, or has
    * brought some since. With all rows it must learn which of these are committed.
@@ -102,7 +104,8 @@ export class SpaceFeed implements Holder {
     this.#node = node;
     this.#history = node.config.history;
     this.#client = client;
-    const { user } = client.author();
+    const { user, replica: own } = client.author();
+    this.#reader = { user, replica: own };
     this.#addressee = { user, owns: (replica) => actor.admission.hasWritten(replica, user) };
   }
 
@@ -312,7 +315,7 @@ export class SpaceFeed implements Holder {
   }
 
   delivered(): void {
-    this.#actor.snapshots.begun.end(this.#client.author());
+    this.#actor.snapshots.begun.end(this.#reader);
   }
 
   /** The replicas whose lines of the ledger the client gets with all rows. Undefined: all. */

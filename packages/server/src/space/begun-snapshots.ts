@@ -9,7 +9,7 @@ import type { ReplicaId } from '@oxbow/sdk/protocol';
 import type { StateSnapshot } from './given-snapshot.js';
 
 /** Each commit visits all snapshots. Clients that begin between the same two commits share one. */
-export const BEGUN_MAX = 64;
+const BEGUN_MAX = 64;
 const READERS_MAX = 4_096;
 
 export interface Reader {

@@ -55,6 +55,15 @@ describe('flow control on a link', () => {
     expect(flow.stalledSince(stalledMs + 1_000)).toBeDefined();
   });
 
+  it('gives a long frame the time that the slowest link needs, but not the small ones after it', () => {
+    const flow = new LinkFlow();
+    flow.onSent(100_000 * limits.slowCharsPerMs, 0);
+    flow.onSent(100, 0);
+    expect([flow.transitMs, flow.stalledSince(100_000)]).toEqual([100_000, undefined]);
+    flow.onAck({ kind: 'ack', received: 100_000 * limits.slowCharsPerMs }, 1_000);
+    expect([flow.transitMs, flow.wakeAtMs]).toEqual([0, 1_000 + limits.stallMs]);
+  });
+
   it('ignores acks for more than was sent, and older acks', () => {
     const flow = new LinkFlow();
     flow.onSent(100, 0);

@@ -28,7 +28,7 @@ export class LinkFlow {
   /** When the last ack came in, or when we began to wait for one. */
   #progressMs = 0;
   /** The long frames that are not acknowledged, each with the value of `#sent` after it. */
-  #long: { readonly chars: number; readonly end: number }[] = [];
+  #long: { chars: number; readonly end: number }[] = [];
   /** When a long frame, or a slice of one, has last crossed the link. */
   #busyMs = -Infinity;
   // reported ≤ received
@@ -81,6 +81,12 @@ export class LinkFlow {
     if (this.inFlightChars === 0) this.#progressMs = nowMs;
     this.#sent += chars;
     if (chars >= limits.lateAckChars) this.#long.push({ chars, end: this.#sent });
+  }
+
+  /** The frame that was just sent travels in slices of at most this size, which are answered. */
+  onSliced(chars: number): void {
+    const last = this.#long.at(-1);
+    if (last) last.chars = chars;
   }
 
   /** If the link duplicates frames, an ack can name more than was sent. The surplus is ignored. */

@@ -24,7 +24,7 @@ export const SLICED = '{"kind":"sliced"}';
 export const SLICE_KEPT_MS = 600_000;
 
 const SLICE_CHARS_MIN = 8 * 1_024;
-const SLICE_CHARS_MAX = 24 * 1_024;
+export const SLICE_CHARS_MAX = 24 * 1_024;
 /** The usual part of a page is shorter. It can be resumed as it is, and compresses better whole. */
 const PAGE_CHARS_MIN = limits.partCharsTarget + SLICE_CHARS_MIN;
 /** Until the other side asks for slices, only what exceeds every batch is sliced. */
