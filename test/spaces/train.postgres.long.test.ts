@@ -27,7 +27,7 @@ const ISSUES = Array.from({ length: ROWS }, () => ({ id: noise(16).toString('hex
 const [REPORT, PHOTO] = [noise(600_000).toString('base64'), noise(1_200_000)];
 
 describe.concurrent('on a train', { timeout: 1_000_000 }, () => {
-  test.for(SERVER_KINDS)('a busy space loads from %s with at most 1.5 times the bytes of a quiet one', async (kind, { expect, onTestFinished }) => {
+  test.for(SERVER_KINDS)('a busy space loads from %s with at most 1.5 times the bytes of a quiet one', async (kind, { annotate, expect, onTestFinished }) => {
     const stage = await Stage.start(app, { kind, onTestFinished });
     const bob = await stage.device('bob', { dev: false });
     const [quiet, busy] = [await bob.open('quiet'), await bob.open('busy')];
@@ -50,7 +50,7 @@ describe.concurrent('on a train', { timeout: 1_000_000 }, () => {
     }
     const [quietLoad, busyLoad] = await Promise.all([load('quiet'), load('busy')]);
     const ratio = busyLoad.bytes / quietLoad.bytes;
-    console.log(`${kind}: ${busyLoad.bytes} / ${quietLoad.bytes} bytes = ${ratio.toFixed(3)}, ${busyLoad.cuts} cuts, ${edits} edits`);
+    await annotate(`${kind}: ${busyLoad.bytes} / ${quietLoad.bytes} bytes = ${ratio.toFixed(3)}, ${busyLoad.cuts} cuts, ${edits} edits`);
     expect(ratio).toBeLessThanOrEqual(1.5);
 
     clearInterval(teammate);

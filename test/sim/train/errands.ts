@@ -97,7 +97,7 @@ function load(office: Office, spaces: readonly string[]): Errand {
   return { bytes, isDone: () => spaces.every(isLoaded), results: textsIn(office, spaces) };
 }
 
-/** `write` makes what the passenger misses. A commit has each text twice: as argument and as row. */
+/** `write` makes what the passenger misses. A commit has each text as argument and as row. */
 function catchUp(office: Office, bytes: number, write: () => void): Errand {
   const { world, passenger, teammate } = office;
   share(office);
@@ -121,7 +121,7 @@ function attach({ world, random }: Office, device: Device): { id: FileId; conten
   return { id, content };
 }
 
-/** Reads a file as `blob()` does. Its patience is longer than a tunnel, but not than the download. */
+/** Reads a file as `blob()` does. Its timeout outlasts a tunnel, but not the download. */
 function read({ files }: Device, id: FileId, size: number, done: (content: Buffer) => void): void {
   const chunks: Uint8Array[] = [];
   const next = (): void => {

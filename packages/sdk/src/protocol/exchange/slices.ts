@@ -126,7 +126,8 @@ export class SliceReceiver {
     // JSON needs up to six chars for one.
     return parsed(frame, 'frame', 7 * SLICE_CHARS_MAX, (value): SliceReception => {
       const fields = fieldsOf(value, 'frame');
-      const [space, index] = [spaceId(fields['space'], 'space'), integer(fields['index'], 'index')];
+      const space = spaceId(fields['space'], 'space');
+      const index = integer(fields['index'], 'index');
       const known = 'hash' in fields ? this.#held.get(readHash(fields['hash'])) : undefined;
       if (index === 0) this.#begun = [];
       const isLost = 'hash' in fields && known?.space !== space;
@@ -138,7 +139,8 @@ export class SliceReceiver {
       if (chars > limits.frameCharsMax) throw new BadField('text', 'makes the frame too long');
       const hash = known?.hash ?? pageHash(space, part);
       const same = this.#held.get(hash)?.text;
-      this.#add({ space, hash, text: same === part ? same : part, usedMs: nowMs, isPromised: true });
+      const shared = same === part ? same : part;
+      this.#add({ space, hash, text: shared, usedMs: nowMs, isPromised: true });
       return isLast ? { kind: 'whole', frame: this.#complete() } : { kind: 'begun', space, chars };
     });
   }

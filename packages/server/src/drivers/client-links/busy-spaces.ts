@@ -29,7 +29,8 @@ const SHARED_MAX = 8;
  * The frames that add to a past, or end it. The server writes these two fields first. A slice ends
  * the past because it may be part of an erasure.
  */
-const HEAD = /^\{"kind":"(commits|signed-commits|fail|open|leave|transfer|slice)","space":"([^"]+)"/;
+const HEAD =
+  /^\{"kind":"(commits|signed-commits|fail|open|leave|transfer|slice)","space":"([^"]+)"/;
 
 export interface BinaryLink {
   /** Sends a binary frame, given with one character for each byte. */

@@ -212,16 +212,16 @@ test('a collection completes a file whose device has left after the last chunk',
 
 test('a chunk can be sent and read in parts, and is checked as a whole', async () => {
   const { ann, as } = await serve();
-  const chunk = photo.bytes.slice(0, CHUNK);
+  const chunk = photo.bytes.subarray(0, CHUNK);
   const address = (part: string, method: 'GET' | 'POST', who = ann): string => `${who.url({ id: photo.id, piece: 0 }, method)}&part=${part}`;
   const post = async (from: number, to: number, bytes = chunk, who = ann): Promise<unknown> => {
-    const answer = await fetch(address(`${from}-${to}`, 'POST', who), { method: 'POST', body: new Uint8Array(bytes.slice(from, to)) });
+    const answer = await fetch(address(`${from}-${to}`, 'POST', who), { method: 'POST', body: new Uint8Array(bytes.subarray(from, to)) });
     return answer.status === 202 ? answer.json() : answer.status;
   };
   await fetch(ann.url({ id: photo.id, piece: 'list' }, 'POST'), { method: 'POST', body: new Uint8Array(photo.list) });
   expect([await post(0, 40), await post(60, 100), await post(0, 0, chunk, as('bob'))]).toEqual([{ have: 40 }, { have: 40 }, { have: 0 }]);
-  expect([await post(40, 100, new Uint8Array(CHUNK)), await post(0, 0)]).toEqual([422, { have: 0 }]);
+  expect([await post(40, 100, Buffer.alloc(CHUNK)), await post(0, 0)]).toEqual([422, { have: 0 }]);
   expect([await post(0, 70), await post(40, 100)]).toEqual([{ have: 70 }, 204]);
-  expect([...new Uint8Array(await (await fetch(address('10-30', 'GET'))).arrayBuffer())]).toEqual([...chunk.slice(10, 30)]);
+  expect([...new Uint8Array(await (await fetch(address('10-30', 'GET'))).arrayBuffer())]).toEqual([...chunk.subarray(10, 30)]);
   for (const part of ['30-10', '0-101', '-1-5', 'a']) expect((await fetch(address(part, 'GET'))).status, part).toBe(400);
 });
