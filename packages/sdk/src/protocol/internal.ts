@@ -16,3 +16,6 @@ export {
 } from './data/typed-json.js';
 export { decodeStoredRows } from './wire/stored-rows.js';
 export { fieldsIn, isCount, parseJson } from './data/unchecked.js';
+export {
+  IdsInTexts, mayBeInsideId, textIdReader, textLinkOf, type TextLink,
+} from './files/ids-in-texts.js';

@@ -2,8 +2,12 @@
  * Decides when the garbage of which space is collected. In each round, a node goes through the
  * spaces that it leads and that have files, one at a time. It leaves out those that have not
  * changed and have no mark that is due, because a search must load the whole space.
+ *
+ * A search also reports the files that rows name and the space lacks. A row from another space may
+ * have left its file behind, so a space without files is searched, too, if a commit names one.
  */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import { encodeEntry, fileIdsIn } from '@oxbow/sdk/protocol';
+import type { CommitEntry, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceEntries } from '../space/store/state-store.js';
 import type { FileParts } from './file-parts.js';
 import type { FileService } from './file-service.js';
@@ -17,13 +21,20 @@ const QUIET_ROUNDS_MAX = 7;
 export class Collector {
   readonly #parts: FileParts;
   readonly #service: FileService;
+  readonly #hasAppFiles: boolean;
   /** The spaces that have not changed since their search began, and until when they can wait. */
   #quiet = new Map<SpaceId, number>();
   #cancel: (() => void) | undefined;
+  /** The spaces with files that this node led in the last round. */
+  #led = new Set<SpaceId>();
+  /** Other spaces whose commits have lately named files. */
+  readonly #receivers = new Set<SpaceId>();
+  #cancelReceivers: (() => void) | undefined;
 
-  constructor(parts: FileParts, service: FileService) {
+  constructor(parts: FileParts, service: FileService, hasAppFiles: boolean) {
     this.#parts = parts;
     this.#service = service;
+    this.#hasAppFiles = hasAppFiles;
   }
 
   start(): void {
@@ -32,6 +43,7 @@ export class Collector {
   }
 
   stop(): void {
+    this.#cancelReceivers?.();
     this.#cancel?.();
     this.#cancel = undefined;
   }
@@ -39,8 +51,10 @@ export class Collector {
   /** Call this with all commits that the node learns. */
   committed(batches: readonly SpaceEntries[]): void {
     const { clock, store, isLeaderOf } = this.#parts;
-    for (const { space, erasure } of batches) {
+    for (const { space, entries, erasure } of batches) {
       this.#quiet.delete(space);
+      const isOverlooked = this.#hasAppFiles && !this.#led.has(space) && isLeaderOf(space);
+      if (isOverlooked && entries.some(namesFile)) this.#searchSoon(space);
       if (erasure?.what !== 'space' || (store.isShared && !isLeaderOf(space))) continue;
       clock.after(0, () => {
         if (this.#cancel) this.#service.sweep(space, (error) => this.#report(error, space));
@@ -48,11 +62,22 @@ export class Collector {
     }
   }
 
+  #searchSoon(space: SpaceId): void {
+    const { clock, isLeaderOf, limits: { fileSearchMs } } = this.#parts;
+    if (this.#cancel === undefined || this.#receivers.has(space)) return;
+    if (this.#receivers.add(space).size > 1) return;
+    this.#cancelReceivers = clock.after(Math.ceil(fileSearchMs * FIRST_ROUND_SHARE), () => {
+      const due = [...this.#receivers].filter(isLeaderOf);
+      this.#receivers.clear();
+      inTurn(due, (one, next) => this.#collect(one, next), () => undefined);
+    });
+  }
+
   #round(): void {
     const { clock, isLeaderOf, limits: { fileSearchMs } } = this.#parts;
     this.#service.copies.spaces((spaces = [], error) => {
       this.#report(error);
-      const led = new Set(spaces.filter(isLeaderOf));
+      const led = this.#led = new Set(spaces.filter(isLeaderOf));
       this.#quiet = new Map([...this.#quiet]
         .filter(([space, until]) => led.has(space) && until > clock.now()));
       const due = [...led].filter((space) => !this.#quiet.has(space)).sort();
@@ -79,3 +104,6 @@ export class Collector {
     this.#parts.log('warn', 'files-not-collected', { space, code: error.code, message: error.message });
   }
 }
+
+/** The arguments count, because they have the whole id that was pasted into a text. */
+const namesFile = (entry: CommitEntry): boolean => fileIdsIn(encodeEntry(entry)).length > 0;

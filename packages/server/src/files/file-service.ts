@@ -12,6 +12,8 @@ import { inTurn } from './in-turn.js';
 /** No list is longer than a chunk, and that of a file of 1 GiB has 32 KiB. */
 const LISTS_BYTES_MAX = 4 * 1_048_576;
 const LISTS_MAX = 1_024;
+const ABSENT = 'Rows refer to files that this space does not have. A device may still upload them. If the rows came ' +
+  'from another space, call copyIn before that space deletes the files.';
 
 export class FileService {
   readonly copies: FileCopies;
@@ -65,6 +67,8 @@ export class FileService {
   collect(space: SpaceId, isAtOnce: boolean, done: Found<number>): void {
     this.ask(space, { kind: 'collect', isAtOnce }, (answer) => {
       if ('code' in answer) return done(undefined, new OxbowError(answer.code, answer.message));
+      const files = answer.absent?.join(' ');
+      if (files) this.#parts.log('warn', 'files-absent', { space, files, message: ABSENT });
       const end: Done = (error) => done(error ? undefined : answer.dueAt ?? Infinity, error);
       this.sweep(space, (error) => {
         if (error !== undefined) return end(error);

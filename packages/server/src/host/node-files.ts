@@ -69,7 +69,7 @@ export class NodeFiles {
       this.replicator = new FileReplicator({ ...parts, ...around });
     }
     this.service = new FileService(parts, this.replicator ?? new OneStore(parts));
-    this.collector = new Collector(parts, this.service);
+    this.collector = new Collector(parts, this.service, app.files !== undefined);
     this.routes = tickets && new FileRoutes(parts, this.service, tickets);
     this.#node = node;
     this.#isShared = store.isShared;

@@ -40,6 +40,8 @@ export interface FileFacts {
   readonly places?: readonly string[];
   /** For `collect`: when the oldest mark will be old enough, in ms since 1970. */
   readonly dueAt?: number | undefined;
+  /** For `collect`: see `FileSearch.absent`. */
+  readonly absent?: readonly FileId[];
 }
 
 export type FileAnswer = FileFacts | FileRefusal;

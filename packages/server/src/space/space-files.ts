@@ -5,10 +5,12 @@
  * the mark. So a mark proves that no row has named the file since, not even between two searches,
  * and that no read of the past since then can find its id.
  */
+import { textIdReader, textLinkOf } from '@oxbow/sdk/internal';
 import { FILE_TABLE, fileKey, fileOfRow, keyText } from '@oxbow/sdk/model';
 import type { FileRow, Tables } from '@oxbow/sdk/model';
 import { encodeEffects, encodeRow, fileIdsIn, limits, sizeOfFile } from '@oxbow/sdk/protocol';
 import type { Effect, FileId, Row } from '@oxbow/sdk/protocol';
+import { EditedTexts, textLinkIn } from './edited-texts.js';
 
 /** The name of the commits that write these rows. No mutation has a dot in its name. */
 export const FILES = '.files';
@@ -18,12 +20,15 @@ export const FILES = '.files';
  * instead, which voids all marks of the space up to its time.
  */
 const CLEARED_MAX = 100;
+const ABSENT_MAX = 100;
 const VOID_KEY = keyText('void');
 
 /** A search for the files that no row names. Commits may be made between its steps. */
 export interface FileSearch {
   /** Shrinks with each step, and with each commit until `end` is called. */
   readonly unnamed: ReadonlySet<FileId>;
+  /** The first files that rows name, but that are not `stored`. */
+  readonly absent: ReadonlySet<FileId>;
   /** Reads rows of about this length as text. Returns true when it has read all. */
   step(charsMax: number): boolean;
   end(): void;
@@ -31,6 +36,7 @@ export interface FileSearch {
 
 export class SpaceFiles {
   readonly #tables: Tables;
+  readonly #texts: EditedTexts;
   readonly #searches = new Set<Set<FileId>>();
   #count = 0;
   #bytes = 0;
@@ -38,6 +44,7 @@ export class SpaceFiles {
 
   constructor(tables: Tables) {
     this.#tables = tables;
+    this.#texts = new EditedTexts(tables);
     for (const [, row] of tables.rows(FILE_TABLE)) this.#add(row, 1);
   }
 
@@ -73,7 +80,8 @@ export class SpaceFiles {
   withMarksCleared(effects: readonly Effect[], lastAt: number): readonly Effect[] {
     if (this.#marked === 0 || effects.some(isOfFiles)) return effects;
     const text = encodeEffects(effects);
-    const marked = [...new Set(fileIdsIn(text))].flatMap((id) => this.find(id) ?? [])
+    const named = new Set([...fileIdsIn(text), ...this.#texts.idsAfter(effects)]);
+    const marked = [...named].flatMap((id) => this.find(id) ?? [])
       .filter((file) => this.markOf(file) !== undefined);
     if (marked.length === 0) return effects;
     const isRoom = marked.length <= CLEARED_MAX && text.length < limits.entryCharsMax / 2;
@@ -83,34 +91,45 @@ export class SpaceFiles {
 
   /** Call this before the rows are changed. */
   change(effects: readonly Effect[]): void {
-    for (const { table, key, row } of effects) {
+    if (this.#searches.size > 0) this.#noteNamed(this.#texts.idsAfter(effects));
+    else if (this.#marked === 0) this.#texts.forget();
+    for (const effect of effects) {
+      const { table, key, row } = effect;
+      this.#texts.change(effect);
       if (table === FILE_TABLE) {
         this.#add(this.#tables.row(table, key), -1);
         this.#add(row, 1);
       } else if (this.#searches.size > 0 && row !== null) {
-        const named = fileIdsIn(encodeRow([key, row]));
-        for (const unnamed of this.#searches) for (const id of named) unnamed.delete(id);
+        this.#noteNamed(fileIdsIn(encodeRow([key, row])));
       }
     }
   }
 
   search(): FileSearch {
     const unnamed = new Set(Array.from(this.all(), ({ id }) => id));
+    const absent = new Set<FileId>();
     const texts = textsOf(this.#tables.clone());
     this.#searches.add(unnamed);
     return {
-      unnamed,
-      step(charsMax) {
+      unnamed, absent,
+      step: (charsMax) => {
         for (let chars = 0; chars < charsMax;) {
           const { value: text } = texts.next();
-          if (text === undefined || unnamed.size === 0) return true;
-          for (const id of fileIdsIn(text)) unnamed.delete(id);
+          if (text === undefined) return true;
+          for (const id of fileIdsIn(text)) {
+            unnamed.delete(id);
+            if (absent.size < ABSENT_MAX && this.find(id)?.state !== 'stored') absent.add(id);
+          }
           chars += text.length;
         }
         return false;
       },
       end: () => void this.#searches.delete(unnamed),
     };
+  }
+
+  #noteNamed(ids: readonly FileId[]): void {
+    for (const unnamed of this.#searches) for (const id of ids) unnamed.delete(id);
   }
 
   #add(row: Row | null | undefined, sign: 1 | -1): void {
@@ -122,9 +141,15 @@ export class SpaceFiles {
   }
 }
 
+/** Each row as JSON, and each id that is spread over several rows. */
 function* textsOf(tables: Tables): Generator<string, undefined, undefined> {
   for (const table of tables.names()) {
-    if (table !== FILE_TABLE) for (const row of tables.rows(table)) yield encodeRow(row);
+    if (table === FILE_TABLE) continue;
+    const idsFrom = textIdReader((key) => textLinkIn(tables, table, key));
+    for (const keyed of tables.rows(table)) {
+      yield encodeRow(keyed);
+      yield* idsFrom(textLinkOf(keyed[1]));
+    }
   }
   return undefined;
 }

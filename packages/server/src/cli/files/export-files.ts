@@ -1,6 +1,7 @@
 /** `oxbow space export --files`: saves the files that the exported rows name, each in one piece. */
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
+import { IdsInTexts, parseJson } from '@oxbow/sdk/internal';
 import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
 import type { NodeFlags } from '../asking/ask-node.js';
@@ -8,20 +9,26 @@ import { tellMissing } from './backup-files.js';
 import { dataSources, filesOf, nodeSource, type NamedFile } from './sources.js';
 import { withStore, type StoreFlags } from './store-flags.js';
 
-/** No id is longer. */
-const ID_CHARS_MAX = 100;
-
-/** Passes the texts on, and adds the ids in them to `ids`. An id may be cut in two. */
+/** Passes an export on, which may be cut anywhere, and adds the ids in its rows to `ids`. */
 export async function* notingFiles(
   texts: AsyncIterable<string>, ids: Set<FileId>,
 ): AsyncGenerator<string> {
-  let end = '';
+  const shared = new IdsInTexts();
+  const note = (line: string): void => {
+    for (const id of fileIdsIn(line)) ids.add(id);
+    const { table, row } = Object(parseJson(line));
+    shared.add(table, row);
+  };
+  let rest = '';
   for await (const text of texts) {
-    const joined = end + text;
-    for (const id of fileIdsIn(joined)) ids.add(id);
-    end = joined.slice(-ID_CHARS_MAX);
+    const lines = text.split('\n');
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? '';
+    lines.forEach(note);
     yield text;
   }
+  note(rest);
+  for (const id of shared.ids()) ids.add(id);
 }
 
 /** Returns a sentence, and names the missing files on standard error. */

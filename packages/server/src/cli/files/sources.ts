@@ -1,5 +1,6 @@
 /** Where commands read the pieces of files: from a running node, or from the disk of a server. */
 import { buffer } from 'node:stream/consumers';
+import { IdsInTexts } from '@oxbow/sdk/internal';
 import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
 import { encodeRow, errorMessage, fileIdsIn, OxbowError } from '@oxbow/sdk/protocol';
 import type { FileId, SpaceId } from '@oxbow/sdk/protocol';
@@ -47,6 +48,8 @@ export function filesOf(
     const rows = all.flatMap(({ table, row }) => (table === FILE_TABLE && fileOfRow(row)) || []);
     const others = rows.length === 0 ? [] : all.filter(({ table }) => table !== FILE_TABLE);
     const named = others.flatMap(({ key, row }) => fileIdsIn(encodeRow([key, row])));
-    return { rows, named: new Set(named) };
+    const texts = new IdsInTexts();
+    for (const { table, row } of others) texts.add(table, row);
+    return { rows, named: new Set([...named, ...texts.ids()]) };
   });
 }

@@ -1,9 +1,10 @@
 /**
  * Reads a file for `oxbow space import` (space/import/export-lines.ts), and checks that it is
- * whole. Memory does not grow with the rows, so the command reads the file once for each of its
- * steps.
+ * whole. Only the characters of shared texts stay in memory, to find the files that they name, so
+ * the command reads the file once for each of its steps.
  */
 import { createHash } from 'node:crypto';
+import { IdsInTexts } from '@oxbow/sdk/internal';
 import { FORM_TABLE, formIn } from '@oxbow/sdk/model';
 import { fileIdsIn, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
@@ -62,12 +63,13 @@ export async function readExport(
       if (isPlain && app === undefined && spaces.length === 0) spaces.push(reading(PLAIN));
       const present = spaces.at(-1);
       if (present === undefined || isPlain !== (app === undefined)) throw misplaced();
-      const { facts, hash } = present;
+      const { facts, hash, texts } = present;
       hash.update(hashed);
       facts.items += 1;
       if (line.kind === 'row' && !line.table.startsWith('.')) {
         facts.rows += 1;
         facts.namesFiles ||= [...fileIdsIn(hashed)].length > 0;
+        if (!facts.namesFiles) texts.add(line.table, line.row);
       } else if (line.kind === 'row' && line.table === FORM_TABLE) {
         facts.version = formIn([{ ...line, key: '' }])?.version ?? facts.version;
       }
@@ -76,7 +78,9 @@ export async function readExport(
   }
   if (app !== undefined && !isEnded) throw invalid('The file is cut off: its last line is missing. Copy or export it again.');
   if (app === undefined && spaces.length === 0) throw invalid('The file is empty. Copy or export it again.');
-  return spaces.map(({ facts, hash }) => ({ ...facts, id: hash.digest('hex') }));
+  return spaces.map(({ facts, hash, texts }) => ({
+    ...facts, id: hash.digest('hex'), namesFiles: facts.namesFiles || texts.ids().length > 0,
+  }));
 }
 
 type Start = Pick<ExportedSpace, 'space' | 'app' | 'version' | 'outcomesSince'>;
@@ -86,6 +90,7 @@ const PLAIN: Start = { space: undefined, app: undefined, version: undefined, out
 
 const reading = ({ space, app, version, outcomesSince }: Start) => ({
   hash: createHash('sha256'),
+  texts: new IdsInTexts(),
   facts: { space, app, version, outcomesSince, items: 0, rows: 0, namesFiles: false },
 });
 

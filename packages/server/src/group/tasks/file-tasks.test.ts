@@ -241,6 +241,59 @@ describe('garbage collection', () => {
   });
 });
 
+describe('a file whose id is spread over the rows of a text', () => {
+  /** Writes a text that lacks the id's character at `gap`. The result types or deletes it. */
+  function textWithGap(server: TestServer, gap: number): (isShown: boolean) => void {
+    const client = server.client('r1').open(TEAM);
+    const put = (at: number, ...parts: unknown[]): void =>
+      client.bring(TEAM, client.update('put', { id: `page/b/${at}`, parts, next: `b/${at - 1}` }));
+    put(5, `photo: ${A.slice(0, gap)}`);
+    for (const at of [4, 3, 2]) put(at, 1);
+    put(1, 2, A.slice(gap + 1));
+    return (isShown) => put(3, isShown ? A[gap] : 1);
+  }
+
+  it.each([0, 1, 7, 40, A.length - 1])('gets a new grace time if character %i was there between two searches', (gap) => {
+    const server = newServer();
+    ask(server, begin(A));
+    collectAfter(server, 0);
+    const show = textWithGap(server, gap);
+    server.settle();
+    expect(filesOf(server)[0]).toHaveProperty('unnamedAt');
+    show(true);
+    show(false);
+    collectAfter(server, GRACE_MS);
+    expect(idsOf(server)).toEqual([A]);
+    collectAfter(server, GRACE_MS);
+    expect(idsOf(server)).toEqual([]);
+  });
+
+  it('is kept if its id is completed during the search, and after a restart', () => {
+    const server = newServer();
+    const show = textWithGap(server, 40);
+    for (const id of [A, B]) ask(server, begin(id));
+    start(server, { kind: 'collect', isAtOnce: true });
+    server.endTurn();
+    show(true);
+    server.settle();
+    const next = server.restarted();
+    ask(next, { kind: 'collect', isAtOnce: true });
+    expect(idsOf(next)).toEqual([A]);
+  });
+
+  it('is collected even if rows form a loop or name an impossible key', () => {
+    const server = newServer();
+    ask(server, begin(A));
+    collectAfter(server, 0);
+    const client = server.client('r1').open(TEAM);
+    for (const [id, part, next] of [['t/a', 'ox', 'b'], ['t/b', 1, 'b'], ['t/c', 'ox', 'x'.repeat(500)]]) {
+      client.bring(TEAM, client.update('put', { id, parts: [part], next }));
+    }
+    collectAfter(server, GRACE_MS);
+    expect(idsOf(server)).toEqual([]);
+  });
+});
+
 describe('a folder', () => {
   const UNUSED: FileOrder = { kind: 'unused', places: ['1-ab', '1-ff', '9-ff'] };
 

@@ -288,7 +288,8 @@ export class FileTasks {
       search.end();
     }
     const coming = first(files.all(), ({ state }) => state === 'coming');
-    return { files: coming, dueAt: dueAt === Infinity ? undefined : dueAt };
+    const absent = [...search.absent];
+    return { files: coming, absent, dueAt: dueAt === Infinity ? undefined : dueAt };
   }
 
   *#untilWritable({ space }: SpaceActor): Generator<() => boolean, void, undefined> {

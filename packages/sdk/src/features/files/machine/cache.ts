@@ -23,12 +23,12 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { isWhole, type Copies, type NamedCopy } from './copies.js';
 import { isCurrent, rowOnServer, stateOnServer } from './file-server.js';
-import { NamedFiles } from './named-files.js';
+import type { NamedFiles } from './named-files.js';
 import type { Copy, FileOutputs } from './outputs.js';
 import { attempt, call, type Task } from './task.js';
 
 export const DAY_MS = 86_400_000;
-const UNNAMED_MS = 7 * DAY_MS;
+export const UNNAMED_MS = 7 * DAY_MS;
 /** A deletion leaves out one number, so its commit is never the first. */
 const BEFORE_ANY_DELETION = 1;
 
@@ -36,11 +36,11 @@ export interface CacheParts {
   readonly machine: ReplicaMachine;
   readonly out: FileOutputs;
   readonly copies: Copies;
+  readonly named: NamedFiles;
   /** What all tabs keep. Undefined if none has used `keep` in this space. */
   kept(space: SpaceId): ReadonlySet<FileId> | undefined;
   /** See `Uploads.isConfirmed`. */
   isConfirmed(place: string): boolean;
-  wake(delayMs: number): void;
 }
 
 /** Which files were stored at one commit of a space. */
@@ -57,8 +57,8 @@ export class Cache {
   readonly #stored = new WeakMap<SpaceReplica, Stored>();
 
   constructor(parts: CacheParts) {
-    const { machine, out: { now }, wake } = this.#parts = parts;
-    this.#named = new NamedFiles({ machine, now, wake });
+    this.#parts = parts;
+    this.#named = parts.named;
   }
 
   get bytes(): number {

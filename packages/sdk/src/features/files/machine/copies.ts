@@ -5,10 +5,11 @@
  */
 import { hashOfChunk, hashOfList, hexOf, sizeOfFile } from '../../../protocol/files/file-id.js';
 import { OxbowError, type FileId, type Piece, type SpaceId } from '../../../protocol/index.js';
-import type { Bytes, Copy, FileOutputs, FileWord } from './outputs.js';
+import type { Bytes, Copy, FileOutputs, FileWord, Move } from './outputs.js';
 import { call, type Done, type Task } from './task.js';
 
 export type NamedCopy = Copy & { readonly id: FileId };
+export type MoveNote = Copy & { readonly move: Move };
 
 export const hasId = (copy: Copy): copy is NamedCopy => copy.id !== undefined;
 
@@ -20,6 +21,8 @@ export const fileName = (space: SpaceId, id: FileId | undefined): string => `${s
 export class Copies {
   /** By their places. */
   readonly all = new Map<string, Copy>();
+  /** The notes of moves, by the `fileName` of the copy that is due. */
+  readonly moves = new Map<string, MoveNote>();
   readonly #out: FileOutputs;
   readonly #tell: (word: FileWord) => void;
   /** The place of the best copy of each file. */
@@ -45,6 +48,7 @@ export class Copies {
 
   reset(notes: readonly string[]): void {
     this.all.clear();
+    this.moves.clear();
     this.#best.clear();
     this.#places.clear();
     for (const note of notes) {
@@ -76,6 +80,12 @@ export class Copies {
   *make(copy: Copy): Task<void> {
     yield* call<void>((done) => this.#out.store.note(copy.place, JSON.stringify(copy), done));
     this.#tell({ kind: 'made', copy });
+  }
+
+  /** Like `make`, for a note that counts immediately. */
+  note(copy: Copy): void {
+    this.#tell({ kind: 'made', copy });
+    this.#out.store.note(copy.place, JSON.stringify(copy), this.#reportFailure);
   }
 
   change(place: string, change: Partial<Copy>, done = this.#reportFailure): void {
@@ -118,15 +128,18 @@ export class Copies {
   }
 
   #set(copy: Copy): void {
-    const { place, space, id } = copy;
+    const { place, space, id, move } = copy;
     this.all.set(place, copy);
+    if (move !== undefined) this.moves.set(fileName(space, move.id), { ...copy, move });
     if (id === undefined) return;
     const name = fileName(space, id);
     this.#places.set(name, (this.#places.get(name) ?? new Set<string>()).add(place));
     if (compare(this.of(space, id) ?? copy, copy) <= 0) this.#best.set(name, place);
   }
 
-  #forget({ place, space, id }: Copy): void {
+  #forget({ place, space, id, move }: Copy): void {
+    const due = fileName(space, move?.id);
+    if (this.moves.get(due)?.place === place) this.moves.delete(due);
     const name = fileName(space, id);
     const places = this.#places.get(name) ?? new Set();
     places.delete(place);

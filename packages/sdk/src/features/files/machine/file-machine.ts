@@ -3,8 +3,8 @@
  * and over whose link it gets tickets. An update only waits for files if it ends the user's access.
  *
  * Each tab adds and reads files itself. The leader tab also does the work in the background, in
- * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), and fetches what is
- * kept (downloads.ts).
+ * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), fetches what is
+ * kept (downloads.ts), and copies the files of rows that have moved (moves.ts).
  */
 import { fileIdOf, HASH_BYTES, sizeOfFile } from '../../../protocol/files/file-id.js';
 import {
@@ -14,12 +14,14 @@ import type { FilesHealth } from '../../../replica/health.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Cache, DAY_MS } from './cache.js';
-import { Copies, damaged, hasId, isWhole, type NamedCopy } from './copies.js';
+import { Copies, damaged, fileName, hasId, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import {
   FileServer, stateOnServer, unavailable, type FileAddress,
 } from './file-server.js';
-import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
+import { Moves } from './moves.js';
+import { NamedFiles } from './named-files.js';
+import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Move, Progress } from './outputs.js';
 import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
 import { Uploads } from './uploads.js';
@@ -75,6 +77,7 @@ export class FileMachine implements Extension {
   readonly #cache: Cache;
   readonly #uploads: Uploads;
   readonly #downloads: Downloads;
+  readonly #moves: Moves;
   readonly #peers: PeerFiles | undefined;
   readonly #progress = new Map<string, Progress>();
   /** What each tab keeps in each space. */
@@ -84,6 +87,8 @@ export class FileMachine implements Extension {
   /** Set while the notes are read. What happens in that time waits here. */
   #afterLoad: (() => void)[] | undefined;
   #unsentIn = new Set<SpaceId>();
+  /** The spaces that have unsent files, or between which files are moving. */
+  #needed = new Set<SpaceId>();
   /** Closed spaces that were asked for in this round. */
   readonly #asked = new Set<SpaceId>();
   /** Nothing is dropped before the app has named a budget. */
@@ -121,8 +126,13 @@ export class FileMachine implements Extension {
     const server = this.#server = new FileServer(machine, out, chunkBytes);
     const sources: FileSource[] = [server];
     const wake = (delayMs: number): void => this.#wake(delayMs);
+    const named = new NamedFiles({ machine, now: out.now, wake });
+    this.#moves = new Moves({
+      machine, out, copies, named, wake, newCopy: (space) => this.#newCopy(space),
+      copy: (move, to) => call((done) => this.#copy(move, to, 0, done)),
+    });
     this.#cache = new Cache({
-      machine, out, copies, wake, kept: (space) => this.#kept(space),
+      machine, out, copies, named, kept: (space) => this.#kept(space),
       isConfirmed: (place) => this.#uploads.isConfirmed(place),
     });
     this.#uploads = new Uploads({
@@ -175,11 +185,7 @@ export class FileMachine implements Extension {
       if (source === undefined) {
         return done(onServer(space) === 'coming' ? OK : { ok: false, error: nowhere(id) });
       }
-      this.add(space, {
-        size: sizeOfFile(id),
-        read: (from, _to, got) =>
-          this.read({ space: source, id, piece: from / this.#rules.chunkBytes }, timeoutMs, got),
-      }, done);
+      this.#copy({ id, from: source }, space, timeoutMs, done);
     });
   }
 
@@ -195,7 +201,7 @@ export class FileMachine implements Extension {
   /** Deletes the files of an open space that the server does not have. */
   discard(space: SpaceId): void {
     const replica = this.#machine.space(space);
-    for (const { place, space: of, id } of [...this.#copies.all.values()]) {
+    for (const { place, space: of, move, id = move?.id } of [...this.#copies.all.values()]) {
       if (of !== space || id === undefined || stateOnServer(replica, id) === 'stored') continue;
       this.#copies.remove(place);
     }
@@ -216,7 +222,8 @@ export class FileMachine implements Extension {
 
   /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
   read({ space, id, piece }: FilePiece, timeoutMs: number, done: Done<Bytes>): void {
-    this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);
+    this.#patiently(
+      timeoutMs, () => this.#downloads.read(this.#moves.sourceOf(space, id), id, piece), done);
   }
 
   /** The address at which the server gives the whole file. Undefined: use `read`. */
@@ -224,7 +231,8 @@ export class FileMachine implements Extension {
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>, timeoutMs: number,
     done: Done<FileAddress | undefined>,
   ): void {
-    this.#patiently(timeoutMs, () => this.#address(space, what), done);
+    this.#patiently(
+      timeoutMs, () => this.#address(this.#moves.sourceOf(space, what.id), what), done);
   }
 
   /** Grows while chunks cross a bad link in parts, long before `health` shows that. */
@@ -270,6 +278,11 @@ export class FileMachine implements Extension {
       if (this.#copies.of(of, copy.id)?.place !== place) continue;
       unsynced += 1;
       unsyncedBytes += bytes - (this.#progress.get(place)?.sentBytes ?? 0);
+    }
+    for (const { space: to, move } of this.#copies.moves.values()) {
+      if (to !== (space ?? to) || move.isReported === true) continue;
+      unsynced += 1;
+      unsyncedBytes += sizeOfFile(move.id);
     }
     const unsaved = this.#out.isVolatile() ? unsynced : adding;
     return { unsynced, unsaved, unsyncedBytes, hereBytes };
@@ -323,6 +336,7 @@ export class FileMachine implements Extension {
     }
     // The marks outside of the store stay, because they tell the replica what was lost.
     this.#unsentIn.clear();
+    this.#needed.clear();
     this.#copies.reset([]);
     this.#load(RETRY_MS);
   }
@@ -352,12 +366,13 @@ export class FileMachine implements Extension {
     if (isLeaderTab && this.#afterLoad === undefined && this.#copies.all.size > 0) {
       for (const open of this.#machine.spaces.values()) this.#cache.noteUpdates(open);
     }
-    if (news.length > 0 || this.#unsentIn.size + this.#keeps.size > 0) this.#wake();
+    if (isLeaderTab && this.#afterLoad === undefined) this.#moves.noteUpdates();
+    if (news.length > 0 || this.#needed.size + this.#keeps.size > 0) this.#wake();
   }
 
   isNeeded(open: OpenSpace): boolean {
     if (!this.#isLeaderTab) return false;
-    if (this.#afterLoad !== undefined || this.#unsentIn.has(open.space)) return true;
+    if (this.#afterLoad !== undefined || this.#needed.has(open.space)) return true;
     const isUndone = this.#cache.isUndone(open);
     if (isUndone) this.#wake();
     return isUndone;
@@ -377,7 +392,10 @@ export class FileMachine implements Extension {
 
   onRowsDropped(open: OpenSpace): void {
     this.#server.drop(open.space);
-    this.#whenLoaded(() => this.#cache.dropSpace(open));
+    this.#whenLoaded(() => {
+      this.#cache.dropSpace(open);
+      this.#moves.dropSpace(open.space);
+    });
   }
 
   onClosed(space: SpaceId): void {
@@ -416,6 +434,14 @@ export class FileMachine implements Extension {
     return id;
   }
 
+  #copy({ id, from: space }: Move, to: SpaceId, timeoutMs: number, done: Done<unknown>): void {
+    this.add(to, {
+      size: sizeOfFile(id),
+      read: (from, _to, got) =>
+        this.read({ space, id, piece: from / this.#rules.chunkBytes }, timeoutMs, got),
+    }, done);
+  }
+
   *#address(
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>,
   ): Task<FileAddress | undefined> {
@@ -445,7 +471,8 @@ export class FileMachine implements Extension {
 
     const bySpace = new Map<SpaceId, NamedCopy[]>();
     for (const copy of [...copies.all.values()]) {
-      const { place, space, id } = copy;
+      const { place, space, id, move } = copy;
+      if (move && copies.moves.get(fileName(space, move.id))?.place === place) continue;
       const isWaste = id === undefined
         ? out.wallNow() - copy.usedAt > DAY_MS : copies.of(space, id) !== copy;
       if (isWaste) copies.remove(place);
@@ -461,6 +488,8 @@ export class FileMachine implements Extension {
 
     const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
+    this.#keepOpen(new Set([...this.#unsentIn, ...this.#moves.spaces()]));
+    if (this.#server.address !== undefined) this.#moves.plan();
     this.#uploads.plan(this.#cache.sendable(unsent));
     const wanting = new Set([...this.#keeps.keys(), ...this.#pins.keys()]);
     this.#downloads.plan([...wanting].flatMap((space) => [...this.#wanted(space)]
@@ -477,13 +506,20 @@ export class FileMachine implements Extension {
     });
   }
 
-  /** Spaces with unsent files stay open, like those with unsent updates. */
   #noteUnsent(spaces: Set<SpaceId>): void {
     const before = this.#unsentIn;
     this.#unsentIn = spaces;
     for (const space of new Set([...before, ...spaces])) {
       if (before.has(space) !== spaces.has(space)) this.#out.unsent(space, spaces.has(space));
-      if (!spaces.has(space) || this.#machine.spaces.has(space) || this.#asked.has(space)) continue;
+    }
+  }
+
+  /** Spaces with unsent files stay open, like those with unsent updates. */
+  #keepOpen(spaces: Set<SpaceId>): void {
+    const before = this.#needed;
+    this.#needed = spaces;
+    for (const space of spaces) {
+      if (this.#machine.spaces.has(space) || this.#asked.has(space)) continue;
       this.#asked.add(space);
       this.#out.want(space, (opened) => { if (!opened.ok) this.#out.report(opened.error); });
     }
@@ -539,8 +575,8 @@ export class FileMachine implements Extension {
     const { budget: bytes } = this.#wishes;
     if (bytes !== undefined) this.#tell({ kind: 'budget', bytes });
     if (seat !== this.#out.seat) return;
-    for (const copy of [...this.#copies.all.values()]) {
-      if (copy.id === undefined && copy.seat === seat) this.#copies.remove(copy.place);
+    for (const { id, move, place, seat: of } of [...this.#copies.all.values()]) {
+      if ((id ?? move) === undefined && of === seat) this.#copies.remove(place);
     }
   }
 

@@ -3,7 +3,8 @@
  * no index. Each search reads everything, and its result is kept until its source has changed.
  */
 import { fileIdsIn } from '../../../protocol/files/file-id.js';
-import type { FileId, SpaceId } from '../../../protocol/index.js';
+import { IdsInTexts, textLinkOf } from '../../../protocol/files/ids-in-texts.js';
+import type { FileId, KeyText, SpaceId } from '../../../protocol/index.js';
 import { FILE_TABLE } from '../../../model/rows/file-row.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { FinalOutcome } from '../../../replica/log/receipt.js';
@@ -36,6 +37,7 @@ export class NamedFiles {
   /** The ids in each list of updates or conflicts. A list that changes is replaced. */
   readonly #idsIn = new WeakMap<object, ReadonlySet<FileId>>();
   readonly #inLog = new WeakMap<SpaceReplica, Omit<Search, 'atMs'> & { pending: object }>();
+  readonly #inTexts = new WeakMap<SpaceReplica, Omit<Search, 'atMs'>>();
   readonly #seen = new WeakSet<LogEntry>();
   /** Own updates that name files and have no verdict yet, for the space in which they were made. */
   readonly #undecided = new WeakMap<SpaceReplica, Map<LogEntry, ReadonlySet<FileId>>>();
@@ -66,13 +68,20 @@ export class NamedFiles {
     const { revision, base } = replica;
     const rows = replica.rows(view);
     const ids = new Set<FileId>();
+    const texts = new IdsInTexts();
+    const read = (table: string, key: KeyText): void => {
+      const row = rows.row(table, key);
+      collect(row, ids);
+      texts.add(table, row);
+    };
     for (const table of base.names()) {
       if (table === FILE_TABLE) continue;
-      for (const [key] of base.rows(table)) collect(rows.row(table, key), ids);
+      for (const [key] of base.rows(table)) read(table, key);
     }
     for (const { execution } of view === 'tentative' ? logOf(replica) : []) {
-      for (const { table, key } of execution.effects) collect(rows.row(table, key), ids);
+      for (const { table, key } of execution.effects) read(table, key);
     }
+    for (const id of texts.ids()) ids.add(id);
     this.#searches[view].set(replica, { revision, atMs: now(), ids });
     // A closed space may have waited for this search.
     machine.endTurnSoon();
@@ -84,7 +93,7 @@ export class NamedFiles {
     const [{ revision }, pending] = [replica, replica.pending()];
     const last = this.#inLog.get(replica);
     if (last?.revision === revision && last.pending === pending) return last.ids;
-    const ids = idsOf(logOf(replica));
+    const ids = new Set([...idsOf(logOf(replica)), ...this.#inEditedTexts(replica)]);
     this.#inLog.set(replica, { revision, pending, ids });
     return ids;
   }
@@ -159,19 +168,60 @@ export class NamedFiles {
 
   /** True if an update or a conflict that was made in this space names the file. */
   isAwaitedIn(replica: SpaceReplica, id: FileId): boolean {
-    const isIn = (list: object, values: () => unknown): boolean => {
-      const ids = this.#idsIn.get(list) ?? collect(values(), new Set());
-      this.#idsIn.set(list, ids);
-      return ids.has(id);
-    };
-    const [pending, conflicts] = [replica.pending(), replica.conflicts()];
+    const conflicts = replica.conflicts();
     const { doubted } = replica.insides.state;
-    const parts = (): unknown => replica.insides.state.ground.log.entries
-      .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
-      .map(({ effects }) => effects);
-    return isIn(pending, () => [pending.map(({ args, effects }) => [args, effects]), parts()])
-      || isIn(conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]))
-      || isIn(doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]));
+    return this.#isPendingIn(replica, id)
+      || this.#isIn(id, conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]))
+      || this.#isIn(id, doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]));
+  }
+
+  /** True if a pending update of any open space names the file. */
+  isPending(id: FileId): boolean {
+    const { spaces } = this.#parts.machine;
+    return [...spaces.values()].some(({ replica }) => this.#isPendingIn(replica, id));
+  }
+
+  #isPendingIn(replica: SpaceReplica, id: FileId): boolean {
+    const pending = replica.pending();
+    const values = (): unknown => [
+      pending.map(({ args, effects }) => [args, effects]),
+      replica.insides.state.ground.log.entries
+        .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
+        .map(({ effects }) => effects),
+    ];
+    return this.#isIn(id, pending, values) || this.#inEditedTexts(replica).has(id);
+  }
+
+  #isIn(id: FileId, list: object, values: () => unknown): boolean {
+    const ids = this.#idsIn.get(list) ?? collect(values(), new Set());
+    this.#idsIn.set(list, ids);
+    return ids.has(id);
+  }
+
+  /**
+   * The files that the texts with pending edits show. An edit need not contain the whole id: if one
+   * image replaces another, it has only the characters that differ.
+   */
+  #inEditedTexts(replica: SpaceReplica): ReadonlySet<FileId> {
+    const { revision } = replica;
+    const last = this.#inTexts.get(replica);
+    if (last?.revision === revision) return last.ids;
+    const [texts, read] = [new IdsInTexts(), new Set<string>()];
+    const rows = replica.rows('tentative');
+    const effects = logOf(replica).flatMap(({ execution }) => execution.effects);
+    for (const { table, key, row } of effects) {
+      const from = key.slice(0, key.indexOf('/') + 1);
+      const prefix = textLinkOf(row)?.prefix;
+      if (prefix === undefined || read.has(`${table} ${from}`)) continue;
+      read.add(`${table} ${from}`);
+      for (const hit of rows.scan(table, '', { from, to: undefined }, false)) {
+        if (textLinkOf(hit.row)?.prefix !== prefix) break;
+        texts.add(table, hit.row);
+      }
+    }
+    const ids = new Set(texts.ids());
+    this.#inTexts.set(replica, { revision, ids });
+    return ids;
   }
 }
 
@@ -187,6 +237,14 @@ const idsOf = (entries: readonly LogEntry[]): ReadonlySet<FileId> => collect(
   entries.map(({ isPart, update, execution }) => [isPart || update.args, execution.effects]),
   new Set(),
 );
+
+export function idsInRows(
+  rows: readonly { readonly table: string; readonly row: unknown }[],
+): ReadonlySet<FileId> {
+  const texts = new IdsInTexts();
+  for (const { table, row } of rows) texts.add(table, row);
+  return collect(rows, new Set(texts.ids()));
+}
 
 function collect(value: unknown, ids: Set<FileId>): Set<FileId> {
   if (typeof value === 'string') for (const id of fileIdsIn(value)) ids.add(id);

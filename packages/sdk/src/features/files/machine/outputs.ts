@@ -12,6 +12,14 @@ export interface FilePiece {
   readonly piece: Piece;
 }
 
+/** A file that must follow its row to another space (moves.ts). */
+export interface Move {
+  readonly id: FileId;
+  readonly from: SpaceId;
+  /** True once the app was told that the copy fails. `Copy.usedAt` then says when. */
+  readonly isReported?: boolean;
+}
+
 /** What this device has of one file. The store keeps it as a note beside the pieces. */
 export interface Copy {
   /**
@@ -22,6 +30,8 @@ export interface Copy {
   readonly space: SpaceId;
   /** Absent while the file is being added. */
   readonly id?: FileId;
+  /** Set instead of `id` if the note has no pieces, and stands for a copy that is still due. */
+  readonly move?: Move;
   /** The tab that has begun the copy. */
   readonly seat: number;
   /** How many bytes are here, from the start of the file. */

@@ -1,0 +1,180 @@
+/**
+ * Lets a file follow a row that an update of this device moves to another space. The device makes
+ * the copy, so the user's rights to both spaces apply, and the server need not have the file yet.
+ *
+ * A move is saved as a note without bytes, which survives a restart. The copy is made only when a
+ * committed row of the new space names the file, because a rejected update must not show it to the
+ * readers there. An id that is only copied brings no file along, for the same reason.
+ */
+import { OxbowError, updateKey, type FileId, type SpaceId } from '../../../protocol/index.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import { UNNAMED_MS } from './cache.js';
+import { fileName, isWhole, type Copies, type MoveNote } from './copies.js';
+import { stateOnServer } from './file-server.js';
+import { idsInRows, type NamedFiles } from './named-files.js';
+import type { Copy, FileOutputs, Move } from './outputs.js';
+import { call, run, type Task } from './task.js';
+
+const MOVES_AT_ONCE = 4;
+const PAUSE_MS = 200;
+const PAUSE_MS_MAX = 60_000;
+/** A single failure is normal on a mobile link, and the file's author may just be uploading it. */
+const SILENT_FAILURES = 4;
+
+export interface MoveParts {
+  readonly machine: ReplicaMachine;
+  readonly out: FileOutputs;
+  readonly copies: Copies;
+  readonly named: NamedFiles;
+  newCopy(space: SpaceId): Copy;
+  /** Adds the file to the space `to`. */
+  copy(move: Move, to: SpaceId): Task<unknown>;
+  /** `plan` should be called after this time. */
+  wake(delayMs: number): void;
+}
+
+export class Moves {
+  readonly #parts: MoveParts;
+  /** The executions of updates that were looked at. */
+  readonly #seen = new WeakSet<object>();
+  /** The sum of the commit numbers of the open spaces at the last look. */
+  #commits = 0;
+  readonly #running = new Set<string>();
+  readonly #pauses = new Map<string, { readonly failures: number; readonly untilMs: number }>();
+
+  constructor(parts: MoveParts) {
+    this.#parts = parts;
+  }
+
+  /** Call this in each turn, because a committed update leaves the log. */
+  noteUpdates(): void {
+    const { joint, spaces } = this.#parts.machine;
+    if (joint === undefined) return;
+    let commits = 0;
+    for (const { replica } of spaces.values()) commits += replica.csn;
+    // After a commit, any update may have run again with other rows.
+    const isRebased = commits !== this.#commits;
+    this.#commits = commits;
+    const found: (readonly [SpaceId, LogEntry])[] = [];
+    for (const { space, replica } of spaces.values()) {
+      const log = replica.insides.state.ground.log.all;
+      const known = isRebased ? -1 : log.findLastIndex((entry) => this.#seen.has(entry.execution));
+      for (const entry of log.slice(known + 1)) {
+        const { execution, isAwaited, isPart } = entry;
+        if (this.#seen.has(execution)) continue;
+        this.#seen.add(execution);
+        if (isAwaited && !isPart && execution.parts !== undefined) found.push([space, entry]);
+      }
+    }
+    found.sort(([, a], [, b]) => a.update.lamport - b.update.lamport);
+    for (const [home, entry] of found) this.#noteMoves(home, entry);
+  }
+
+  /** The space from which the file can be read until it has arrived in this one. */
+  sourceOf(space: SpaceId, id: FileId): SpaceId {
+    const from = this.#parts.copies.moves.get(fileName(space, id))?.move.from;
+    return from === undefined || this.#has(space, id) ? space : from;
+  }
+
+  /** The spaces that must stay open. */
+  spaces(): SpaceId[] {
+    return [...this.#parts.copies.moves.values()].flatMap(({ space, move }) => [space, move.from]);
+  }
+
+  /** A move that has failed must not bring back a space that the app has forgotten. */
+  dropSpace(dropped: SpaceId): void {
+    const { copies } = this.#parts;
+    for (const { place, space, move: { from, isReported } } of [...copies.moves.values()]) {
+      if (isReported === true && (space === dropped || from === dropped)) copies.remove(place);
+    }
+  }
+
+  plan(): void {
+    const { machine, out, copies, named, wake } = this.#parts;
+    for (const place of this.#pauses.keys()) if (!copies.all.has(place)) this.#pauses.delete(place);
+    // Spaces with pending updates are still being opened.
+    if (machine.joint?.order.isHeld === true) return;
+    for (const note of [...copies.moves.values()]) {
+      if (this.#running.size >= MOVES_AT_ONCE) return;
+      const pauseMs = (this.#pauses.get(note.place)?.untilMs ?? 0) - out.now();
+      if (pauseMs > 0) wake(pauseMs);
+      else if (!this.#running.has(note.place) && !named.isPending(note.move.id)) this.#begin(note);
+    }
+  }
+
+  #noteMoves(home: SpaceId, entry: LogEntry): void {
+    const { copies, newCopy } = this.#parts;
+    const { execution } = entry;
+    const written = [[home, execution] as const, ...execution.parts ?? []]
+      .map(([space, { effects }]) => ({ space, effects, ids: idsInRows(effects) }));
+    if (written.every(({ ids }) => ids.size === 0)) return;
+    for (const left of written) {
+      const ground = this.#parts.machine.space(left.space)?.insides.state.ground;
+      const before = left.effects.map(({ table, key }) => {
+        const own = ground?.overlay.written(table, key)?.versions
+          .find((version) => updateKey(version.entry.update.id) === updateKey(entry.update.id));
+        return { table, row: ground?.overlay.rowBelow(table, key, own?.entry.rank ?? -Infinity) };
+      });
+      for (const id of idsInRows(before)) {
+        if (left.ids.has(id)) continue;
+        const from = this.sourceOf(left.space, id);
+        for (const { space, ids } of written) {
+          if (!ids.has(id) || space === from || copies.moves.has(fileName(space, id))) continue;
+          copies.note({ ...newCopy(space), move: { id, from } });
+        }
+      }
+    }
+  }
+
+  #begin(note: MoveNote): void {
+    const { out, copies, wake } = this.#parts;
+    const { place, move, usedAt } = note;
+    this.#running.add(place);
+    run(this.#bring(note), (result) => {
+      this.#running.delete(place);
+      wake(0);
+      if (result.ok && result.value) return copies.remove(place);
+      const failures = (this.#pauses.get(place)?.failures ?? 0) + (result.ok ? 0 : 1);
+      const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** failures);
+      this.#pauses.set(place, { failures, untilMs: out.now() + pauseMs });
+      if (result.ok || failures <= SILENT_FAILURES) return;
+      if (move.isReported !== true) {
+        out.report(notMoved(note, result.error));
+        copies.change(place, { move: { ...move, isReported: true }, usedAt: out.wallNow() });
+      } else if (out.wallNow() - usedAt > UNNAMED_MS) copies.remove(place);
+    });
+  }
+
+  /** Returns true if nothing is left to do, and false if it is too early to tell. */
+  *#bring({ space, move }: MoveNote): Task<boolean> {
+    const { machine, named, copy } = this.#parts;
+    const open = machine.spaces.get(space);
+    if (open === undefined || !machine.spaces.has(move.from)) return false;
+    // The verdict on the update may have arrived before its rows in this space.
+    const csn = yield* call<number | undefined>((done) => machine.reads.ask(open, (answer) =>
+      done({ ok: true, value: answer?.kind === 'barrier-at' ? answer.csn : undefined })));
+    if (csn === undefined || open.right.value === 'r') {
+      throw new OxbowError('files-unavailable', `This device cannot add files to '${space}' now.`);
+    }
+    if (open.replica.csn < csn) return false;
+    const isNamed = named.inRows(open.replica, 'committed')?.has(move.id);
+    if (isNamed === undefined) return false;
+    if (!isNamed) return !named.isPending(move.id);
+    if (!this.#has(space, move.id)) yield* copy(move, space);
+    return true;
+  }
+
+  #has(space: SpaceId, id: FileId): boolean {
+    const { machine, copies } = this.#parts;
+    return isWhole(copies.of(space, id)) || stateOnServer(machine.space(space), id) === 'stored';
+  }
+}
+
+const notMoved = ({ space, move: { id, from } }: MoveNote, cause: OxbowError): OxbowError =>
+  new OxbowError(
+    'file-not-moved',
+    `The file ${id} has not followed its row from '${from}' to '${space}'. ${cause.message} ` +
+      'This device tries for another week. A user with the right to both spaces can call copyIn.',
+    { cause },
+  );
