@@ -1,11 +1,12 @@
 /** The order of one device's updates across spaces, also if predecessors do not come. */
 import { describe, expect, it, vi } from 'vitest';
+import { unaskedSpacesMax } from '../../packages/sdk/src/protocol/data/limits.js';
 import { decodeMessage, type Update } from '../../packages/sdk/src/protocol/index.js';
 import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
 import type { OpenSpace } from '../../packages/sdk/src/replica/space/open-space.js';
 import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { World } from '../peers/world.js';
-import { Device, pass, settle } from './world.js';
+import { Device, pass, settle, STEPS } from './world.js';
 
 /** Ann has written to each of the spaces, and is offline now. */
 function scene(...spaces: string[]) {
@@ -55,6 +56,21 @@ describe('updates that wait for each other across spaces', () => {
     const oneWay = trips(() => ['a', 'b']);
     expect(oneWay).toBeLessThan(10);
     expect(trips((i) => (i % 2 === 0 ? ['a', 'b'] : ['b', 'a']))).toBeLessThanOrEqual(oneWay + 1);
+  });
+
+  it('are sent even if more closed spaces show their effects than fit on the link', () => {
+    const { server, ann } = scene('home');
+    const others = Array.from({ length: unaskedSpacesMax }, (_, i) => `other/${i}`);
+    for (const space of others) ann.open(space);
+    const gifts = others.map((to) => ann.open('home').mutate('give', { to, amount: 0.01 }, 2));
+    for (const space of [...others, 'home']) ann.close(space);
+    settle(server, [ann]);
+    ann.online();
+    for (let round = 0; round < 20; round++) {
+      for (const kind of STEPS) while (ann.step(kind));
+      server.settle();
+    }
+    expect(new Set(ends(...gifts))).toEqual(new Set(['committed applied']));
   });
 
   it.each([1, 2, 3])('keep their order if the connection breaks after %i round trips, and returns much later', (trips) => {

@@ -89,9 +89,11 @@ export class UnaskedSpaces<A extends AppDefinition> {
 /**
  * Spaces with a lower number get a place on the links first. Updates may wait for older ones in
  * other spaces, so the oldest go first. Another tab may have the disk, so unsaved updates go even
- * before those. Spaces that the server refuses must not keep the others out.
+ * before those. Spaces that the server refuses must not keep the others out, and neither must
+ * those without updates, which may only be waiting for the commit of another space's update.
  */
-function turnOf({ replica, forbidden }: OpenSpace): number {
+function turnOf({ replica, forbidden, hasWork }: OpenSpace): number {
   if (replica.stages.unshared.unsaved > 0) return -1;
-  return forbidden === undefined ? replica.oldestAt ?? 0 : Number.MAX_SAFE_INTEGER;
+  if (forbidden !== undefined) return Number.MAX_SAFE_INTEGER;
+  return hasWork ? replica.oldestAt ?? 0 : limits.atMax;
 }
