@@ -175,7 +175,7 @@ function tryEach(run: Run, alternatives: readonly Value[]): Outcome | undefined 
   return undefined;
 }
 
-function alternativesIn(result: readonly Value[]): readonly Value[] {
+export function alternativesIn(result: readonly Value[]): readonly Value[] {
   const offered: unknown = mustBeDone(result);
   if (!Array.isArray(offered)) throw misbehaved('alternatives must return a list of arguments');
   if (offered.length > modelLimits.alternativesMax) {

@@ -8,6 +8,7 @@
  * before it, so the record stays short.
  */
 import type { Execution } from '../../../model/index.js';
+import { alternativesIn } from '../../../model/run/execute.js';
 import { namedSpaces } from '../../../model/run/other-spaces.js';
 import { OxbowError, profileOf } from '../../../protocol/index.js';
 import type { Predecessor, ReplicaId, SpaceId } from '../../../protocol/index.js';
@@ -165,7 +166,28 @@ export function accessEndedBy(
 }
 
 /** The home, and the spaces that the update names: for its arguments, and for its alternatives. */
-export function spacesOf({ home, entry }: Placed, run = entry.execution): readonly SpaceId[] {
+export function spacesOf(placed: Placed, run = placed.entry.execution): readonly SpaceId[] {
+  const [used, fallbacks] = [spacesOfRun(placed, run), fallbackSpaces(placed)];
+  return fallbacks.length === 0 ? used : [...new Set([...used, ...fallbacks])];
+}
+
+/** The server may choose an alternative that this device has not needed to try. */
+function fallbackSpaces({ home, entry: { parsed } }: Placed): readonly SpaceId[] {
+  if (parsed?.kind !== 'ready') return NONE;
+  const { spaces, alternatives } = parsed.definition;
+  if (spaces === undefined || alternatives === undefined) return NONE;
+  const named: SpaceId[] = [];
+  try {
+    for (const args of alternativesIn(alternatives(parsed.args, { space: home }))) {
+      named.push(...namedSpaces(spaces, args, home));
+    }
+  } catch {
+    // If the server gets this far, it rejects the update with the same error.
+  }
+  return named;
+}
+
+function spacesOfRun({ home, entry }: Placed, run: Execution): readonly SpaceId[] {
   const { parsed } = entry;
   if (run.parts !== undefined && run.parts.size > 0) return [home, ...run.parts.keys()];
   // An update that is rejected before it runs has named none. The server may still apply it.
