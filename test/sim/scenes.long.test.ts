@@ -10,6 +10,9 @@ describe('a simulation of servers and clients with faults', () => {
     for (const partitions of [0, 4]) await mustHold(1, 2, { ...scene, partitions });
   });
 
+  test('begins an outage only after the removal of a node that waits for the clocks', () =>
+    mustHold(75_000_005, 75_000_005));
+
   test.each([1, 11, 21])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });

@@ -261,6 +261,7 @@ export class Servers implements Part {
     // An outage works out who must be served from the nodes that run when it begins.
     const isOutageAhead = this.#setting.swarm.outage !== undefined && this.#outage === undefined;
     if (isOutageAhead && [...this.#returning].some(({ process }) => !process.isAlive)) return false;
+    if (isOutageAhead && this.#nodes.some(({ isRemoving }) => isRemoving)) return false;
     const truths = this.#setting.swarm.spaces.map((space) => truthOf(this.#setting, space));
     if (this.isUpgraded && this.#areAllOpen && !truths.every((truth) => truth.isOf(2))) return false;
     const members = this.#members();

@@ -122,6 +122,8 @@ export class SimNode {
   #restores = 0;
   /** True if an operator has removed this node from the group. Then it stays out. */
   isRemoved = false;
+  /** The unanswered orders to remove a node, each with the engine that has got it. */
+  readonly #removals = new Map<Order | SpaceOrder, object>();
   /** The version of the app that this server runs. */
   version: Version = 1;
   #lastConfiguration: Configuration | undefined;
@@ -335,8 +337,18 @@ export class SimNode {
   }
 
   order(order: Order | SpaceOrder): void {
-    this.#engine?.order(order, ({ code }) =>
-      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`));
+    const engine = this.#engine;
+    if (engine === undefined) return;
+    if (order.kind === 'remove') this.#removals.set(order, engine);
+    engine.order(order, ({ code }) => {
+      this.#removals.delete(order);
+      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`);
+    });
+  }
+
+  /** True while an order to remove a node waits here, as it may for the clocks. */
+  get isRemoving(): boolean {
+    return this.process.isAlive && [...this.#removals.values()].some((engine) => engine === this.#engine);
   }
 
   import(...given: Parameters<Node['import']>): void {
