@@ -6,6 +6,7 @@ import { build } from 'esbuild';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import type { Finding } from '../../packages/server/src/admin/finding.js';
+import { oxbow } from '../../packages/server/src/cli/files/testing/files-site.js';
 import {
   cutFile, FileClient, ticketOf, type CutFile,
 } from '../../packages/server/src/drivers/testing/file-client.js';
@@ -106,6 +107,17 @@ test('files are read right and their copies come back, after a wiped folder and 
   await areAllWhole();
   await expect.poll(findings, WAIT).toEqual(['files']);
   expect(await at(A).postList(video)).toEqual({ state: 'stored', missing: [] });
+
+  // Now C dies with the only copy of that chunk.
+  await nodes.signal(C, 'SIGKILL');
+  for (const node of [A, B]) rmSync(chunkAt(node));
+  await nodes.signal(A, 'SIGTERM');
+  nodes.spawn(A);
+  const remove = (...flags: string[]) =>
+    oxbow('cluster', 'remove', 'c', '--url', nodes.http(A, ''), '--cluster-secret-file', nodes.secretFile, ...flags);
+  await expect.poll(findings, WAIT).toContain('files-missing');
+  await expect.poll(async () => (await remove()).out, WAIT).toContain('1 file on no running node');
+  await expect.poll(() => remove('--force'), WAIT).toMatchObject({ code: 0 });
 }, 240_000);
 
 test('files follow their spaces to a second process, and come back before its folder is deleted', async () => {

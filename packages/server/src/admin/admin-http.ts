@@ -124,7 +124,9 @@ export function answerAdmin(
   }
   const kind = ORDERS[url.pathname];
   if (kind !== undefined) {
-    answerOrder(request, response, { kind, name: nodeOf(kind, url.searchParams) }, options);
+    const name = nodeOf(kind, url.searchParams);
+    const isForced = kind === 'remove' && url.searchParams.has('force');
+    answerOrder(request, response, { kind, name, ...(isForced && { isForced }) }, options);
   } else if (url.pathname === '/cluster/preview') {
     answerPreview(response, url, options);
   } else if (url.pathname === '/cluster/reauthorize') {

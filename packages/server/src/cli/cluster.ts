@@ -26,6 +26,7 @@ import { say } from './program/terminal.js';
 interface AdminFlags extends NodeFlags {
   readonly json?: boolean;
   readonly preview?: boolean;
+  readonly force?: boolean;
 }
 
 /** The findings of `doctor`, and the status on which they are based. */
@@ -44,7 +45,8 @@ export function clusterCommand(): Command {
     .action((flags: AdminFlags) => doctor(flags)));
   command.addCommand(moving('add', 'Adds a running node, or gives a drained one partitions again.'));
   command.addCommand(moving('drain', 'Moves all partitions of a node to others, so that it can be removed.'));
-  command.addCommand(moving('remove', 'Takes a node out of the cluster, if the others can go on without it.'));
+  command.addCommand(moving('remove', 'Takes a node out of the cluster, if the others can go on without it.')
+    .option('--force', 'removes a node that is down even if it may have the only copy of a file'));
   command.addCommand(admin('regroup', 'Merges the groups of a cluster that has one for each partition, while clients write.')
     .option('--preview', 'says what would happen, and changes nothing')
     .action((flags: AdminFlags) => order('regroup', ALL_NODES, flags)));
@@ -96,7 +98,7 @@ async function order(word: string, node: string, flags: AdminFlags): Promise<voi
   const name = encodeURIComponent(node);
   const { code, message } = await askNode<Answer>(flags, flags.preview === true
     ? { path: `/cluster/preview?order=${word}&name=${name}` }
-    : { path: `/cluster/${word}?name=${name}`, method: 'POST' });
+    : { path: `/cluster/${word}?name=${name}${flags.force === true ? '&force' : ''}`, method: 'POST' });
   if (code !== 'done') throw new OxbowError(code, message);
   say(message);
 }

@@ -359,7 +359,9 @@ export class EmbeddedEngine implements Engine {
     }
     const replicator = this.#host.replicator?.();
     if (order.kind === 'remove' && replicator !== undefined) {
-      return replicator.mayRemove(order.name, this.system.keepsFiles(order.name), (refusal) => {
+      const isUp = this.system.keepsFiles(order.name) || replicator.isLinked(order.name);
+      if (order.isForced === true && !isUp) return this.system.order(order, done);
+      return replicator.mayRemove(order.name, isUp, (refusal) => {
         if (refusal === undefined) this.system.order(order, done);
         else done(refusal);
       });

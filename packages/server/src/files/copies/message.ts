@@ -29,6 +29,8 @@ export interface CopiesStatus {
   readonly isChecked: boolean;
   /** Stored files of its groups of which it lacks a piece. */
   readonly missing: number;
+  /** Those of the missing files that it has not found on the nodes that it can reach. */
+  readonly stranded: number;
   /** Files of the spaces that it leads of which no node has some piece. */
   readonly lost: number;
   /** Files of groups that it has left, which it keeps until the members have them. */
@@ -107,10 +109,12 @@ function answerOf({ failure, pieces, isMember, status }: Fields): Answer {
   };
 }
 
-function statusOf({ missing, lost, leaving, ...flags }: Fields): CopiesStatus | undefined {
+function statusOf(fields: Fields): CopiesStatus | undefined {
+  const { missing, stranded, lost, leaving, ...flags } = fields;
   if (!isCount(missing) || !isCount(lost) || !isCount(leaving)) return undefined;
   return {
-    missing, lost, leaving,
+    // Older nodes do not count the stranded files.
+    missing, stranded: isCount(stranded) ? stranded : missing, lost, leaving,
     isChecked: flags['isChecked'] === true, hasPartitions: flags['hasPartitions'] === true,
   };
 }

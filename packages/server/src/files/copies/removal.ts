@@ -40,3 +40,18 @@ export function refusedRemoval(name: string, nodes: readonly NodeCopies[]): Refu
     '`oxbow cluster doctor` shows what is left.';
   return { result: { code: 'node-not-empty', message }, mayPass: true };
 }
+
+/** A node that is down can hand nothing over, so only a file that no other node has keeps it. */
+export function refusedRemovalOfDead(
+  name: string, nodes: readonly NodeCopies[],
+): Refusal | undefined {
+  const reasons = nodes.flatMap(({ node, status }) => {
+    if (status === undefined) return `'${node}' has not answered.`;
+    if (status.stranded > 0) return `'${node}' has found ${filesText(status.stranded)} on no running node.`;
+    return status.isChecked ? [] : `'${node}' is checking its files.`;
+  });
+  if (reasons.length === 0) return undefined;
+  const message = `'${name}' is down, and may have the only copy of a file. ${reasons.join(' ')} Start it, or bring the files ` +
+    'back with `oxbow restore --files-only`, and try again. If its disk is gone for good, say --force.';
+  return { result: { code: 'node-not-empty', message }, mayPass: true };
+}

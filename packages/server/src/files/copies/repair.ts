@@ -31,6 +31,8 @@ interface Job {
   isMissing: boolean;
   /** How many other nodes have the rarest piece. -1: they are not counted yet. */
   copies: number;
+  /** The value of `#cuts` when other nodes were last found to have all lacking pieces. */
+  foundAt?: number | undefined;
   isRunning: boolean;
   /** True if there was a new reason to look at the file while the job ran. */
   isStale: boolean;
@@ -48,6 +50,8 @@ export class Repair {
   /** The jobs that may run now, by `Job.copies`. */
   readonly #due = new Map<number, Set<Job>>();
   #running = 0;
+  /** How often a link has ended. The copies that were counted before may be on that node. */
+  #cuts = 0;
   #isStarting = false;
   #isOver = false;
   /** The last problem that was logged. A full disk would fill the log otherwise. */
@@ -60,6 +64,12 @@ export class Repair {
 
   get missing(): number {
     return [...this.#jobs.values()].filter(({ isMissing }) => isMissing).length;
+  }
+
+  /** See `CopiesStatus.stranded`. */
+  get stranded(): number {
+    return [...this.#jobs.values()]
+      .filter(({ isMissing, foundAt }) => isMissing && foundAt !== this.#cuts).length;
   }
 
   get hasRoom(): boolean {
@@ -86,6 +96,11 @@ export class Repair {
   /** Call this when a node can be reached again. */
   hurry(): void {
     for (const { pause } of this.#jobs.values()) pause.end();
+  }
+
+  cut(): void {
+    this.#cuts += 1;
+    this.hurry();
   }
 
   tick(): void {
@@ -152,9 +167,11 @@ export class Repair {
   }
 
   #mend(job: Job, state: FileRow['state'], lacking: readonly Piece[], end: End): void {
+    const cuts = this.#cuts;
     this.#count(job.file, lacking, (tally, haveAllAnswered) => {
       const isFirstTurn = job.copies < 0;
       job.copies = lacking.reduce<number>((least, piece) => Math.min(least, tally.of(piece)), 99);
+      job.foundAt = job.copies > 0 ? cuts : undefined;
       if (isFirstTurn) return end('again');
       const there = lacking.filter((piece) => tally.of(piece) > 0);
       // Without the list, no chunk can be checked.

@@ -270,6 +270,21 @@ test('a running member cannot be removed while another one still fetches files, 
   expect(refusal('b')).toBeUndefined();
 });
 
+test('a dead node cannot be removed while it has the only copy of a file', () => {
+  const cluster = new Cluster();
+  const file = cluster.file('only once', 'd');
+  const refusal = (): unknown => cluster.answer((done) => cluster.replicator('a').mayRemove('d', false, done))[0];
+  for (const name of ['a', 'b', 'c']) cluster.store(name).failure = 'files-disk-full';
+  cluster.pass(70_000);
+  cluster.link('d', false);
+  expect(refusal()).toMatchObject({ code: 'node-not-empty', message: expect.stringContaining('1 file on no running node') });
+  cluster.store('a').failure = undefined;
+  cluster.link('d', true);
+  cluster.pass(10_000);
+  cluster.link('d', false);
+  expect([refusal(), cluster.holders(file)]).toEqual([undefined, 'ad']);
+});
+
 test('two nodes that each take the other for the only member both keep their copies', () => {
   const cluster = new Cluster();
   const file = cluster.file('between', 'a', 'b');

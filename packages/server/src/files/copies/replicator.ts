@@ -21,7 +21,7 @@ import type { Answer, CopiesStatus, Question } from './message.js';
 import { OwnCopies } from './own-copies.js';
 import { NO_BYTES, Questions, type Answered } from './questions.js';
 import { Quorum } from './quorum.js';
-import { refusedRemoval, type NodeCopies } from './removal.js';
+import { refusedRemoval, refusedRemovalOfDead, type NodeCopies } from './removal.js';
 import { Repair } from './repair.js';
 import { Rounds } from './rounds.js';
 import { Scrub } from './scrub.js';
@@ -176,6 +176,7 @@ export class FileReplicator implements FileCopies, ReplicatorEvents {
 
   cut(node: string): void {
     this.#questions.cut(node);
+    this.#repair.cut();
   }
 
   frame(node: string, bytes: Uint8Array): void {
@@ -227,9 +228,9 @@ export class FileReplicator implements FileCopies, ReplicatorEvents {
 
   status(): CopiesStatus {
     this.#noteArrangement();
-    const { missing, lost, leaving } = this.#rounds;
+    const { missing, stranded, lost, leaving } = this.#rounds;
     const { hasPartitions } = this.#around.engine;
-    return { missing, lost, leaving, hasPartitions, isChecked: this.#rounds.isChecked };
+    return { missing, stranded, lost, leaving, hasPartitions, isChecked: this.#rounds.isChecked };
   }
 
   /** Asks all nodes that are linked. */
@@ -245,13 +246,12 @@ export class FileReplicator implements FileCopies, ReplicatorEvents {
     node: string, isUp: boolean, done: (refusal: OrderResult | undefined) => void, ticks = 0,
   ): void {
     const { clock, limits } = this.#around;
-    // A node that is down can give no file away, so waiting would not help.
-    if (!isUp && !this.isLinked(node)) return done(undefined);
+    const isRunning = isUp || this.isLinked(node);
     this.statusOfAll((nodes) => {
-      const refusal = refusedRemoval(node, nodes);
+      const refusal = (isRunning ? refusedRemoval : refusedRemovalOfDead)(node, nodes);
       const isLast = ticks >= REMOVAL_TICKS || this.#cancelTick === undefined;
       if (refusal === undefined || isLast || !refusal.mayPass) return done(refusal?.result);
-      clock.after(limits.tickMs, () => this.mayRemove(node, true, done, ticks + 1));
+      clock.after(limits.tickMs, () => this.mayRemove(node, isRunning, done, ticks + 1));
     });
   }
 }

@@ -71,6 +71,10 @@ export class Rounds {
     return this.#parts.repair.missing + this.#unqueued;
   }
 
+  get stranded(): number {
+    return this.#parts.repair.stranded + this.#unqueued;
+  }
+
   get lost(): number {
     const { isLeaderOf } = this.#around;
     return sum([...this.#lost].map(([space, files]) => (isLeaderOf(space) ? files : 0)));

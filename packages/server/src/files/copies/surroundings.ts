@@ -32,6 +32,7 @@ export interface CopyingEngine {
 export interface ReplicatorEvents {
   linked(node: string): void;
   cut(node: string): void;
+  isLinked(node: string): boolean;
   frame(node: string, bytes: Uint8Array): void;
   /**
    * Refuses if files would have too few copies without the node. `isUp`: the node is known to run,
