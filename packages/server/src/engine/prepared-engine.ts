@@ -5,6 +5,7 @@
  */
 import type { NodeLimits } from '../clients/limits.js';
 import type { Advice } from '../cluster/outputs.js';
+import type { DataPlace } from '../drivers/files/generation-places.js';
 import type { ListeningNodeLinks } from '../drivers/node-links/node-links.js';
 import type { DiskLevel } from '../drivers/process/disk-room.js';
 import type { DiskUse } from '../drivers/process/disk-use.js';
@@ -92,6 +93,8 @@ export interface DatabaseSession {
 
 export interface EngineFiles {
   store(bytesMax: number): ChunkStore;
+  /** For files that lie outside of the database. */
+  readonly generation: DataPlace;
   /** Makes room for files, and returns a secret for their tickets that all nodes get. */
   prepare(): Promise<string>;
 }

@@ -4,6 +4,7 @@ import type { NodeLimits } from '../clients/limits.js';
 import type { ConnectionOutputs } from '../clients/outputs.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { ChunkStore } from './chunk-store.js';
+import type { Generation } from './generation.js';
 
 /** Brings an order to the leader of the space. `done` is always called, in a later input. */
 export type AskLeader =
@@ -13,6 +14,8 @@ export interface FileParts {
   readonly rules: FileRules;
   readonly limits: NodeLimits;
   readonly store: ChunkStore;
+  /** Undefined if the store is part of the data, so that a copy has its own. */
+  readonly generation?: Generation | undefined;
   readonly ask: AskLeader;
   readonly isLeaderOf: (space: SpaceId) => boolean;
   readonly clock: {

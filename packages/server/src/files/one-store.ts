@@ -2,7 +2,7 @@
 import { chunkCount, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
 import type { ChunkStore, Done, Found } from './chunk-store.js';
 import type { FileCopies, PlacedFile } from './file-copies.js';
-import type { AskLeader, FileParts } from './file-parts.js';
+import type { FileParts } from './file-parts.js';
 import { inTurn } from './in-turn.js';
 
 const PLACES_PER_ORDER = 10_000;
@@ -48,15 +48,23 @@ export class OneStore implements FileCopies {
   }
 }
 
+interface Deleting extends Pick<FileParts, 'ask' | 'generation'> {
+  readonly store: Pick<ChunkStore, 'deleteFolder'>;
+}
+
 /** Deletes those of these folders that the leader finds unused. */
 export function deleteUnused(
-  { ask, store }: { readonly ask: AskLeader; readonly store: Pick<ChunkStore, 'deleteFolder'> },
+  { ask, store, generation }: Deleting,
   space: SpaceId, all: readonly string[], done: Done,
 ): void {
   const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_ORDER) }, (_, at) =>
     all.slice(at * PLACES_PER_ORDER, (at + 1) * PLACES_PER_ORDER));
   inTurn(slices, (places, next) => ask(space, { kind: 'unused', places }, (answer) => {
     if ('code' in answer) return next(new OxbowError(answer.code, answer.message));
-    inTurn(answer.places ?? [], (place, gone) => store.deleteFolder({ space, place }, gone), next);
+    const { places: unused = [] } = answer;
+    const deleteAll = (): void =>
+      inTurn(unused, (place, gone) => store.deleteFolder({ space, place }, gone), next);
+    if (generation === undefined || unused.length === 0) return deleteAll();
+    generation.mustBeOriginal((error) => (error === undefined ? deleteAll() : next(error)));
   }), done);
 }

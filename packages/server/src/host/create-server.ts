@@ -493,7 +493,7 @@ export class NodeServer implements OxbowServer {
   #becameReady(): void {
     this.#endListening = undefined;
     this.#resolveReady?.();
-    this.#files?.owner?.watch(this.#logger);
+    this.#files?.watch();
   }
 
   /** If other nodes have the same data, a damaged disk need not end this one. */

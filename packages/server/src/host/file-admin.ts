@@ -53,12 +53,17 @@ export class FileAdmin implements FileOrders {
   }
 
   async adopt(): Promise<OrderResult> {
-    const owner = this.#parts.files()?.owner;
-    if (owner === undefined) {
-      return { code: 'command-needless', message: 'This node keeps no files in S3, so there is nothing to adopt.' };
+    const { owner, generation } = this.#parts.files() ?? {};
+    const { files } = this.#parts.node();
+    if (generation === undefined || files === undefined) {
+      return { code: 'command-needless', message: 'This node keeps its files with its other data, so there is nothing to adopt.' };
     }
-    await owner.adopt();
-    return { code: 'done', message: `${owner.url} now belongs to this cluster.` };
+    await owner?.adopt();
+    const error = await new Promise<OxbowError | undefined>((done) => files.adoptEverywhere(done));
+    const message = `${generation.url} now belongs to this cluster.`;
+    if (error === undefined) return { code: 'done', message };
+    if (error.code !== 'node-unreachable') throw error;
+    return { code: 'done', message: `${message} ${error.message} If such a node reports files-data-copied, run this again.` };
   }
 
   async findings(): Promise<readonly Finding[]> {
@@ -75,13 +80,15 @@ export class FileAdmin implements FileOrders {
         'each finds only the files that it has taken. Keep files in the database or in S3.';
       return [{ level: 'warning', code: 'files-folder-of-one-node', message }];
     }
-    const owner = files?.owner;
-    if (owner === undefined) return [];
-    const { url } = owner;
+    const { owner, generation } = files ?? {};
+    if (generation === undefined) return [];
+    const { url } = generation;
     try {
-      if (!await owner.isOwn()) {
+      if (await owner?.isOwn() === false) {
         return [{ level: 'error', code: 'files-store-foreign', message: foreignText(url) }];
       }
+      await changed((done) => generation.mustBeOriginal(done));
+      if (owner === undefined) return [];
       await owner.probe();
       return [{ level: 'ok', code: 'files-store', message: `This node can read, write, list and delete in ${url}.` }];
     } catch (error) {

@@ -19,7 +19,7 @@ import type { GroupHostParts } from './loop/group-host.js';
 import type { NodeQuestions } from './questions/node-questions.js';
 
 /** What a node needs of the world to keep files. */
-export interface FileDrivers {
+export interface FileDrivers extends Pick<FileParts, 'generation'> {
   readonly store: ChunkStore;
   /** The secret for tickets, the same on all nodes. Undefined: clients get no files. */
   readonly key: string | undefined;
@@ -47,12 +47,13 @@ export class NodeFiles {
   readonly routes: FileRoutes | undefined;
   readonly #node: NodeFilesParts;
   readonly #isShared: boolean;
+  readonly #generation: FileParts['generation'];
 
   constructor(node: NodeFilesParts, drivers: FileDrivers, tickets: Tickets | undefined) {
-    const { store, random } = drivers;
+    const { store, generation, random } = drivers;
     const { app, name, limits, clock, logger, engine, questions } = node;
     const parts: FileParts = {
-      limits, store, clock, random, sha256, rules: fileRules(app.files ?? {}),
+      limits, store, generation, clock, random, sha256, rules: fileRules(app.files ?? {}),
       log: (level, event, fields) => logger.log(level, event, fields),
       isLeaderOf: (space) => engine.leaderOf(engine.groupOf(space)) === name,
       ask: (space, order, done) => {
@@ -73,15 +74,26 @@ export class NodeFiles {
     this.routes = tickets && new FileRoutes(parts, this.service, tickets);
     this.#node = node;
     this.#isShared = store.isShared;
+    this.#generation = generation;
   }
 
   /** Calls `done` when no node has a folder of the space without a row, or says why one may. */
   sweepEverywhere(space: SpaceId, done: Done): void {
     if (this.#isShared) return this.service.sweep(space, done);
+    this.#askAll({ what: 'sweep', space }, done);
+  }
+
+  /** Nodes on a database share their data, and each of the others has its own. */
+  adoptEverywhere(done: Done): void {
+    if (this.#node.engine.copying === undefined && this.#generation) this.#generation.adopt(done);
+    else this.#askAll({ what: 'adopt' }, done);
+  }
+
+  #askAll(question: { what: 'sweep'; space: SpaceId } | { what: 'adopt' }, done: Done): void {
     const { name, engine, questions } = this.#node;
     const nodes = [...new Set([name, ...engine.nodes ?? []])].sort();
     allDone<string, FileAnswer | undefined>(
-      nodes, (node, next) => questions.ask(node, { what: 'sweep', space }, next),
+      nodes, (node, next) => questions.ask(node, question, next),
       (answers) => {
         for (const [at, answer] of answers.entries()) {
           if (answer && 'code' in answer) return done(new OxbowError(answer.code, `${nodes[at]}: ${answer.message}`));
@@ -92,10 +104,17 @@ export class NodeFiles {
   }
 
   sweepHere(space: SpaceId, done: (answer: FileAnswer) => void): void {
-    this.service.sweep(space, (error) =>
-      done(error ? { code: 'files-unavailable', message: error.message } : { files: [] }));
+    this.service.sweep(space, (error) => done(answerOf(error)));
+  }
+
+  adoptHere(done: (answer: FileAnswer) => void): void {
+    if (this.#generation === undefined) done({ files: [] });
+    else this.#generation.adopt((error) => done(answerOf(error)));
   }
 }
+
+const answerOf = (error: OxbowError | undefined): FileAnswer =>
+  (error ? { code: 'files-unavailable', message: error.message } : { files: [] });
 
 /** Undefined: the app has no `files`, or the node has no key. */
 export function ticketsOf(app: AppDefinition, drivers?: FileDrivers): Tickets | undefined {

@@ -198,6 +198,7 @@ export class Node<E extends ServingEngine = Engine> {
       'files': atLeader(hostOf, ({ files }, { space, order }, done) => files.begin(space, order, done)),
       'sweep': ({ space }, done) =>
         (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
+      'adopt': (_, done) => (this.files ? this.files.adoptHere(done) : done({ files: [] })),
       'import': atLeader(hostOf, ({ files }, { space, order }, done) =>
         files.beginImport(space, importSteps(order), done)),
       'rewind': atLeader(hostOf, ({ files }, { space, order }, done) =>

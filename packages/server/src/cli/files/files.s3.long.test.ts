@@ -1,4 +1,5 @@
 /** Files in a real S3 store. All its tests are in one file, because it takes seconds to start. */
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { LinkProxy } from '../../../../../test/cluster/link-proxy.js';
 import { inParallel } from '../../backup/in-parallel.js';
@@ -8,10 +9,11 @@ import { S3Owner } from '../../drivers/files/s3-owner.js';
 import { S3Store } from '../../drivers/files/s3-store.js';
 import { S3Server } from '../../drivers/files/testing/s3-server.js';
 import { refusalOf } from '../../drivers/testing/file-client.js';
+import { query } from '../../engine/postgres/testing/postgres-server.js';
 import { SharedPostgres } from '../../engine/postgres/testing/shared-postgres.js';
 import { spaceKey } from '../../files/chunk-store.js';
 import { chunkStoreLaws, folderOf, promised } from '../../files/testing/chunk-store-laws.js';
-import { ends, newFile, newSite } from './testing/files-site.js';
+import { ends, filesBelow, newFile, newSite } from './testing/files-site.js';
 
 let s3: S3Server;
 let database: SharedPostgres;
@@ -109,7 +111,82 @@ test('a restored trial reads the files of the original, and changes nothing unti
   expect(await chunksOf(place, 'other')).toHaveLength(8);
   await trial.server.close();
   await ends(0, ...stopped, '--data', path('trial'));
-  expect(await s3.keysIn(place)).toEqual(['owner']);
+  expect((await s3.keysIn(place)).filter((key) => !key.startsWith('generation-'))).toEqual(['owner']);
+});
+
+describe('a server on copied data', () => {
+  const PATIENT = { timeout: 60_000 };
+  const COPIED = 'its data was copied';
+
+  async function generationIn(place: S3Options): Promise<number> {
+    const key = (await s3.keysIn(place)).find((name) => name.startsWith('generation-'));
+    return key === undefined ? 0 : Number(Buffer.from(await (await bucketAt(place)).get(key) ?? []).toString());
+  }
+
+  async function stoppedOriginal() {
+    const { path, serve } = newSite();
+    const place = s3.newPlace();
+    const start = (name: string) => serve({ data: path(name), files: { s3: place } });
+    const original = await start('data');
+    const photo = await (await original.member('team')).add('photo');
+    await expect.poll(() => generationIn(place), PATIENT).toBeGreaterThan(0);
+    await original.server.close();
+    return { path, place, start, photo };
+  }
+
+  test('deletes nothing in the bucket until it adopts it, even if it starts first', async () => {
+    const { path, place, start, photo } = await stoppedOriginal();
+    for (const name of ['copy', 'stopped']) cpSync(path('data'), path(name), { recursive: true });
+    const copy = await start('copy');
+    expect(await ends(2, 'space', 'delete', 'team', '--yes', ...copy.door)).toContain(COPIED);
+    expect(await ends(1, 'cluster', 'doctor', ...copy.door)).toContain('(files-data-copied)');
+    expect(copy.events).toContain('files-failed');
+    const stopped = ['--data', path('stopped'), '--files-store', place.url, ...s3.flagsOf(place)];
+    expect(await ends(2, 'space', 'delete', 'team', '--yes', ...stopped)).toContain(COPIED);
+
+    const before = await generationIn(place);
+    const original = await start('data');
+    expect(await (await original.member('team')).files.download(photo.id)).toEqual(photo.bytes);
+    await expect.poll(() => generationIn(place), PATIENT).toBeGreaterThan(before);
+    await ends(0, 'files', 'adopt', '--yes', ...copy.door);
+    await ends(0, 'files', 'sweep', 'team', ...copy.door);
+    expect(await chunksOf(place, 'team')).toEqual([]);
+    expect(await ends(1, 'cluster', 'doctor', ...original.door)).toContain('(files-data-copied)');
+  });
+
+  test('is recognised by its generation if its site is the same, as on an image of the disk', async () => {
+    const { path, place, start } = await stoppedOriginal();
+    const image = readFileSync(path('data/files-generation.json'), 'utf8');
+    const { generation } = JSON.parse(image) as { generation: number };
+    const original = await start('data');
+    await expect.poll(() => generationIn(place), PATIENT).toBeGreaterThan(generation);
+    await original.server.close();
+    writeFileSync(path('data/files-generation.json'), image);
+    expect(await ends(2, 'space', 'delete', 'team', '--yes', ...(await start('data')).door)).toContain(COPIED);
+    expect(await chunksOf(place, 'team')).toHaveLength(4);
+  });
+
+  test.each(['bucket', 'folder'])('deletes nothing in the %s of the database that was its template', async (kind) => {
+    const { path, serve } = newSite();
+    const [place, engine] = [s3.newPlace(), await database.createDatabase()];
+    const files = kind === 'bucket' ? { s3: place, key: KEY } : { folder: path('files') };
+    const chunks = async () => [...await chunksOf(place, 'team'), ...filesBelow(path(`files/${spaceKey(folder.space)}`))];
+    const original = await serve({ engine, files });
+    await (await original.member('team')).add('photo');
+    await expect.poll(async () => existsSync(path('files/generation.json')) || await generationIn(place) > 0, PATIENT).toBe(true);
+    await original.server.close();
+    const copied = await database.createDatabase();
+    const [from, to] = [engine, copied].map((url) => new URL(url).pathname.slice(1));
+    await query(database.url, `drop database ${to}`);
+    await query(database.url, `create database ${to} template ${from}`);
+
+    const { door } = await serve({ engine: copied, files });
+    expect(await ends(2, 'space', 'delete', 'team', '--yes', ...door)).toContain(COPIED);
+    expect(await chunks()).toHaveLength(4);
+    await ends(0, 'files', 'adopt', '--yes', ...door);
+    await ends(0, 'files', 'sweep', 'team', ...door);
+    expect(await chunks()).toEqual([]);
+  });
 });
 
 test('while the store is away, a server starts and commits, and files get files-unavailable', async () => {

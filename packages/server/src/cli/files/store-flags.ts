@@ -3,8 +3,10 @@
  */
 import { Option, type Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { changed } from '../../backup/file-copying.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { FolderStore } from '../../drivers/files/folder-store.js';
+import { generationInBucket, inDataDirectory } from '../../drivers/files/generation-places.js';
 import { S3Bucket } from '../../drivers/files/s3-bucket.js';
 import { resolveS3, type S3Options } from '../../drivers/files/s3-options.js';
 import { S3Owner } from '../../drivers/files/s3-owner.js';
@@ -69,9 +71,20 @@ export async function withStore<T>(
   const place = flags.engine === undefined ? undefined : databaseOf(flags);
   if (!options) return place ? inDatabase(readDatabaseUrl(place), use) : use(undefined);
   const bucket = await S3Bucket.open(resolveS3(options));
-  const owner = data === undefined ? undefined
-    : new S3Owner(bucket, { cluster: () => clusterIn(data), passesOn: false });
-  return use(new S3Store(bucket, owner)).finally(() => bucket.close());
+  const store = data === undefined ? new S3Store(bucket) : storeOfServer(bucket, data);
+  return use(store).finally(() => bucket.close());
+}
+
+function storeOfServer(bucket: S3Bucket, data: string): S3Store {
+  const owner = new S3Owner(bucket, { cluster: () => clusterIn(data), passesOn: false });
+  const generation = generationInBucket(bucket, owner, inDataDirectory(data, false));
+  return new S3Store(bucket, {
+    mustHaveOwnedLately: () => owner.mustHaveOwnedLately(),
+    mustOwn: async () => {
+      await owner.mustOwn();
+      await changed((done) => generation.mustBeOriginal(done));
+    },
+  });
 }
 
 /** It connects at the first call, because a restore makes the schema only later. */

@@ -4,7 +4,6 @@
  * of the first. The object `owner` has the id of the cluster that came first. Others only read.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Logger } from '../process/log.js';
 import type { S3Bucket } from './s3-bucket.js';
 
 export interface OwnerParts {
@@ -20,14 +19,13 @@ export interface OwnerParts {
 const OWNER = 'owner';
 const PROBE = 'probe';
 /** After another cluster has adopted the bucket, this one may add chunks for so long. */
-const OWNER_TRUSTED_MS = 30_000;
+export const OWNER_TRUSTED_MS = 30_000;
 
 export class S3Owner {
   readonly #bucket: S3Bucket;
   readonly #parts: OwnerParts;
   /** The last time that the bucket was seen to belong to this node's cluster. */
   #owned: { readonly cluster: string; readonly atMs: number } | undefined;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(bucket: S3Bucket, parts: OwnerParts) {
     this.#bucket = bucket;
@@ -38,30 +36,9 @@ export class S3Owner {
     return this.#bucket.url;
   }
 
-  /**
-   * Looks at the owner now and then, and logs each new problem. So the bucket is taken, or passed
-   * on, without waiting for an upload.
-   */
-  watch(logger: Logger): void {
-    let logged: string | undefined;
-    const look = (): void => void this.mustOwn().then(
-      () => (logged = undefined),
-      ({ code, message }: OxbowError) => {
-        if (this.#timer !== undefined && message !== logged) logger.log('error', 'files-failed', { code, message });
-        logged = message;
-      });
-    this.#timer ??= setInterval(look, OWNER_TRUSTED_MS).unref();
-    look();
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-    this.#timer = undefined;
-  }
-
   /** Takes a bucket that has no owner. Errors: `files-unavailable`. */
   async isOwn(): Promise<boolean> {
-    const cluster = this.#cluster();
+    const cluster = this.cluster();
     const [former, atMs] = [this.#owned?.cluster, performance.now()];
     let owner = await this.#read();
     const isPassedOn = this.#parts.passesOn && owner === former && owner !== cluster;
@@ -86,7 +63,7 @@ export class S3Owner {
 
   /** Takes the bucket from its owner. Errors: `files-unavailable`. */
   async adopt(): Promise<void> {
-    await this.#bucket.put(OWNER, Buffer.from(this.#cluster()));
+    await this.#bucket.put(OWNER, Buffer.from(this.cluster()));
     await this.mustOwn();
   }
 
@@ -97,7 +74,8 @@ export class S3Owner {
     await this.#bucket.delete([PROBE]);
   }
 
-  #cluster(): string {
+  /** Errors: `files-unavailable`. */
+  cluster(): string {
     const cluster = this.#parts.cluster();
     if (cluster !== undefined) return cluster;
     throw new OxbowError('files-unavailable', 'This node belongs to no cluster yet. Try again.');

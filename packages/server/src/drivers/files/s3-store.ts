@@ -6,13 +6,15 @@ import type { S3Bucket } from './s3-bucket.js';
 import type { S3Owner } from './s3-owner.js';
 import { tell } from './tell.js';
 
+type Owner = Pick<S3Owner, 'mustOwn' | 'mustHaveOwnedLately'>;
+
 export class S3Store implements ChunkStore {
   readonly isShared = true;
   readonly #bucket: S3Bucket;
-  readonly #owner: S3Owner | undefined;
+  readonly #owner: Owner | undefined;
 
   /** Without `owner`, changes are made whoever owns the bucket. */
-  constructor(bucket: S3Bucket, owner?: S3Owner) {
+  constructor(bucket: S3Bucket, owner?: Owner) {
     this.#bucket = bucket;
     this.#owner = owner;
   }

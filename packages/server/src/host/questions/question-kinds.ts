@@ -37,6 +37,7 @@ export type NamesOfGroups = readonly NamesFound[];
 
 export const SEARCH_MS = 4_000;
 const SWEEP_MS = 300_000;
+const ADOPT_MS = 20_000;
 const KEEP_MS = { put: SEARCH_MS, find: SEARCH_MS, bring: BRING_MS + 2_000, sweep: 6 * BRING_MS };
 /** A connection may have to end one renewal before it begins the next. */
 const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
@@ -49,6 +50,8 @@ export const QUESTION_KINDS = {
   'files': kind<ToLeader<FileOrder>, FileAnswer>(({ order }) => patienceFor(order)),
   /** Delete your folders of this space that no row has, and answer when they are gone. */
   'sweep': kind<{ space: SpaceId }, FileAnswer>(SWEEP_MS),
+  /** Take your data for the original (files/generation.ts). */
+  'adopt': kind<object, FileAnswer>(ADOPT_MS),
   'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
   'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
   'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),

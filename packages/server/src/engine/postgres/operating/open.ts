@@ -20,6 +20,7 @@ import { NODES_MAX, peerText, type ResolvedEngine } from './options.js';
 import { checkUp } from '../sql/checkup.js';
 import { ChunkTable, ensureChunkTable } from '../sql/chunk-table.js';
 import { Connection } from '../sql/connection.js';
+import { generationTable } from '../sql/generation-table.js';
 import { failureOf } from '../sql/failures.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 
@@ -68,6 +69,7 @@ export class PreparedPostgres implements PreparedEngine {
     this.#hasActivity = database.probes.hasActivity;
     this.files = {
       store: (bytesMax) => new ChunkTable(database.files, url.schema, bytesMax),
+      generation: generationTable(database.files, url.schema),
       prepare: () => this.#awaited((signal) =>
         Connection.using(url, (one) => ensureChunkTable(one, url.schema), { signal })),
     };
