@@ -153,7 +153,7 @@ async function prune(backups: readonly string[], folder: string | undefined): Pr
   for (const path of backups) {
     for (const file of (await checked(path)).files) needed.add(folderKey(file));
   }
-  say(await pruneFiles(needed, openFolder(folder, { isMade: false })));
+  say(await pruneFiles(needed, folder, backups));
 }
 
 /** The variables of a node's container may name a schema, although `--url` or `--data` is given. */

@@ -74,14 +74,29 @@ export async function verifyFiles(
   return `Files: ${kept} are whole${tail}.`;
 }
 
-/** Deletes all files whose `folderKey` is not `needed`. */
-export async function pruneFiles(needed: ReadonlySet<string>, folder: ChunkStore): Promise<string> {
-  let deleted = 0;
+/**
+ * Deletes the files whose `folderKey` is not `needed` by the backups at these paths. A file that
+ * was saved after all of them stays, because it belongs to a backup that is running or not listed.
+ */
+export async function pruneFiles(
+  needed: ReadonlySet<string>, path: string, backups: readonly string[],
+): Promise<string> {
+  const folder = openFolder(path, { isMade: false });
+  const savedAt = (file: string): number | undefined =>
+    fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+  // A backup from a pipe has no date.
+  const lastAt = Math.max(...backups.map((backup) => savedAt(backup) ?? Date.now()));
+  let [deleted, newer] = [0, 0];
   for (const space of await called<readonly SpaceId[]>((done) => folder.spaces(done)) ?? []) {
-    const isKept = (place: string): boolean => needed.has(folderKey({ space, place }));
-    deleted += await deleteFolders(folder, space, isKept);
+    deleted += await deleteFolders(folder, space, (place) => {
+      const key = folderKey({ space, place });
+      if (needed.has(key)) return true;
+      const isNewer = (savedAt(join(path, key)) ?? 0) > lastAt;
+      if (isNewer) newer += 1;
+      return isNewer;
+    });
   }
-  return `Files: ${deleted} deleted.`;
+  return `Files: ${deleted} deleted${newer === 0 ? '' : `, ${newer} kept because they are newer than these backups`}.`;
 }
 
 function copy(

@@ -90,6 +90,16 @@ test('after oxbow space delete, the folder has no chunk of the space, and prune 
   await ends(0, 'backup', 'verify', path('2.backup'), ...files);
 });
 
+test('prune keeps the files of a backup that began after the listed ones', async () => {
+  const { path, door, team } = await started();
+  const files = ['--files', path('bytes')];
+  await ends(0, 'backup', '--to', path('1.backup'), ...files, ...door);
+  await team.add('photo');
+  await ends(0, 'backup', '--to', path('2.backup'), ...files, ...door);
+  expect(await ends(0, 'backup', 'prune', path('1.backup'), ...files)).toContain('0 deleted, 1 kept');
+  await ends(0, 'backup', 'verify', path('2.backup'), ...files);
+});
+
 test('forget-history deletes the files that no row names, with their ids', async () => {
   const { path, door, team, store } = await started();
   const [kept, replaced] = [await team.add('kept'), await team.add('replaced')];
