@@ -13,6 +13,13 @@ export default defineApp({
   mutations: {
     ...workspaces.mutations, ...coordination.mutations,
     write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    move: mutation({
+      args: unchecked<{ id: string; to: string }>(), spaces: ({ to }) => [to],
+      apply: (tx, { id, to }) => {
+        tx.in(to).note.put(tx.note.get(id) ?? { id });
+        tx.note.delete(id);
+      },
+    }),
     send: mutation({
       args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }),
     }),

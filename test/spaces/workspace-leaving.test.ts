@@ -53,6 +53,18 @@ test('leaving waits for the work of another tab, in a space that this tab never 
   await expectArrived(bob);
 });
 
+test('leaving waits until the file of a moved row has followed it', async () => {
+  const { ann, bob, workspace, space } = await team();
+  const to = workspaceSpace(workspace, 'archive');
+  const notes = await bob.replica.open(space);
+  const file = await files(notes).add(new Blob(['Plan']));
+  await Promise.all([notes.mutate.write({ id: 'plan', file }).until('committed'), files(notes).stored(file)]);
+  notes.mutate.move({ id: 'plan', to });
+  expect(await endOf(bob.home.mutate.leaveWorkspace({ workspace }))).toBe('applied');
+  const archive = files(await ann.replica.open(to));
+  await expect.poll(() => archive.state(file).server, PATIENT).toBe('stored');
+});
+
 test('a guest can join, write and leave while offline', async () => {
   const { site, ann, workspace, handOver, expectArrived } = await team();
   const [code, cid] = [await ann.invite(workspace, 'member'), await site.person('cid')];

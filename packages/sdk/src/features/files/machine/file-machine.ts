@@ -380,6 +380,7 @@ export class FileMachine implements Extension {
 
   isUploading(isMeant: (space: SpaceId) => boolean): boolean {
     if (this.#afterLoad !== undefined || this.#adding.some(isMeant)) return true;
+    if (this.#moves.isUnderWay(isMeant)) return true;
     return [...this.#copies.all.values()].some((copy) =>
       isMeant(copy.space) && isWhole(copy) && this.#cache.isUnsent(copy)
       && !HOPELESS.includes(this.#progress.get(copy.place)?.error?.code ?? '')

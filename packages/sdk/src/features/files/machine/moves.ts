@@ -82,6 +82,13 @@ export class Moves {
     return [...this.#parts.copies.moves.values()].flatMap(({ space, move }) => [space, move.from]);
   }
 
+  /** True if a copy needs one of these spaces, and neither waits for an update nor has failed. */
+  isUnderWay(isMeant: (space: SpaceId) => boolean): boolean {
+    const { copies, named } = this.#parts;
+    return [...copies.moves.values()].some(({ space, move: { id, from, isReported } }) =>
+      (isMeant(space) || isMeant(from)) && isReported !== true && !named.isPending(id));
+  }
+
   /** A move that has failed must not bring back a space that the app has forgotten. */
   dropSpace(dropped: SpaceId): void {
     const { copies } = this.#parts;
@@ -128,12 +135,14 @@ export class Moves {
   }
 
   #begin(note: MoveNote): void {
-    const { out, copies, wake } = this.#parts;
+    const { machine, out, copies, wake } = this.#parts;
     const { place, move, usedAt } = note;
     this.#running.add(place);
     run(this.#bring(note), (result) => {
       this.#running.delete(place);
       wake(0);
+      // An update that ends the user's access may have waited for this.
+      machine.endTurnSoon();
       if (result.ok && result.value) return copies.remove(place);
       const failures = (this.#pauses.get(place)?.failures ?? 0) + (result.ok ? 0 : 1);
       const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** failures);
