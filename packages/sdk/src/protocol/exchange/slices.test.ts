@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SpaceId } from '../data/ids.js';
 import { frameCharsMax } from '../data/limits.js';
+import { FRAMES } from '../wire/frames.js';
 import { SLICE_KEPT_MS, SliceReceiver, SliceSender } from './slices.js';
 
 const prose = (words: number): string =>
@@ -28,6 +29,12 @@ describe('a long frame', () => {
     const arrival = [1, 2, 3, 4, 5].findIndex(() => carry(receiver, frame, frame.length / 3)?.isRight);
     expect(arrival).toBeGreaterThan(0);
     expect(receiver.chars).toBe(0);
+  });
+
+  it('is sliced if flow control counts its kind', () => {
+    for (const [kind, rule] of Object.entries(FRAMES)) {
+      expect(new SliceSender().slice(frameOf(kind, LONG)) !== undefined, kind).toBe('isCounted' in rule);
+    }
   });
 
   it('with a result costs little on the next link, even with another head and a new row', () => {

@@ -15,7 +15,6 @@
 import { BadField, fieldsOf, integer, list, spaceId, text } from '../data/check.js';
 import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
-import { kindOf, ruleOf } from '../wire/frames.js';
 import { pageHash } from '../wire/page.js';
 import { parsed } from '../wire/record-codec.js';
 
@@ -32,7 +31,8 @@ const UNASKED_CHARS_MIN = 2 * limits.messageCharsTarget;
 /** There is room for the longest frame, and for as much from earlier links. */
 const HELD_CHARS_MAX = 2 * limits.frameCharsMax;
 const HASHES_MAX = HELD_CHARS_MAX / SLICE_CHARS_MIN;
-const SPACE = /^\{"kind":"[a-z-]+","space":("(?:[^"\\]|\\.)*")/;
+/** The kinds that flow control counts. They are repeated here so that pages need no `FRAMES`. */
+const HEAD = /^\{"kind":"(?:signed-)?(updates|commits|page|answer)","space":("(?:[^"\\]|\\.)*")/;
 
 /** The sending side of one link. */
 export class SliceSender {
@@ -48,8 +48,8 @@ export class SliceSender {
   /** The frames that replace this one. Undefined: send it whole. */
   slice(frame: string): { readonly space: SpaceId; readonly frames: string[] } | undefined {
     if (frame.length < (this.#theirs ? 2 * SLICE_CHARS_MIN : UNASKED_CHARS_MIN)) return undefined;
-    const [kind, named] = [kindOf(frame), SPACE.exec(frame)?.[1]];
-    if (named === undefined || !ruleOf(kind).isCounted) return undefined;
+    const [, kind, named] = HEAD.exec(frame) ?? [];
+    if (named === undefined) return undefined;
     if (kind === 'page' && frame.length < PAGE_CHARS_MIN) return undefined;
     const space: SpaceId = JSON.parse(named);
     const frames: string[] = [];
@@ -160,8 +160,8 @@ export class SliceReceiver {
   #complete(): string {
     const slices = this.#begun.splice(0);
     const frame = slices.map((slice) => slice.text).join('');
-    const kind = kindOf(frame);
-    if (!ruleOf(kind).isCounted) throw new BadField('text', 'is not a frame that can be sliced');
+    const kind = HEAD.exec(frame)?.[1];
+    if (kind === undefined) throw new BadField('text', 'is not a frame that can be sliced');
     for (const slice of slices) {
       // Each link gets the results of all live queries again, and could carry little else.
       if (kind === 'answer') slice.isPromised = false;
