@@ -6,7 +6,7 @@ import type { Scene } from './swarm.js';
 
 /** The usual seeds cut links so often that few clients send enough updates over one. */
 const BUSY_WRITERS: Scene = {
-  servers: 3, browsers: 0, programs: 3, partitions: 2, outage: 'none',
+  servers: 3, browsers: 0, programs: 3, partitions: 2, outage: 'none', idle: 0,
   faults: {
     spaces: ['team'], money: NO_MONEY, mutateEveryMs: 80, burst: 1, titleChars: 0, turmoilMs: 8_000,
     network: {
