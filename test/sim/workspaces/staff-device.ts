@@ -117,11 +117,12 @@ export class StaffDevice {
     }
   }
 
-  /** Leaves, steps down, renames the workspace, or rarely deletes it. */
+  /** Writes a last note. Then leaves, steps down, renames the workspace, or rarely deletes it. */
   depart(): void {
     if (!this.#isOpen || this.#rowsIn(this.#home) === 0) return;
     const random = this.#departures;
     const workspace = WORKSPACE;
+    this.#mutate(CONTENT_SPACE, 'pinAnyhow', { id: `last${this.process.clock.now()}`, booking: 'none' });
     if (random.chance(0.04)) return this.#mutate(this.#home, 'deleteWorkspace', { workspace });
     switch (random.pick(['leave', 'step down', 'rename'] as const)) {
       case 'leave':
