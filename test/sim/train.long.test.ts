@@ -17,7 +17,7 @@ describe('on a slow link that never stops breaking', () => {
     { errand: 'a first load', keptEntries: 8, bytesPerMs: 25, hopeless: 'The space changes faster' },
     { errand: 'a large update', ...hardly, hopeless: 'No data was transferred' },
     { errand: 'a large missed commit', ...hardly, hopeless: 'No data was transferred' },
-    { errand: 'the upload of a file', ...hardly, openMs: 8_000, hopeless: 'Cannot reach the files' },
+    { errand: 'the upload of a file', ...hardly, openMs: 8_000, isAlone: true, hopeless: 'Cannot reach the files' },
     { errand: 'a large result', ...hardly, hopeless: 'keep breaking before' },
   ])('the device says why $errand cannot get through', (ride) => mustHold(1, 1, { train: { ...TRAIN, ...ride } }));
 

@@ -20,6 +20,8 @@ export interface Ride extends LineQuality {
   readonly addresses: number;
   /** How many commits the server keeps. Default: as many as usual. */
   readonly keptEntries?: number;
+  /** True if the teammate's writes do not reach the server during the ride. */
+  readonly isAlone?: boolean;
   /** Set if the errand cannot be done on this ride. The device must then say so in these words. */
   readonly hopeless?: string;
 }

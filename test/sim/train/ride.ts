@@ -38,6 +38,7 @@ export function playRide(world: World, random: Random, ride: Ride): void {
     departedMs = world.now;
     line.quality = ride;
     line.carried = line.hangUps.length = 0;
+    if (ride.isAlone) teammate.host.goOffline();
     if (openMs > 0) planTunnel(0);
   };
   const errand: Errand = ERRANDS[ride.errand]({ world, random: random.fork('errand'), passenger, teammate, depart });
