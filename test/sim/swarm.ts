@@ -13,7 +13,7 @@ import { drawFeatures, hasFeature, withOneRule, type Feature } from './combined.
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
-import { AROUND, drawUploads, type FileSwarm } from './files/draw.js';
+import { AROUND, drawUploads, ONLY_UPLOADS, type FileSwarm } from './files/draw.js';
 import { drawServerless, GROUP_MONEY, type Serverless } from './serverless/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
@@ -575,7 +575,7 @@ function drawCombined(random: Random, scene: Scene): Swarm {
     ...all, features, restore, spaces,
     app: has('migration') ? drawUpgrade(random.fork('upgrade'), steady, run) : steady,
     members: has('rights from rows') ? { ...drawMembers(random.fork('members')), changeEveryMs: dice.pick([400, 1_500]) } : undefined,
-    ...(has('files') && { uploads: { ...drawUploads(random.fork('uploads')), place, devices: 2, actEveryMs: 400 } }),
+    ...(has('files') && { uploads: { ...drawUploads(random.fork('uploads')), ...ONLY_UPLOADS, place, devices: 2, actEveryMs: 400 } }),
     ...(roles.length > 0 && {
       backends: { ...drawBackends(random.fork('backends')), ...drawGrowth(dice, turmoilMs, spaces), count: 2, roles },
     }),

@@ -189,7 +189,7 @@ export class SimProgram implements Viewer, Customer {
       },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
-      joinSpaces: swarm.money.gifts > 0 ? joinSpaces : undefined,
+      joinSpaces: swarm.money.gifts > 0 || swarm.uploads?.shiftEveryMs ? joinSpaces : undefined,
       newGuard: (onReport) => new Guard(app, onReport),
       onDropped: (open) => checkDropped(open, this.name),
       fallbackToMemory: false,

@@ -3,13 +3,17 @@
  *
  * 1. Bytes that anybody gets are those of the id.
  * 2. Each piece of a `stored` file is on a majority, less the copies that faults have destroyed.
- * 3. No file is deleted while a row, or the readable past, names it.
+ * 3. No file is deleted while a row, a text, or the readable past, names it.
  * 4. When the faults are over, each member has each file that can be had, and no other folder.
+ * 5. A file follows a row that a device has moved, or that device says so (device.ts).
+ * 6. A server on copied data deletes no file (copied-data.ts).
+ * 7. A dead node is not removed while it has the only copy of a file (file-world.ts).
  */
 import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
 import {
-  fileIdOf, fileIdsIn, type CommitEntry, type FileId, type Piece, type SpaceId,
+  fileIdOf, fileIdsIn, updateKey, type CommitEntry, type FileId, type Piece, type SpaceId,
 } from '@oxbow/sdk/protocol';
+import type { TextRow } from '@oxbow/sdk/text';
 import { folderKey, type Folder } from '../../../packages/server/src/files/chunk-store.js';
 import { Violation, type Truth } from '../checks/checkers.js';
 import { spaceId } from '../clients/open-space.js';
@@ -43,6 +47,10 @@ interface Rows {
   readonly names: Map<string, readonly FileId[]>;
   /** The time of the last commit before which a row named the file. */
   readonly namedUntil: Map<FileId, number>;
+  /** The rows of the shared text, by their ids. */
+  readonly text: Map<string, TextRow>;
+  /** Files that have been named but not stored ever since this update of another space. */
+  readonly awaited: Map<FileId, string>;
 }
 
 /** A server's chunks, or those that all servers share. */
@@ -103,6 +111,11 @@ export class FileChecks {
     return [...this.#rowsOf(space).names.values()].some((ids) => ids.includes(id));
   }
 
+  /** True if the file has not followed the row that this update has moved here. */
+  isAwaited(space: string, id: FileId, update: string): boolean {
+    return this.#rowsOf(space).awaited.get(id) === update;
+  }
+
   /** Call this after each commit. */
   chosen(space: string): void {
     this.#rowsOf(space);
@@ -111,8 +124,8 @@ export class FileChecks {
   #rowsOf(space: string): Rows {
     const truth = truthOf(this.#setting, space);
     const known = this.#rows.get(space);
-    const rows: Rows = known?.truth === truth
-      ? known : { truth, seen: 0, files: new Map(), names: new Map(), namedUntil: new Map() };
+    const rows: Rows = known?.truth === truth ? known
+      : { truth, seen: 0, files: new Map(), names: new Map(), namedUntil: new Map(), text: new Map(), awaited: new Map() };
     this.#rows.set(space, rows);
     // After a restore, the commits of the backup were checked before.
     const isNew = known === undefined || known === rows;
@@ -120,6 +133,8 @@ export class FileChecks {
       rows.seen += 1;
       if (truth.deletions.some(({ csn }) => csn === entry.csn)) rows.files.clear();
       this.#take(spaceId(space), rows, entry, isNew);
+      takeText(rows, entry);
+      takeMoves(rows, entry);
     }
     return rows;
   }
@@ -183,5 +198,30 @@ export class FileChecks {
     const folder = folderKey({ space, place: file.place });
     return [...this.#piecesOf(file)].every((piece) =>
       disks.some(({ bytes }) => this.#isRight(file.id, piece, bytes.get(`${folder}/${piece}`))));
+  }
+}
+
+/** Reads the whole text from its head, unlike the code that is checked. */
+function takeText({ text, names, namedUntil }: Rows, { effects, at }: CommitEntry): void {
+  const written = effects.filter(({ table }) => table === 'body');
+  if (written.length === 0) return;
+  for (const { key, row } of written) {
+    if (row === null) text.delete(key);
+    else text.set(key, row as unknown as TextRow);
+  }
+  const [head = ''] = [...text.keys()].sort();
+  let shown = '';
+  for (let row = text.get(head), left = text.size; row && left-- > 0; row = text.get(head + row.next)) {
+    shown += row.parts.filter((part) => typeof part === 'string').join('');
+  }
+  for (const id of names.get('text') ?? []) namedUntil.set(id, at);
+  names.set('text', fileIdsIn(shown));
+}
+
+function takeMoves({ awaited, names, files }: Rows, { effects, of }: CommitEntry): void {
+  if (of !== undefined) for (const id of fileIdsIn(JSON.stringify(effects))) awaited.set(id, updateKey(of.id));
+  for (const id of awaited.keys()) {
+    const isStored = [...files.values()].some((file) => file.id === id && file.state === 'stored');
+    if (isStored || ![...names.values()].flat().includes(id)) awaited.delete(id);
   }
 }

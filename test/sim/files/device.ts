@@ -1,17 +1,19 @@
 /**
- * A device with the SDK's real code for files. Its user adds files, names them in rows, takes the
- * names away again, and reads what others have added.
+ * A device with the SDK's real code for files. Its user adds files, names them in rows and in a
+ * text, moves rows, takes the names away again, and reads what others have added.
  */
 import { createHmac } from 'node:crypto';
-import { fileIdsIn, type FileId } from '@oxbow/sdk/protocol';
+import { fileIdsIn, updateKey, type FileId } from '@oxbow/sdk/protocol';
+import { contentOf } from '@oxbow/sdk/text';
 import { recordChunks } from '../../../packages/sdk/src/features/files/drivers/record-chunks.js';
 import type { FileMachine } from '../../../packages/sdk/src/features/files/machine/file-machine.js';
 import type { FileOutputs } from '../../../packages/sdk/src/features/files/machine/outputs.js';
 import { startFiles } from '../../../packages/sdk/src/features/files/start-files.js';
+import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { Violation } from '../checks/checkers.js';
-import { appOf, type app } from '../clients/app.js';
+import { appOf, TEXT, type app } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';
 import { ProgramDisk } from '../clients/program-disk.js';
 import { truthOf, type Setting } from '../setting.js';
@@ -41,6 +43,9 @@ export class Device {
   #files: FileMachine | undefined;
   #spaces = new Map<string, SpaceReplica<typeof app>>();
   #wishes = 0;
+  /** The files of the rows that it has moved since its start. */
+  #moved: { readonly to: string; readonly id: FileId; readonly update: string }[] = [];
+  readonly #notMoved = new Set<FileId>();
 
   constructor(name: string, parts: DeviceParts) {
     const { world, seeds, swarm: { programs } } = parts.setting;
@@ -60,10 +65,12 @@ export class Device {
     const host = new ReplicaHost({
       app: appOf(swarm, 1), storage: this.disk, clock: process.clock, dev: true, fallbackToMemory: false,
       transports: [network.transport(process, addresses)],
+      joinSpaces: this.#parts.swarm.shiftEveryMs > 0 ? joinSpaces : undefined,
       entropy: { id: () => ids.uuid(), seed: () => ids.uint32() },
       onReport: (error) => {
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         this.#trace(`reports ${error.code}`);
+        if (error.code === 'file-not-moved') for (const id of fileIdsIn(error.message)) this.#notMoved.add(id);
       },
     });
     this.#host = host;
@@ -90,6 +97,7 @@ export class Device {
     this.disk.crash();
     this.#host = this.#files = undefined;
     this.#spaces = new Map();
+    this.#moved = [];
     this.#parts.setting.network.cutWhere((client) => client === this.process.name, 'client crashed');
   }
 
@@ -112,11 +120,49 @@ export class Device {
       case 'name':
         return this.#name(space, replica, row, content);
       case 'unname':
-        return this.#mutate(replica, 'cancel', { id: row });
+        return void this.#mutate(replica, 'cancel', { id: row });
       case 'read':
         return named.length > 0 ? this.read(space, random.pick(named), 1_000, () => undefined) : undefined;
       default:
         return this.#files?.keep(spaceId(space), named.filter(() => random.chance(0.5)));
+    }
+  }
+
+  /** Types an id in two edits, or spoils one by deleting a character. */
+  type(): void {
+    const random = this.#random;
+    if (this.#spaces.size === 0) return;
+    const [space, replica] = random.pick([...this.#spaces]);
+    const edit = (op: object): void => void this.#mutate(replica, 'write', { text: TEXT, ops: [op] });
+    const runs = replica.query((tx) => contentOf(tx.body, TEXT)) ?? [];
+    if (runs.length > 0 && random.chance(0.6)) return edit({ id: random.pick(runs.slice(0, 4)).id, drop: 1 });
+    const content = random.pick(this.#parts.contents);
+    const type = (): void => {
+      const [first, second] = [random.uuid().slice(-8), random.uuid().slice(-8)];
+      const cut = random.int(1, content.id.length);
+      edit({ id: `${first}/000`, add: content.id.slice(0, cut), after: null });
+      edit({ id: `${second}/000`, add: content.id.slice(cut), after: `${first}/${(cut - 1).toString(36).padStart(3, '0')}` });
+    };
+    if (random.chance(0.5)) this.#add(space, content, type);
+    else type();
+  }
+
+  shift(): void {
+    if (this.#spaces.size < 2) return;
+    const [from, replica] = this.#random.pick([...this.#spaces]);
+    const to = this.#random.pick([...this.#spaces.keys()].filter((space) => space !== from));
+    const row = `photo-${this.#random.int(0, ROWS)}`;
+    const [id] = replica.query((tx) => fileIdsIn(tx.booking.get(row)?.title ?? ''));
+    if (id === undefined) return;
+    const update = this.#mutate(replica, 'shift', { id: row, to });
+    if (!replica.query((tx) => tx.booking.has(row))) this.#moved.push({ to, id, update });
+  }
+
+  /** Call this when everything has settled. */
+  checkMoves(): void {
+    for (const { to, id, update } of this.#moved) {
+      if (!this.mayWrite(to) || this.#notMoved.has(id) || !this.#parts.checks.isAwaited(to, id, update)) continue;
+      throw new Violation('a file follows its row, or the device says so', `${id} is not in ${to} after ${update}`);
     }
   }
 
@@ -148,9 +194,9 @@ export class Device {
       `${this.process.name} counts no unsent file in ${space}, but has ${id}`);
   }
 
-  #mutate(replica: SpaceReplica<typeof app>, name: string, args: object): void {
+  #mutate(replica: SpaceReplica<typeof app>, name: string, args: object): string {
     const wish = `${this.process.name}-${++this.#wishes}`;
-    replica.mutate(name, { ...args, wish }, this.process.clock.now());
+    return updateKey(replica.mutate(name, { ...args, wish }, this.process.clock.now()).id);
   }
 
   /** Reads all chunks. `done` gets the code of the error, if there is one. */

@@ -31,7 +31,17 @@ export interface FileSwarm {
   readonly crashEveryMs: number;
   /** How often a device goes offline, usually for longer than the grace time. */
   readonly awayEveryMs: number;
+  /** How often a device edits the ids in a shared text, and moves a row to another space. */
+  readonly typeEveryMs: number;
+  readonly shiftEveryMs: number;
+  /** How often the database is copied, and the copies try to delete files in its bucket. */
+  readonly copyEveryMs: number;
+  /** How often an operator replaces the disks of the running nodes, to then remove a dead one. */
+  readonly replaceEveryMs: number;
 }
+
+/** Other worlds have their own typists, moves and operators. */
+export const ONLY_UPLOADS = { typeEveryMs: 0, shiftEveryMs: 0, copyEveryMs: 0, replaceEveryMs: 0 };
 
 export const CHUNK_BYTES = 16;
 
@@ -62,4 +72,8 @@ export const drawUploads = (random: Random): FileSwarm => ({
   failEveryMs: random.maybe(0.4, 1_500),
   crashEveryMs: random.maybe(0.4, 3_000),
   awayEveryMs: random.maybe(0.5, 4_000),
+  typeEveryMs: random.maybe(0.6, 700),
+  shiftEveryMs: random.maybe(0.6, 700),
+  copyEveryMs: random.maybe(0.7, 1_000),
+  replaceEveryMs: random.maybe(0.5, 500),
 });

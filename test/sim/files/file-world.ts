@@ -2,7 +2,7 @@
  * The files of a run (`--world files`). This part gives each server a store of chunks, carries the
  * requests of devices, and plans the faults of both. checks.ts judges.
  */
-import type { FileRow } from '@oxbow/sdk/model';
+import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { FileOutputs } from '../../../packages/sdk/src/features/files/machine/outputs.js';
 import type { ServingEngine } from '../../../packages/server/src/engine/engine.js';
@@ -18,6 +18,7 @@ import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import type { Process } from '../world/world.js';
 import { drawContent, FileChecks, type Content, type Disk } from './checks.js';
+import { CopiedData } from './copied-data.js';
 import { Device } from './device.js';
 import { flipped, SimChunks } from './disks.js';
 import type { FileSwarm } from './draw.js';
@@ -47,6 +48,7 @@ export class FileWorld implements Part, ServerFiles {
   readonly #servers = new Map<string, Server>();
   /** The chunks of servers on a database, which share a bucket. */
   readonly #bucket: Map<string, Uint8Array> | undefined;
+  readonly #copied: CopiedData | undefined;
   readonly #devices: Device[];
   /** How many reads at the end of the run have not ended. */
   #reading = 0;
@@ -59,6 +61,7 @@ export class FileWorld implements Part, ServerFiles {
     this.#turmoil = new Turmoil(setting.world, random);
     this.#contents = Array.from({ length: swarm.contents }, () => drawContent(random));
     this.#bucket = swarm.place === 'database' ? new Map() : undefined;
+    this.#copied = this.#bucket && swarm.copyEveryMs > 0 ? new CopiedData(setting.seeds.fork('copied data')) : undefined;
     this.checks = new FileChecks(setting, this.#contents, () => this.#disks);
     this.#devices = Array.from({ length: swarm.devices }, (_, at) => this.#newDevice(`device${at + 1}`));
   }
@@ -91,7 +94,8 @@ export class FileWorld implements Part, ServerFiles {
       },
     });
     this.#servers.set(name, { name, process, store, bytes: store.bytes });
-    return { store, key: 'simulated', copyLimits: LIMITS, random: () => random.uint32().toString(16) };
+    const generation = this.#copied?.generationOf(process);
+    return { store, generation, key: 'simulated', copyLimits: LIMITS, random: () => random.uint32().toString(16) };
   }
 
   started({ name }: Process, node: SimServer): void {
@@ -188,8 +192,15 @@ export class FileWorld implements Part, ServerFiles {
       this.#setting.world.trace(`${name} has ${store.failure}`);
       turmoil.later(700, () => (store.failure = undefined));
     }));
+    turmoil.every(swarm.copyEveryMs, () => {
+      this.#copied?.copy();
+      for (const space of this.#spaces) this.#copied?.startCopies(space, this.checks.filesOf(space).map(({ place }) => place));
+    });
+    turmoil.every(swarm.replaceEveryMs, atAny((server) => this.#replaceDisks(server)));
     for (const device of this.#devices) {
       device.start();
+      turmoil.every(swarm.typeEveryMs, () => device.type());
+      turmoil.every(swarm.shiftEveryMs, () => device.shift());
       turmoil.every(swarm.actEveryMs, () => device.act());
       turmoil.every(swarm.crashEveryMs, () => {
         if (device.process.isAlive) device.crash();
@@ -200,6 +211,32 @@ export class FileWorld implements Part, ServerFiles {
         turmoil.later(2 * swarm.graceMs + swarm.searchMs, () => device.setOnline(true));
       });
     }
+  }
+
+  /** Leaves a dead node with the only copies, and asks this server whether it may be removed. */
+  #replaceDisks({ name, process, node }: Server): void {
+    const servers = [...this.#servers.values()];
+    const dead = servers.find((one) => !one.process.isAlive && node?.engine.nodes?.includes(one.name));
+    const [replicator, copying] = [node?.files?.replicator, node?.engine.copying];
+    if (!process.isAlive || dead === undefined || replicator === undefined || copying === undefined) return;
+    const space = this.#random.pick(this.#spaces);
+    copying.readTable({ space, table: FILE_TABLE }, (rows = []) => {
+      for (const running of servers.filter((one) => one.process.isAlive)) {
+        this.wipe(running.name);
+        running.node?.files?.replicator?.saved(undefined);
+      }
+      const stored = rows.flatMap((row) => fileOfRow(row) ?? []).filter(({ state }) => state === 'stored');
+      replicator.mayRemove(dead.name, false, (refusal) => {
+        if (refusal !== undefined || dead.process.isAlive || this.#servers.get(dead.name) !== dead) return;
+        const others = servers.filter((one) => one !== dead);
+        const only = this.checks.filesOf(space).find((file) =>
+          file.state === 'stored' && stored.some(({ place }) => place === file.place)
+          && this.checks.isWholeOn([dead], space, file) && !this.checks.isWholeOn(others, space, file));
+        if (only === undefined || copying.holdersOf(space)?.isMember !== true) return;
+        throw new Violation('a dead node with the only copy of a file is not removed',
+          `${name} lets ${dead.name} go with ${only.place} of ${space}`);
+      });
+    });
   }
 
   #damage({ name, store: { bytes } }: Server, isFlipped: boolean): void {
@@ -253,7 +290,7 @@ export class FileWorld implements Part, ServerFiles {
   }
 
   check(): void {
-    // `state` has shown that nothing is left to do.
+    for (const device of this.#devices) device.checkMoves();
   }
 
   /** The first thing that is not as it must be in the end. */
