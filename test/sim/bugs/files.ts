@@ -18,7 +18,7 @@ const bugs: readonly ListedBug[] = [
     name: 'mark-not-cleared',
     what: 'a commit that names a marked file leaves the mark',
     breaks: 'no file is deleted while a row or the past names it',
-    faults: { uploads: { place: 'alone', contents: 3, graceMs: 1_500, searchMs: 700 } },
+    faults: { uploads: { place: 'alone', contents: 8, actEveryMs: 100, graceMs: 1_500, searchMs: 1_500 } },
     file: `${server}/space/space-files.ts`,
     find: 'if (marked.length === 0) return effects;',
     put: 'if (marked.length >= 0) return effects;',
@@ -45,7 +45,12 @@ const bugs: readonly ListedBug[] = [
     name: 'leaver-deletes-early',
     what: 'a node that has left a group deletes a file when one member has it',
     breaks: 'a stored file is on a majority of the voters',
-    faults: { uploads: { place: 'partitions' } },
+    faults: {
+      uploads: {
+        place: 'partitions', actEveryMs: 150, graceMs: 1_500, failEveryMs: 500,
+        loseEveryMs: 0, flipEveryMs: 0, wipeEveryMs: 0,
+      },
+    },
     file: `${server}/files/copies/handover.ts`,
     find: 'tally.of(piece) >= majorityOf(voters)',
     put: 'tally.of(piece) >= 1',
