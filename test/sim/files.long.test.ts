@@ -1,6 +1,6 @@
 /** Simulates files. `npm run sim -- --world files --seeds A..B` runs more seeds. */
 import { describe, expect, test } from 'vitest';
-import { PLACES } from './files/draw.js';
+import { ONLY_UPLOADS, PLACES } from './files/draw.js';
 import { simulate } from './bundled.js';
 import { mustHold } from './sweep.js';
 
@@ -10,7 +10,7 @@ describe('a simulation of devices and servers with files', () => {
   });
 
   test('stores, loses and collects files, and has the same trace again', async () => {
-    const uploads = { place: 'alone', flipEveryMs: 300 } as const;
+    const uploads = { ...ONLY_UPLOADS, place: 'alone', flipEveryMs: 300 } as const;
     const scene = { uploads: 1, faults: { uploads } };
     const [first, second] = [await simulate(1, { scene }), await simulate(1, { scene })];
     expect(first.violation).toBeUndefined();
