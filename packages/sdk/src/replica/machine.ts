@@ -595,14 +595,16 @@ implements SessionOwner, SyncLinkOwner {
       if (isOtherUser) open.replica.setUser(welcome.user);
       if (this.#wayId(open) === session.replica && !open.isDetached) {
         open.linked(now);
-        peer.join(open, now);
+        peer.join(open, now, open.isPaced);
       }
     }
   }
 
-  onDown(link: LinkId): void {
+  onDown(link: LinkId): boolean | undefined {
+    const isToHurry = this.syncLinks.get(link)?.end(this.#nowMs);
     this.syncLinks.delete(link);
     this.reads.onDown(link);
+    return isToHurry;
   }
 
   isWaiting(link: LinkId): boolean {

@@ -165,6 +165,13 @@ export const vainLinksMax = 3;
 export const turnChars = 128 * KI;
 export const spacesPerLinkMax = 1024;
 /**
+ * If a link with so many spaces ends within `shortLinkMs` and leaves work undone, the next link
+ * has only `pacedOpensMax` unanswered `open` messages at a time.
+ */
+export const pacedSpacesMin = 32;
+export const shortLinkMs = 120_000;
+export const pacedOpensMax = 12;
+/**
  * How many barriers (questions for the newest csn) may be unanswered on one link. One more is
  * refused with `too-many-barriers`.
  */

@@ -26,7 +26,7 @@ function started(options: Options = {}) {
     replica: REPLICA, nextNumber: () => ++last, random: seededRandom(7), out,
     owner: {
       onLive: (_session, link, welcome) => told.push(`live ${link} ${welcome.user}`),
-      onDown: (link) => told.push(`down ${link}`),
+      onDown: (link) => void told.push(`down ${link}`),
       refusalOf: () => undefined,
       onReplicaRefused: () => told.push('replica refused'),
       onHealth: () => undefined,

@@ -88,8 +88,8 @@ export interface SessionOwner {
    */
   refusalOf(user: string | null): OxbowError | undefined;
   onLive(session: Session, link: LinkId, welcome: Welcome): void;
-  /** The link has gone. Nothing can be sent on it any more. */
-  onDown(link: LinkId): void;
+  /** The link has gone. Nothing can be sent on it any more. For the result, see `SyncLink.end`. */
+  onDown(link: LinkId): boolean | void;
   /**
    * The server says that our replica id belongs to someone else. The session waits in the state
    * `refused`.
@@ -745,7 +745,7 @@ export class Session {
     if (link === undefined) return;
     this.#state = { kind: 'offline' };
     this.#config.out.cut(link, reason);
-    if (isLive) this.#config.owner.onDown(link);
+    if (isLive && this.#config.owner.onDown(link)) this.#backoff.succeeded();
   }
 }
 

@@ -152,6 +152,13 @@ const AUTHORITY: Role = {
 
 const NO_RIGHT: ReadonlySet<string> = new Set(['forbidden', 'access-ended']);
 
+/**
+ * Paced spaces with a lower number are opened first. Updates may wait for older ones in other
+ * spaces, so the oldest go first. The other spaces take turns from link to link.
+ */
+const turnOf = ({ isWaiting, wasRefused, replica, servedMs }: OpenSpace): number =>
+  (isWaiting && !wasRefused ? (replica.oldestAt ?? 0) - limits.atMax : servedMs);
+
 export class SyncLink {
   readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
@@ -159,6 +166,10 @@ export class SyncLink {
   readonly #owner: SyncLinkOwner;
   readonly #exchanges: LinkExchanges;
   readonly #talks = new Map<SpaceId, Talk>();
+  /** The paced spaces that we have not asked for yet, and those whose answer is missing. */
+  readonly #queued = new Map<SpaceId, OpenSpace>();
+  readonly #opening = new Set<SpaceId>();
+  #hasAdvanced = false;
   #beatAtMs: number;
   /** When to ask again for missing rights. */
   #renewAtMs = Infinity;
@@ -171,6 +182,8 @@ export class SyncLink {
   }: SyncLinkConfig) {
     this.#together = newTogether?.((space) => {
       const talk = this.#talks.get(space);
+      // A commit waits only briefly for its parts in other spaces, so these skip the queue.
+      if (talk && this.#queued.has(space)) this.#open(talk.space);
       const isSilent = talk?.isSilent === true && (talk.retryAtMs ?? 0) > this.#nowMs;
       return isSilent ? undefined : talk?.space.replica.csn;
     }, (space) => this.#exchanges.isTransferring(space));
@@ -221,7 +234,7 @@ export class SyncLink {
     return next;
   }
 
-  join(space: OpenSpace, now: number): void {
+  join(space: OpenSpace, now: number, isPaced = false): void {
     if (this.#talks.has(space.space)) return;
     this.#nowMs = now;
     const forbidden = this.#role.isAuthority ? space.forbidden : undefined;
@@ -230,7 +243,29 @@ export class SyncLink {
       space, refusal, isDeaf: false, isSilent: false, isRebased: false,
       retryAtMs: undefined, theirs: undefined, history: undefined, knownSeq: 0, remindedMs: now,
     });
-    this.#open(space);
+    if (isPaced) this.#queued.set(space.space, space);
+    else this.#open(space);
+  }
+
+  /**
+   * The connection is lost. The handshakes of many spaces can use up a short link before any data
+   * moves, so the next link then opens them a few at a time. Returns true if that link should
+   * follow soon, because this one has brought commits.
+   */
+  end(now: number): boolean {
+    let isUnfinished = false;
+    for (const [id, { space, refusal, retryAtMs }] of this.#talks) {
+      const isRefused = retryAtMs !== undefined;
+      if (isRefused || this.hasAll(id)) {
+        space.servedMs = now;
+        space.wasRefused = isRefused;
+      }
+      isUnfinished ||= !refusal && (space.isWaiting || !this.hasAll(id));
+    }
+    const isPaced = isUnfinished && this.#talks.size >= limits.pacedSpacesMin
+      && now - this.sinceMs < limits.shortLinkMs;
+    for (const { space } of this.#talks.values()) space.isPaced = isPaced;
+    return isPaced && this.#hasAdvanced;
   }
 
   /** Tells the peer that it cannot have the space now. It may ask again after a while. */
@@ -239,6 +274,8 @@ export class SyncLink {
   }
 
   leave(space: SpaceId): void {
+    this.#queued.delete(space);
+    this.#opening.delete(space);
     if (this.#talks.delete(space)) this.#exchanges.leave(space);
   }
 
@@ -260,9 +297,12 @@ export class SyncLink {
     if (message.kind === 'open' && this.#role.isAuthority && !this.#talks.has(message.space)) return;
     if (message.kind === 'open' && message.right) this.#setRight(message.space, message.right);
     if (message.kind === 'opened' && !this.#exchanges.isLate(message)) this.#onOpened(message);
+    const csn = this.#talks.get(message.space)?.space.replica.csn;
     this.#exchanges.onMessage(message, chars, now);
     const talk = this.#talks.get(message.space);
     if (talk === undefined) return;
+    this.#opening.delete(message.space);
+    this.#hasAdvanced ||= talk.space.replica.csn !== csn;
     // A peer that had no commits has named no history in its `opened`, but reads need to know it.
     if (talk.theirs && 'history' in message) talk.history ||= message.history;
     if (message.kind !== 'transferred') return;
@@ -273,6 +313,13 @@ export class SyncLink {
   /** Sends as much as the link has room for. */
   pump(now: number): void {
     this.#exchanges.pump(now);
+    const room = limits.pacedOpensMax - this.#opening.size;
+    if (room === 0 || this.#queued.size === 0) return;
+    const queue = [...this.#queued.values()].sort((a, b) => turnOf(a) - turnOf(b));
+    for (const space of queue.slice(0, room)) {
+      this.#opening.add(space.space);
+      this.#open(space);
+    }
   }
 
   /** The connection was silent, and is back. That time does not count as a stall. */
@@ -292,6 +339,8 @@ export class SyncLink {
     if (now < this.#beatAtMs) return;
     this.#beatAtMs = now + limits.pingIntervalMs;
     this.#exchanges.beat(now);
+    // Spaces that get no answer must not keep the others out.
+    this.#opening.clear();
     for (const talk of this.#talks.values()) this.#maybeRemind(talk, now);
   }
 
@@ -371,6 +420,7 @@ export class SyncLink {
 
   #open(opened: OpenSpace): void {
     const { space, staging, self } = opened;
+    this.#queued.delete(space);
     if (this.#exchanges.has(space)) return this.#exchanges.restart(space);
     const peer = this.#role.idIn(opened);
     const holder = this.#role.view(opened);

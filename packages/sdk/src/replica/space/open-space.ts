@@ -97,6 +97,11 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   movedMs = 0;
   /** True if a server had more commits when it last said so, and none has arrived since. */
   isBehind = false;
+  /** True if the space must wait for its turn on the next link. See `SyncLink.end`. */
+  isPaced = false;
+  /** When the last link ended that had brought the space up to date, or refused it. */
+  servedMs = 0;
+  wasRefused = false;
   /** True while the space is on no link, because the app has closed it (unasked-spaces.ts). */
   isDetached = false;
   /** How often the store was replaced by an empty one. Extensions then save their records again. */
