@@ -114,3 +114,50 @@ describe('an update is applied once although the history is erased in between', 
     expect(await totalAt(bob.device)).toBe(11);
   }, 240_000);
 });
+
+test('an imported update that a restore has lost is listed as a conflict, and is applied once', async () => {
+  const stage = await Stage.start(app);
+  const laptop = await stage.device('ann');
+  const till = await laptop.open('till');
+  await till.mutate.book(1).until('committed');
+  const backup = await stage.backUp();
+  laptop.goOffline();
+  till.mutate.book(10);
+  till.mutate.book(100);
+  const last = till.mutate.order({});
+  const unsynced = await laptop.exportUnsynced();
+
+  const [tablet, bob] = [await stage.device('ann'), await stage.device('bob')];
+  const storage = () => file(stage.path('phone'));
+  const importer = await stage.device('ann', { storage: storage() });
+  for (const device of [tablet, bob, importer]) await totalAt(device);
+  const { till: receipts = [] } = await importer.importUnsynced(unsynced);
+  for (const receipt of receipts) await receipt.until('committed');
+  for (const device of [tablet, bob]) expect(await totalAt(device)).toBe(111);
+  await importer.close();
+  await stage.restore(backup);
+
+  const phone = await stage.device('ann', { storage: storage(), offline: true });
+  await phone.importUnsynced(unsynced);
+  phone.goOnline();
+  for (const device of [tablet, bob, phone]) await expect.poll(() => totalAt(device), PATIENT).toBe(1);
+  const lostAt = async (device: Device) => (await device.open('till')).conflicts
+    .filter(({ outcome }) => outcome.kind === 'rolled-back');
+  const lost = await lostAt(phone);
+  expect(lost.map(({ args }) => args)).toEqual([10, 100, {}]);
+  // The tablet never got the arguments of the update that spans two spaces.
+  expect((await lostAt(tablet)).map(({ args }) => args)).toEqual([10, 100]);
+  expect(await lostAt(bob)).toEqual([]);
+  await lost[1]?.retry().until('committed');
+  expect(await totalAt(phone)).toBe(101);
+
+  phone.goOffline();
+  laptop.goOnline();
+  await last.until('committed');
+  const late = lost[0]?.retry();
+  phone.goOnline();
+  await late?.until('committed');
+  expect(await totalAt(phone)).toBe(111);
+  expect(await ordersAt(phone)).toHaveLength(1);
+  expect(await lostAt(phone)).toEqual([]);
+}, 240_000);

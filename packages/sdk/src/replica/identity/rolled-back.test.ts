@@ -220,7 +220,7 @@ test('an update is not rolled back if the other side of a split has committed it
   const kept = [{ csn: 1, at: 1, id, lamport, user: 'ann', outcome: { kind: 'applied' }, effects: [], body }] as const;
   const ledgerOf = (...ids: readonly UpdateId[]): Ledger => new Ledger(ids.map((one) => ({ ...one, user: 'ann' })));
   const lost = (before: Ledger, after: Ledger): number =>
-    rolledBack({ kept, before, after, isOwn: () => true }).records.length;
+    rolledBack({ kept, before, after, isOwn: () => true, user: 'ann' }).records.length;
   expect(lost(ledgerOf(id), ledgerOf(formerly))).toBe(0);
   expect(lost(ledgerOf(id), ledgerOf())).toBe(1);
   // Here a copy of the replica has used the first id for another update.

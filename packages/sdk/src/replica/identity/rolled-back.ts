@@ -28,9 +28,10 @@ export interface Restored {
    * True if updates of that replica were made here, under the present replica id or a former one.
    */
   readonly isOwn: (replica: ReplicaId) => boolean;
+  readonly user: string | null;
 }
 
-export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack {
+export function rolledBack({ kept, before, after, isOwn, user }: Restored): RolledBack {
   let forgotten = 0;
   for (const { replica, seq } of before.lines()) {
     if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));
@@ -38,7 +39,7 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
   const records: ConflictRecord[] = [];
   for (const entry of kept) {
     const { id, body } = entry;
-    if (!isOwnCommit(entry, isOwn) || id.seq <= after.seqOf(id.replica)) continue;
+    if (!isOwnCommit(entry, isOwn, user) || id.seq <= after.seqOf(id.replica)) continue;
     if (isOwn(id.replica)) forgotten--;
     // A peer may have brought the update to the other side of a split, under its first id.
     const first = body?.formerly;
@@ -51,9 +52,15 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
   return { records, forgotten };
 }
 
-/** True also if a copy of this replica has had the update committed under a new id. */
-export const isOwnCommit = ({ id, body }: CommitEntry, isOwn: Restored['isOwn']): boolean =>
-  isOwn(id.replica) || (body?.formerly !== undefined && isOwn(body.formerly.replica));
+/**
+ * True also if a copy of this replica has had the update committed under a new id, or if `user` has
+ * imported it from a file, because the device that made it may be gone.
+ */
+export const isOwnCommit = (
+  { id, body, user: author }: CommitEntry, isOwn: Restored['isOwn'], user: string | null,
+): boolean =>
+  isOwn(id.replica) || (body?.formerly !== undefined && isOwn(body.formerly.replica))
+    || (body?.rescued === true && author === user);
 
 /** Refused updates have changed nothing, so nobody misses them. */
 function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictRecord | undefined {

@@ -96,11 +96,11 @@ export class Settler<A extends AppDefinition> {
    * ones among them stay without their rows (recent-log.ts).
    */
   trim(csn: number): void {
-    const { kept, ids, csn: head } = this.#state;
+    const { kept, ids, user, csn: head } = this.#state;
     const dropped = kept.trim(csn);
     if (dropped.length === 0) return;
     const own = dropped.flatMap(({ entry }) =>
-      (isOwnCommit(entry, (id) => ids.wasOurs(id)) ? { ...entry, effects: [] } : []));
+      (isOwnCommit(entry, (id) => ids.wasOurs(id), user) ? { ...entry, effects: [] } : []));
     kept.older = [...kept.older, ...own].filter((one) => one.csn > head - limits.entriesKeptMax);
     this.#owner.changes.entriesTrimmed(csn, kept.older);
   }
@@ -388,7 +388,9 @@ export class Settler<A extends AppDefinition> {
     const { effects, before } = batch.commit(shown, former ?? held, entry);
     state.lifting.laidIn(effects, shown, entry.effects);
     // The server leaves out the arguments of some updates. Ours are needed if it loses the commit.
-    const told = former && entry.body ? { ...entry.body, args: former.update.args } : entry.body;
+    let told = former && entry.body ? { ...entry.body, args: former.update.args } : entry.body;
+    // An imported update cannot be repeated without them, so it must not count as ours here.
+    if (told?.rescued && told.args === null) told = { ...told, rescued: false };
     const body = isHeld ? bodyToKeep(held) : told;
     // Keep and pass on the entry as received, without migrations.
     const full = entryToKeep(entry, shown === entry.effects ? effects : entry.effects, body);
@@ -406,9 +408,13 @@ export class Settler<A extends AppDefinition> {
     const own = former ?? (isHeld && held.own ? held : undefined);
     if (own !== undefined) this.#keepInverse(own, { entry: done, before });
     // A peer may bring an update under its first id, after a split has lost it under a later one.
-    if (own === undefined && outcome.kind !== 'rejected' && state.ids.wasOurs(id.replica)) {
+    // A lost update from a file comes back under a new id, from its author or a second import.
+    const isImported = body?.formerly && entry.user === state.user
+      && !state.ids.wasOurs(body.formerly.replica);
+    const back = isImported ? body.formerly : !own && state.ids.wasOurs(id.replica) && id;
+    if (back && outcome.kind !== 'rejected') {
       this.#dropRolledBack(({ firstId, askedAt }) =>
-        firstId?.replica === id.replica && firstId.seq === id.seq && askedAt === body?.at);
+        firstId?.replica === back.replica && firstId.seq === back.seq && askedAt === body?.at);
     }
     state.csn = entry.csn;
     state.at = entry.at;
@@ -652,7 +658,7 @@ const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
 function rolledBackIn<A extends AppDefinition>(state: SpaceState<A>, before: Ledger): RolledBack {
   const isOwn = (replica: ReplicaId): boolean => state.ids.wasOurs(replica);
   const kept = [...state.doubted, ...state.kept.entries()];
-  return rolledBack({ kept, before, after: state.ledger, isOwn });
+  return rolledBack({ kept, before, after: state.ledger, isOwn, user: state.user });
 }
 
 /**
@@ -679,9 +685,10 @@ function bodyToKeep({ update, parsed }: LogEntry): UpdateBody {
 }
 
 const bodyOf = (update: Update): UpdateBody => {
-  const { context, name, version, args, at, formerly, needs, app } = update;
+  const { context, name, version, args, at, formerly, needs, app, rescued } = update;
   return {
     context, name, version, args, at,
     ...(formerly && { formerly }), ...(needs && { needs }), ...(app && { app }),
+    ...(rescued && { rescued }),
   };
 };

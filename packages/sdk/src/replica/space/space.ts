@@ -481,9 +481,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * restored, and these commits may be the only record of the user's work. So they are set aside.
    */
   doubtOwnCommits(serverHistory: string): void {
-    const { history, doubted, kept, ids } = this.#state;
+    const { history, doubted, kept, ids, user } = this.#state;
     if (!isForeign(realHistory(history), serverHistory)) return;
-    const own = kept.entries().filter((entry) => isOwnCommit(entry, (id) => ids.wasOurs(id)));
+    const own = kept.entries().filter((entry) => isOwnCommit(entry, (id) => ids.wasOurs(id), user));
     this.#settler.setDoubted([...doubted, ...own]);
   }
 

@@ -82,7 +82,7 @@ export function takeOlderCommits<A extends AppDefinition>(
   if (stored.history !== history) return;
   const firstCsn = kept.entries()[0]?.csn ?? csn + 1;
   const lacking = stored.kept.entries().filter((entry) =>
-    entry.csn < firstCsn && isOwnCommit(entry, (id) => disk.wasOurs(id)));
+    entry.csn < firstCsn && isOwnCommit(entry, (id) => disk.wasOurs(id), stored.user));
   kept.older = [...lacking.map((entry) => ({ ...entry, effects: [] })), ...kept.older];
 }
 
