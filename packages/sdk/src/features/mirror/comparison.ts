@@ -21,12 +21,14 @@ import { IN_OXBOW, makePlan, POSTPONED } from './plan.js';
 import { fingerprintOf, called, LOOK_MS, Pauses, requestSql, type Run } from './run.js';
 import { KEYS_AT_ONCE, strayNote, type Source } from './source.js';
 import type { TableStates } from './table-states.js';
-import { noteFailures } from './status.js';
+import { noteFailures, UNCHECKED } from './status.js';
 import { nameIn } from './triggers.js';
 
 export const COMPARE_EVERY_MS = 86_400_000;
 /** The key of the row in `failure` for a space that cannot be read. */
 const UNREADABLE = 'comparison';
+/** A row in `failure` with this direction says that deletions wait for a table's invalid rows. */
+const WITHHELD = 'withheld';
 
 export interface ComparisonParts {
   readonly run: Run;
@@ -41,6 +43,14 @@ export interface ComparisonParts {
 type Held = Map<string, { readonly key: Key; readonly row: Row | null }>;
 
 type Noted = readonly [table: string, key: string];
+
+interface Findings {
+  readonly notes: readonly Noted[];
+  /** The tables that could not be compared. */
+  readonly skipped: readonly string[];
+  /** The tables whose deletions must wait. */
+  readonly withheld: readonly string[];
+}
 
 export class Comparison {
   readonly #parts: ComparisonParts;
@@ -115,13 +125,15 @@ export class Comparison {
     const fingerprint = await fingerprintOf(
       database, 'read', tables.map(({ table }) => table),
       [this.#watch.history, app.version, spaces, read, obeysPolicies]);
-    await sources.refresh(fingerprint);
-    const [state] = await rowsOf<{ isSame: boolean; isDone: boolean; isOld: boolean }>(database, `
+    if (await sources.refresh(fingerprint)) return this.#look();
+    const [state] = await rowsOf<Record<'isSame' | 'isDone' | 'isOld' | 'withholds', boolean>>(database, `
       select basis is not distinct from $1 as "isSame", (compared >= planned) is true as "isDone",
-        (now() - compared > $2 * interval '1 ms') is true as "isOld"
+        (now() - compared > $2 * interval '1 ms') is true as "isOld",
+        exists (select from ${database.schema}.failure where direction = '${WITHHELD}') as withholds
       from ${database.schema}.state where direction = 'read'`, [fingerprint, compareEveryMs]);
     const { isSame = false, isDone = false, isOld = false } = state ?? {};
     this.#isDone = isSame && isDone && !isOld;
+    if (this.#isDone && state?.withholds === true) await this.#releaseDeletions();
     if (!isSame || (isDone && isOld)) {
       this.#isRoutine = isSame;
       await forwarder.flush();
@@ -131,6 +143,18 @@ export class Comparison {
       await makePlan(run, sources, fingerprint, await this.#spacesInOxbow());
     }
     this.#lookedAt = home.clock.now();
+  }
+
+  /** Requests another comparison once the rows for which deletions have waited are valid. */
+  async #releaseDeletions(): Promise<void> {
+    const { database } = this.#parts.run;
+    const { schema } = database;
+    await database.query(`
+      with released as (
+        delete from ${schema}.failure w where direction = '${WITHHELD}'
+          and not exists (select from ${schema}.failure where direction = 'read' and space = w.space and tab = w.tab)
+          and not exists (select from ${schema}.note where space = w.space and tab = w.tab) returning 1)
+      ${requestSql(database, 'read')} and exists (select from released)`);
   }
 
   async #spacesInOxbow(): Promise<string[]> {
@@ -151,9 +175,9 @@ export class Comparison {
       database, `select tab, xmin::text as version from ${schema}.uncompared where space = $1`, [space]);
     // Without rows in Oxbow, all keys differ, and none has to leave the database.
     const isNew = !planned.some(({ tab }) => tab === IN_OXBOW);
-    const found = isNew ? { notes: [], skipped: [] } : await this.#notesFor(space);
+    const found = isNew ? { notes: [], skipped: [], withheld: [] } : await this.#notesFor(space);
     if (found === undefined) return;
-    const { notes, skipped } = found;
+    const { notes, skipped, withheld } = found;
     if (this.#isRoutine) {
       await this.#reportMissed(space, isNew ? await this.#plannedKeys(space) : notes);
     }
@@ -168,6 +192,9 @@ export class Comparison {
         returning tab, key
       ), postponed as (
         insert into ${schema}.uncompared select $6, unnest($7::text[]), '{}' on conflict do nothing
+      ), withheld as (
+        insert into ${schema}.failure select '${WITHHELD}', $1, unnest($8::text[]), '', '${UNCHECKED}', ''
+        on conflict do nothing
       )
       insert into ${schema}.note (space, tab, key)
       select $1, tab, unnest(keys) from done where $3
@@ -175,15 +202,19 @@ export class Comparison {
       union all select $1, tab, key from noted_again where tab <> '' and length(key) <= ${modelLimits.keyCharsMax}`,
     [
       space, planned.map(({ version }) => version), isNew,
-      notes.map(([table]) => table), notes.map(([, key]) => key), POSTPONED, skipped,
+      notes.map(([table]) => table), notes.map(([, key]) => key), POSTPONED, skipped, withheld,
     ]));
   }
 
   /** Undefined: the space cannot be read now, and stays in the plan. */
-  async #notesFor(space: string): Promise<{ notes: Noted[]; skipped: string[] } | undefined> {
+  async #notesFor(space: string): Promise<Findings | undefined> {
     const { run: { database }, sources } = this.#parts;
     const { schema } = database;
-    const [working, skipped] = [[...sources.working], sources.waiting];
+    // The plan lacks keys of a postponed table, so it cannot tell which rows are invalid.
+    const postponed = await rowsOf<{ tab: string }>(
+      database, `select tab from ${schema}.uncompared where space = $1`, [POSTPONED]);
+    const working = [...sources.working].filter(([name]) => !postponed.some(({ tab }) => tab === name));
+    const [skipped, withheld] = [sources.waiting, new Array<string>()];
     const withParents = working.filter(([, { hasParents }]) => hasParents).map(([name]) => name);
     // Oxbow may have rows that this mirror has not sent. If one moves later, it must leave this
     // space.
@@ -200,10 +231,11 @@ export class Comparison {
       const keys = places.filter(([table]) => table === name).map(([, key]) => key);
       const rows: Held = held.get(name) ?? new Map();
       const differing = await sources.guard(name, () => this.#differing(space, source, keys, rows));
-      if (differing !== undefined) notes.push(differing);
+      if (differing?.withholds === true) withheld.push(name);
+      if (differing !== undefined) notes.push(differing.notes);
       else if (!sources.stopped.has(name)) skipped.push(name);
     }
-    return { notes: notes.flat(), skipped };
+    return { notes: notes.flat(), skipped, withheld };
   }
 
   async #plannedKeys(space: string): Promise<Noted[]> {
@@ -213,13 +245,17 @@ export class Comparison {
     return places.map(({ tab, key }) => [tab, key]);
   }
 
-  /** Compares the rows with the planned keys, and all others that Oxbow has. */
+  /**
+   * Compares the rows with the planned keys, and all others that Oxbow has. After a migration of
+   * the key, an invalid row may be the successor of any old one, so the old ones then stay.
+   */
   async #differing(
     space: string, source: Source, planned: readonly string[], held: Held,
-  ): Promise<Noted[]> {
+  ): Promise<{ notes: Noted[]; withholds: boolean }> {
     const { run: { database }, signal } = this.#parts;
     const { name } = source.shape;
-    const notes: Noted[] = [];
+    const [notes, deletions] = [new Array<Noted>(), new Array<Noted>()];
+    const [valid, invalid] = [new Set<string>(), new Set<string>()];
     const compare = async (keys: readonly string[]): Promise<void> => {
       for (let at = 0; at < keys.length;) {
         throwIfAborted(signal);
@@ -229,7 +265,8 @@ export class Comparison {
           const isRead = typeof loaded === 'object' && 'row' in loaded;
           const text = isRead ? keyText(loaded.key) : '';
           const isEqual = isRead && sameValue(held.get(text)?.row ?? null, loaded.row);
-          if (!isEqual) notes.push([name, key]);
+          if (!isEqual) (isRead && loaded.row === null ? deletions : notes).push([name, key]);
+          if (loaded !== 'dropped') (isRead ? valid : invalid).add(key);
           held.delete(text);
         }
       }
@@ -240,9 +277,14 @@ export class Comparison {
       const keys = others.slice(at, at + KEYS_AT_ONCE);
       const possible = await database.transaction('snapshot', (db) => source.possible(db, keys));
       await compare([...possible].map(String));
-      notes.push(...keys.filter((key) => !possible.has(key)).map((key) => strayNote(name, key)));
+      for (const key of keys) {
+        // An invalid row that Oxbow has under the same key succeeds no other one.
+        if (possible.has(key)) invalid.delete(String(key));
+        else (valid.has(String(key)) ? notes : deletions).push(strayNote(name, key));
+      }
     }
-    return notes;
+    const withholds = invalid.size > 0 && deletions.length > 0;
+    return { notes: withholds ? notes : [...notes, ...deletions], withholds };
   }
 
   /**

@@ -23,7 +23,7 @@ import {
   deleteNotes, notedSpaces, NOTES_AT_ONCE, readNotes, withoutWaiting, type Note,
 } from './notes.js';
 import { isInPattern } from './options.js';
-import { markGone, markPlaced, placeNotes, unplacedTabs } from './parents.js';
+import { hasUnplaced, markGone, markPlaced, placeNotes, unplacedTabs } from './parents.js';
 import { called, Pauses, requestSql, type Run } from './run.js';
 import {
   charsOf, KEYS_AT_ONCE, STRAY, strayOf, UPDATE_CHARS, type Loaded, type Source,
@@ -130,7 +130,9 @@ export class Forwarder {
         await this.#verify(db, step);
         return read;
       });
-      if (batch.notes.length > 0) {
+      if (batch === 'placing') {
+        this.#share = Math.min(1, this.#share * 1.1);
+      } else if (batch.notes.length > 0) {
         const present = withParents(batch.notes, step).filter((note) => !isGone(note));
         await markPlaced(database, database.schema, present);
         await this.#settle(batch.notes, await this.#deliver(this.#partsOf(batch.notes)), step);
@@ -138,7 +140,7 @@ export class Forwarder {
       }
       if (this.#needsComparison) await database.query(requestSql(database, 'read'));
       this.#needsComparison = false;
-      return this.#pauseAfter(batch, step);
+      return batch === 'placing' ? 0 : this.#pauseAfter(batch, step);
     } catch (error) {
       if (isTimeout(error) && this.#share > SHARE_MIN) this.#share /= 2;
       else if (step.reading !== undefined) await sources.setAside(step.reading.shape.name, error);
@@ -160,24 +162,26 @@ export class Forwarder {
   }
 
   /** Returns the notes of as many whole spaces as fit into an update, or a part of the first. */
-  async #read(db: Queries, step: Step): Promise<Batch> {
+  async #read(db: Queries, step: Step): Promise<Batch | 'placing'> {
     const { schema } = this.#run.database;
     const search = () => notedSpaces(db, schema, this.#after, this.#pauses.names());
+    const unplaced = [...step.working].flatMap(([name, { table }]) => unplacedTabs(name, table));
     let { spaces, searchMs } = await search();
     // Unplaced notes are in the empty space, which comes first. A later step of this pass cannot
     // know of new ones without looking.
-    if (this.#after === undefined ? spaces[0] === '' : spaces.length > 0) {
-      if (await this.#place(db, step)) ({ spaces, searchMs } = await search());
+    const mayHaveUnplaced = this.#after === undefined ? spaces[0] === '' : spaces.length > 0;
+    if (mayHaveUnplaced && await this.#place(db, step)) {
+      // The rest may belong to any space, which would then show a part of a transaction.
+      if (await hasUnplaced(db, schema, unplaced)) return 'placing';
+      ({ spaces, searchMs } = await search());
     }
     if (spaces.length === 0) return { notes: [], after: undefined, searchMs };
 
     const keysMax = this.#part(modelLimits.writesMax);
-    const unplaced = [...step.working].flatMap(([name, { table }]) => unplacedTabs(name, table));
     const noted = await readNotes(db, schema, spaces, {
-      waiting: [...step.waiting, ...unplaced], keys: keysMax + 1, notes: this.#part(NOTES_AT_ONCE),
+      waiting: step.waiting, keys: keysMax + 1, notes: this.#part(NOTES_AT_ONCE),
     });
-    const ready = (await withoutWaiting(db, schema, noted.slice(0, keysMax), step.waiting))
-      .filter(({ tab }) => !unplaced.includes(tab));
+    const ready = await withoutWaiting(db, schema, noted.slice(0, keysMax), step.waiting);
     let [count, chars] = [0, 0];
     for (const note of ready) {
       if (note.loaded === undefined) {

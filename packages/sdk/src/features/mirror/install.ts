@@ -13,6 +13,20 @@ import { blindSpotSql, isSameBody, listOf, namesSql, spaceSql, triggersOf, type 
 
 /** With its pauses, the SQL tries for about ten seconds to get its locks. */
 const ATTEMPTS = 20;
+/**
+ * 64 random bits tell the notes of one key apart. A sequence would change the writer's `lastval()`,
+ * and `random()` would disturb a writer that has called `setseed`.
+ */
+const NOTE_NUMBER = 'pg_catalog.uuid_hash_extended(pg_catalog.gen_random_uuid(), 0)';
+
+/** SQL that is true if a sequence numbers the notes, as the SQL of versions 0.4 and 0.5 has it. */
+export const isOutdatedSql = (schema: string): string =>
+  `exists (select from pg_attribute where attrelid = '${schema}.note'::regclass and attidentity <> '')`;
+
+export const outdated = (schema: string): OxbowError => new OxbowError(
+  'mirror-outdated',
+  `An older version of Oxbow has set up the schema ${schema}. Its triggers change what lastval() returns, so your programs can get a wrong ID for a row that they insert. Run the SQL of mirrorSql(options) again, which keeps the changes that wait.`,
+);
 
 /**
  * Returns the SQL that installs a mirror, for your own migrations. Run it in one transaction, as
@@ -36,7 +50,8 @@ create schema if not exists ${schema};
 -- The rows that have changed, and that the devices do not have yet.
 create table if not exists ${schema}.note (
   space text collate "C", tab text collate "C", key text collate "C",
-  n bigint generated always as identity, at timestamptz not null default now(),
+  n bigint default ${NOTE_NUMBER},
+  at timestamptz not null default now(),
   primary key (space, tab, key, n)
 ) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 -- What could not be copied. An empty space or key stands for all of them.
@@ -103,6 +118,11 @@ ${changing(schema)}
     for routine in select oid from pg_proc where pronamespace = '${schema}'::regnamespace and proname <> all (functions) loop
       execute format('drop function %s cascade', routine);
     end loop;
+    if ${isOutdatedSql(schema)} then
+      busy = '${schema}.note';
+      alter table ${schema}.note alter n drop identity;
+      alter table ${schema}.note alter n set default ${NOTE_NUMBER};
+    end if;
     exit;
   exception when lock_not_available then
     if attempt = attempts then

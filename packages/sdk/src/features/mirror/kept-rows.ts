@@ -10,8 +10,9 @@
  */
 import { OxbowError } from '../../protocol/index.js';
 import type { NewRound } from '../backend/feed/delivery.js';
-import { isAboutTable, NO_TIMEOUT, quoted, rowsOf, type Queries } from './database.js';
+import { isAboutTable, quoted, rowsOf, type Queries } from './database.js';
 import { entriesOf, isInPattern } from './options.js';
+import { scanInRanges } from './ranges.js';
 import { requestSql, type Run } from './run.js';
 import { noteFailures, UNCHECKED } from './status.js';
 
@@ -65,19 +66,18 @@ export async function checkSpaces(
 }
 
 /** `isComplete` is false if a table cannot be read. Each space then reports that with its rows. */
-async function spacesInTables(
-  { database, options }: Run,
-): Promise<{ spaces: string[]; isComplete: boolean }> {
+async function spacesInTables(run: Run): Promise<{ spaces: string[]; isComplete: boolean }> {
+  const { options } = run;
   const spaces = new Set<string>();
   let isComplete = true;
-  for (const [, { table, spaceColumn }] of entriesOf(options.write)) {
+  for (const [, { table, key, spaceColumn }] of entriesOf(options.write)) {
     try {
-      const found = await database.transaction('read', async (db) => {
-        await db.query(NO_TIMEOUT);
-        return rowsOf<{ space: string }>(db, `
-          select distinct ${quoted(spaceColumn)}::text as space from ${table} where ${quoted(spaceColumn)} is not null`);
+      await scanInRanges(run, { table, key }, async (db, isInRange) => {
+        const found = await rowsOf<{ space: string }>(db, `
+          select distinct ${quoted(spaceColumn)}::text as space from ${table}
+          where ${isInRange} and ${quoted(spaceColumn)} is not null`);
+        for (const { space } of found) if (isInPattern(options.spaces, space)) spaces.add(space);
       });
-      for (const { space } of found) if (isInPattern(options.spaces, space)) spaces.add(space);
     } catch (error) {
       if (!isAboutTable(error)) throw error;
       isComplete = false;
@@ -95,7 +95,7 @@ async function adopt(
   const [state] = await rowsOf<{ basis: string | null }>(
     db, `select basis from ${schema}.state where direction = 'write' for update`);
   await db.query(`
-    delete from ${schema}.failure where direction <> 'read' and space not in (select unnest($1::text[]))
+    delete from ${schema}.failure where direction in ('write', 'doubt', 'repair') and space not in (select unnest($1::text[]))
       and (direction = 'doubt' or code in ($3, $4) or space not in (select unnest($2::text[])))`,
   [spaces, listed, KEPT, CONFIRMED]);
   if (state?.basis === origin) return;

@@ -20,7 +20,7 @@ import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
 import { Copy } from './copy.js';
 import { Database, type Pool } from './database.js';
 import { FeedWatch } from './feed-watch.js';
-import { mustBeInstalled } from './install.js';
+import { isOutdatedSql, mustBeInstalled, outdated } from './install.js';
 import { HOME } from './mirrored.js';
 import type { KeysIn } from './moves.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
@@ -110,6 +110,11 @@ async function untilInstalled(run: Run, signal: AbortSignal): Promise<void> {
       if (!(error instanceof OxbowError)) throw error;
       refusal = error;
     });
+    if (refusal === undefined) {
+      const { schema } = run.database;
+      const { rows } = await run.database.query(`select where ${isOutdatedSql(schema)}`);
+      if (rows.length > 0) run.home.report(outdated(schema));
+    }
     answered.abort();
     return 0;
   });

@@ -52,6 +52,13 @@ export async function placeNotes(
   return isComplete;
 }
 
+export async function hasUnplaced(
+  db: Queries, schema: string, tabs: readonly string[],
+): Promise<boolean> {
+  const found = await rowsOf(db, `select from ${schema}.note where space = '' and tab = any ($1) limit 1`, [tabs]);
+  return found.length > 0;
+}
+
 /** Deletes the first notes of a kind. Returns their keys, and the time of the oldest. */
 async function take(db: Queries, schema: string, tab: string, limit: number) {
   const taken = await rowsOf<{ key: string; at: string }>(db, `

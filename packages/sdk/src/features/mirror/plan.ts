@@ -1,11 +1,11 @@
 /**
  * A space has no index in the database, so reading one would scan the whole table. The *plan* of a
- * comparison scans each table once, and stores its keys by space in `uncompared`. Each table has a
- * transaction of its own, so that the mirror never holds one table's lock while it waits for
- * another.
+ * comparison scans each table once, and stores its keys by space in `uncompared`. No transaction
+ * covers two tables, so that the mirror never holds one table's lock while it waits for another.
  */
-import { attempt, dollarQuoted, literal, NO_TIMEOUT, quoted, type Queries } from './database.js';
+import { attempt, dollarQuoted, literal, quoted, type Queries } from './database.js';
 import { columnsOf } from './options.js';
+import { scanInRanges } from './ranges.js';
 import type { Run } from './run.js';
 import type { Source } from './source.js';
 import type { TableStates } from './table-states.js';
@@ -20,8 +20,9 @@ export const IN_OXBOW = '';
 export const POSTPONED = 'postponed'.padEnd(200, '.');
 
 export async function makePlan(
-  { database, home }: Run, sources: TableStates, fingerprint: string, inOxbow: readonly string[],
+  run: Run, sources: TableStates, fingerprint: string, inOxbow: readonly string[],
 ): Promise<void> {
+  const { database, home } = run;
   const { schema } = database;
   // If this process ends or another one interferes, the fingerprint stays wrong, and the plan is
   // repeated.
@@ -32,7 +33,16 @@ export async function makePlan(
     await db.query(`delete from ${schema}.uncompared`);
   });
   for (const [name, source] of working) {
-    const done = await sources.guard(name, () => database.transaction('read', (db) => scan(db, schema, source)));
+    // Each range gets rows of its own, because appending to an array would copy it every time.
+    const prefix = `${unfinished} ${name} `;
+    let ranges = 0;
+    const done = await sources.guard(name, () => scanInRanges(run, source.table, (db, isInRange) =>
+      storeKeys(db, schema, source, prefix + String(ranges++), isInRange)).then(() => true));
+    await database.transaction('bulk', (db) => db.query(`
+      with ranges as (delete from ${schema}.uncompared where starts_with(tab, $1) returning space, keys)
+      insert into ${schema}.uncompared select space, $2, array_agg(distinct key collate "C") from ranges, unnest(keys) key
+      where exists (select from ${schema}.state where direction = 'read' and basis = $3) group by space
+      on conflict (space, tab) do update set keys = excluded.keys`, [prefix, name, unfinished]));
     if (done === undefined && !sources.stopped.has(name)) postponed.push(name);
   }
   await database.transaction('bulk', async (db) => {
@@ -47,18 +57,16 @@ export async function makePlan(
   });
 }
 
-async function scan(
-  db: Queries, schema: string, { table, shape: { name } }: Source,
-): Promise<true> {
+async function storeKeys(
+  db: Queries, schema: string, { table }: Source, tab: string, isInRange: string,
+): Promise<void> {
   const store = (placed: string): string => `
     insert into ${schema}.uncompared
-    select space, ${literal(name)}, array_agg(key) from ${placed} as placed (space, key)
-    where space is not null and key is not null group by space
-    on conflict (space, tab) do update set keys = excluded.keys`;
-  await db.query(NO_TIMEOUT);
+    select space, ${literal(tab)}, array_agg(key) from ${placed} as placed (space, key)
+    where space is not null and key is not null group by space`;
   const failure = await attempt(
-    db, () => db.query(store(`(select ${spaceSql(table)}, ${keySqlOf(table)} from ${table.table})`)));
-  if (failure === undefined) return true;
+    db, () => db.query(store(`(select ${spaceSql(table)}, ${keySqlOf(table)} from ${table.table} where ${isInRange} offset 0)`)));
+  if (failure === undefined) return;
   // `space` fails for some row, so go row by row. Such a row gets the empty space, where the
   // forwarder reports it.
   const values = columnsOf(table.key).map((column) => `"this row".${quoted(column)}`);
@@ -66,7 +74,7 @@ async function scan(
     #variable_conflict use_column
     declare "this row" record; "all spaces" text[] = '{}'; "all keys" text[] = '{}'; "its space" text;
     begin
-      for "this row" in select ${listOf(table.key)}, ${keySqlOf(table)} as "its key" from ${table.table} loop
+      for "this row" in select ${listOf(table.key)}, ${keySqlOf(table)} as "its key" from ${table.table} where ${isInRange} loop
         begin
           select ${spaceSql(table)} into "its space" from ${table.table} where (${listOf(table.key)}) = (${values.join()});
         exception when others then
@@ -78,5 +86,4 @@ async function scan(
       end loop;
       ${store('unnest("all spaces", "all keys")')};
     end`)}`);
-  return true;
 }

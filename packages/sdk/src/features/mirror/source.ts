@@ -262,9 +262,11 @@ export const charsOf = (loaded: Loaded): number =>
 export const strayNote = (name: string, key: Key): readonly [table: string, key: string] =>
   [STRAY + name, JSON.stringify(keyText(key))];
 
-export const strayOf = (key: string): Loaded =>
+export const strayOf = (key: string): Loaded => ({
   // reason: `strayNote` has written the text of a key.
-  ({ key: keyValue(JSON.parse(key) as KeyText), row: null, chars: 2 * modelLimits.keyCharsMax });
+  key: keyValue(JSON.parse(key) as KeyText),
+  row: null, chars: 64 + modelLimits.nameCharsMax + key.length,
+});
 
 const tooLarge = (chars: number): Loaded =>
   ({ problem: `it has ${chars} characters, and an update takes at most ${UPDATE_CHARS}` });

@@ -1,7 +1,9 @@
 /** What operators see of a mirror. All of it is in the database, so any process can ask. */
 import type { OxbowError } from '../../protocol/index.js';
-import { causeOf, isAboutTable, type Database, type Pool, type Queries } from './database.js';
-import { notInstalled } from './install.js';
+import {
+  causeOf, isAboutTable, literal, type Database, type Pool, type Queries,
+} from './database.js';
+import { isOutdatedSql, notInstalled, outdated } from './install.js';
 import { schemaOf } from './options.js';
 
 /** A row, a space or a table that the mirror cannot copy. */
@@ -41,7 +43,7 @@ export interface MirrorStatus {
 
 /** A working backend confirms this often that no commit waits. */
 export const HEARTBEAT_MS = 5_000;
-/** The code of a row in `failure` that is only a reminder (kept-rows.ts). */
+/** The code of a row in `failure` that is only a reminder for the mirror itself. */
 export const UNCHECKED = 'unchecked';
 
 /**
@@ -56,10 +58,14 @@ export const UNCHECKED = 'unchecked';
  */
 export async function mirrorStatus(pool: Pick<Pool, 'query'>, name: string): Promise<MirrorStatus> {
   const schema = schemaOf(name);
+  const { code, message } = outdated(schema);
   // A serializable read of the notes could make the transactions of the team's writers fail.
   const results = await pool.query(`
     set transaction isolation level read committed;
-    with failure as (select * from ${schema}.failure where code <> '${UNCHECKED}')
+    with failure as (
+      select * from ${schema}.failure where code <> '${UNCHECKED}'
+      union all select 'read', '', '', '', '${code}', ${literal(message)}, '-infinity' where ${isOutdatedSql(schema)}
+    )
     select json_build_object(
       'waitingNotes', count(*),
       'oldestNoteMs', ${msSince('min(at)')},

@@ -36,8 +36,11 @@ export class TableStates {
       .filter((name) => !this.working.has(name) && !this.stopped.has(name));
   }
 
-  /** Describes all tables if the fingerprint is new. Otherwise it retries those that failed. */
-  async refresh(fingerprint: string): Promise<void> {
+  /**
+   * Describes all tables if the fingerprint is new, and otherwise retries those that failed.
+   * Returns true if a stopped table works again, which changes the fingerprint.
+   */
+  async refresh(fingerprint: string): Promise<boolean> {
     const { app, database } = this.#run;
     const paused = this.#pauses.names();
     for (const [name, table] of this.tables) {
@@ -52,11 +55,12 @@ export class TableStates {
       });
     }
     this.#fingerprint = fingerprint;
-    await database.query(`
+    const { rows } = await database.query(`
       with mended as (
         delete from ${database.schema}.failure
         where direction = 'read' and space = '' and code = 'mirror-table-failed' and tab <> all ($1) returning 1)
-      ${requestSql(database, 'read')} and exists (select from mended)`, [[...this.stopped.keys(), ...this.waiting]]);
+      ${requestSql(database, 'read')} and exists (select from mended) returning 1`, [[...this.stopped.keys(), ...this.waiting]]);
+    return rows.length > 0;
   }
 
   /** Returns undefined if `use` fails because of the table, which then waits or is stopped. */
