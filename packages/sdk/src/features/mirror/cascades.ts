@@ -5,7 +5,7 @@
  * PostgreSQL would for a foreign key without an action.
  */
 import { invariant } from '../../protocol/index.js';
-import { Refusal, type Work } from './changes.js';
+import { Refusal } from './changes.js';
 import { quoted, rowsOf, type Queries } from './database.js';
 import type { WriteTable } from './options.js';
 import { addressOf, type Target } from './target.js';
@@ -25,17 +25,19 @@ interface Link {
   readonly condition: string;
 }
 
+export class CascadeRefusal extends Refusal {}
+
 /** Call this before the deletions of the targets. Throws a `Refusal`. */
 export async function mustNotCascade(
-  db: Queries, tables: readonly WriteTable[], targets: readonly (readonly [Work, Target])[],
+  db: Queries, tables: readonly WriteTable[], targets: readonly Target[],
 ): Promise<void> {
-  const deleting = targets.filter(([{ isWhole, deleted }]) => isWhole || deleted.length > 0);
+  const deleting = targets.filter(({ work: { isWhole, deleted } }) => isWhole || deleted.length > 0);
   if (deleting.length === 0) return;
-  const links = await linksFrom(db, deleting.map(([{ table }]) => table), tables);
+  const links = await linksFrom(db, deleting.map(({ work }) => work.table), tables);
   const linked = new Set(links.flatMap(({ childAt, parentAt }) => [childAt, parentAt]));
   const starts: { address: string; origin: number }[] = [];
-  for (const [origin, [{ table }, target]] of deleting.entries()) {
-    if (!linked.has(tables.indexOf(table))) continue;
+  for (const [origin, target] of deleting.entries()) {
+    if (!linked.has(tables.indexOf(target.work.table))) continue;
     for (const address of await target.addressesToDelete()) starts.push({ address, origin });
   }
   if (starts.length === 0) return;
@@ -57,9 +59,9 @@ export async function mustNotCascade(
     select origin::text, link::text, space from reached where space is not null and address <> all ($1) limit 1`,
   [starts.map(({ address }) => address), starts.map(({ origin }) => origin)]);
   if (found === undefined) return;
-  const [[work] = [], link] = [deleting[Number(found.origin)], links[Number(found.link)]];
+  const [work, link] = [deleting[Number(found.origin)]?.work, links[Number(found.link)]];
   invariant(work !== undefined && link !== undefined, 'the statement returns the positions that it was given');
-  throw new Refusal(
+  throw new CascadeRefusal(
     work, undefined,
     `a deletion would also change a row of '${found.space}' in ${link.child}, through the foreign key ${link.name}`,
     'Delete that row on a device or let it refer to another one, and make the mutation do the same');

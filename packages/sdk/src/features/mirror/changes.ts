@@ -6,6 +6,11 @@ import { causeOf, cureOfTable, isAboutTable } from './database.js';
 import { columnsOf, type WriteTable } from './options.js';
 
 export const REFUSED = 'mirror-row-refused';
+/**
+ * JSON escapes half of a surrogate pair, and PostgreSQL refuses that. A driver would have sent the
+ * replacement character.
+ */
+const HALF_OR_BACKSLASH = /\\(?:ud[89a-f]..|\\)/g;
 
 /** A row or a deletion. */
 export interface Entry {
@@ -29,8 +34,17 @@ export interface Work {
   readonly binary: ReadonlyMap<string, Key>;
   readonly kept: readonly Entry[];
   readonly deleted: readonly Entry[];
-  /** Rows that stay although the space lacks them, because they have moved (moves.ts). */
+  /** Rows that stay as they are, although `kept` lacks them. */
   readonly spared: readonly Entry[];
+  /** In a replay of commits: the texts of the keys that a later commit removes from the space. */
+  readonly transient?: ReadonlySet<string> | undefined;
+}
+
+/** A key in a table of the app. */
+export interface RowName extends Pick<Entry, 'key' | 'parts'> {
+  readonly table: string;
+  /** It is the same for all keys that may name one row of the database. */
+  readonly id: string;
 }
 
 /**
@@ -55,6 +69,10 @@ const cureOf = (key: unknown, cause: unknown): string => (isAboutTable(cause) ||
 
 export const keyColumnsOf = ({ key, spaceColumn }: WriteTable): string[] =>
   columnsOf(key).filter((column) => column !== spaceColumn);
+
+/** A row cannot move if its space is a part of its key. */
+export const canMove = ({ key, spaceColumn }: WriteTable): boolean =>
+  !columnsOf(key).includes(spaceColumn);
 
 /** Throws a `Refusal`. */
 export function workOf(
@@ -83,7 +101,8 @@ export function workOf(
         columns.add(column);
         if ([value].flat(Infinity).some(isBinary)) binary.set(column, key);
       }
-      const json = JSON.stringify(Object.fromEntries(values), toJson);
+      const json = JSON.stringify(Object.fromEntries(values), toJson)
+        .replace(HALF_OR_BACKSLASH, (escape) => (escape.length > 2 ? '\uFFFD' : escape));
       (row === null ? deleted : kept).push({ key, parts, json });
     } catch (cause) {
       throw new Refusal(place, key, cause);
@@ -91,6 +110,33 @@ export function workOf(
   }
   return { ...place, columns: [...columns], binary, kept, deleted, spared: [] };
 }
+
+/** Entries that have only the columns of their keys. */
+export const bareEntries = (work: Work, rows: readonly Pick<Entry, 'key'>[]): readonly Entry[] =>
+  workOf(work, rows.map(({ key }) => ({ table: work.name, key, row: null }))).deleted;
+
+export const leavingOut = (work: Work, left: ReadonlyMap<Entry, unknown>): Work => ({
+  ...work,
+  kept: work.kept.filter((entry) => !left.has(entry)),
+  spared: [...work.spared, ...bareEntries(work, work.kept.filter((entry) => left.has(entry)))],
+});
+
+/** A key that was read from the database is a text, even if Oxbow has it as a `Date`. */
+export function rowNameOf(
+  { name, table, space }: Pick<Work, 'name' | 'table' | 'space'>, key: Key,
+): RowName {
+  const parts = (keyColumnsOf(table).length === 1 ? undefined : arrayIn(key)) ?? [key];
+  const texts = parts.map((part) => {
+    const text = typeof part === 'object' ? JSON.stringify(part).replaceAll('"', '') : String(part);
+    return Number.isNaN(timeIn(text)) ? text : timeIn(text);
+  });
+  return { table: name, key, parts, id: JSON.stringify([name, texts, canMove(table) || space]) };
+}
+
+/** Whether a write of the first key reaches the row of the second. Both have the same ID. */
+export const isSameRow = (written: RowName, other: RowName): boolean =>
+  keyText(written.key) === keyText(other.key)
+  || (survives(written, other.parts.map(String)) && spellingsOf(written).has(written.key));
 
 function arrayIn(key: Key): readonly unknown[] | undefined {
   try {
@@ -120,7 +166,9 @@ function toJson(this: Record<string, unknown>, field: string, value: unknown): u
 }
 
 /** Whether PostgreSQL, which has made `texts` of the entry's key, would give the same key back. */
-export function survives({ parts }: Entry, texts: readonly (string | null)[]): boolean {
+export function survives(
+  { parts }: Pick<Entry, 'parts'>, texts: readonly (string | null)[],
+): boolean {
   return parts.every((part, at) => {
     const text = texts[at] ?? null;
     if (text === null) return false;
@@ -130,14 +178,14 @@ export function survives({ parts }: Entry, texts: readonly (string | null)[]): b
 }
 
 /** Reads a date as PostgreSQL writes it in JSON. Returns NaN for any other text. */
-export const timeIn = (text: string): number => (/^[+-]?\d{4,}-\d\d-\d\d/.test(text)
+const timeIn = (text: string): number => (/^[+-]?\d{4,}-\d\d-\d\d/.test(text)
   ? Date.parse(/T[\d:.]+$/.test(text) ? `${text}Z` : text) : NaN);
 
 /**
  * The *spellings* of a key are the keys of Oxbow that give the same columns: 7, 7n and "7", or
  * `["a",7]`, `["a", 7]` and `["a","7"]`. Each has the name of its form, such as "string,number".
  */
-export function spellingsOf({ key, parts }: Entry): Map<Key, string> {
+export function spellingsOf({ key, parts }: Pick<Entry, 'key' | 'parts'>): Map<Key, string> {
   if (key instanceof Date) return new Map([[key, 'date']]);
   const variants = parts.map((part) => {
     const text = String(part);

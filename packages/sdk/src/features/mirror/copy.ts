@@ -1,264 +1,306 @@
 /**
- * Writes the changes of a feed to the database. One change of a space is one SQL transaction: check
- * the fencing token, upsert in the order of the options, and delete in the opposite order. If the
- * database refuses a row, the feed repeats the space with all later commits, and others go on.
+ * Writes the changes of a feed to the database, for one lease. One change of a space is one SQL
+ * transaction, except for deletions that may be moves (tombstones.ts). If the database refuses a
+ * row, the feed repeats the space with all later commits, and others go on.
  */
 import { throwIfAborted } from '../../host/closing.js';
+import { keyText, type Key } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { AnyChange, AnyWrite } from '../backend/feed/change.js';
-import type { AskDue, NewRound } from '../backend/feed/delivery.js';
+import { PutOff, type FeedControl, type NewRound } from '../backend/feed/delivery.js';
 import type { FeedCall } from '../backend/feed/feed.js';
-import { mustNotCascade } from './cascades.js';
-import { formsOf, Refusal, REFUSED, workOf, type Work } from './changes.js';
+import { CascadeRefusal } from './cascades.js';
 import {
-  attempt, causeOf, isAboutRow, isAboutTable, isBlocked, rowsOf, type Queries,
+  bareEntries, canMove, Refusal, REFUSED, rowNameOf, workOf, type RowName, type Work,
+} from './changes.js';
+import {
+  attempt, causeOf, isBlocked, isReference, isTimeout, rowsOf, type Queries,
 } from './database.js';
 import { assumeOrigin, checkSpaces, CONFIRMED, isInDoubt, keepRows, originOf } from './kept-rows.js';
-import { Moves, sparing, type KeysIn, type Leaving, type Spared } from './moves.js';
-import { columnsOf, entriesOf, isInPattern, type WriteTable } from './options.js';
+import { Leftovers } from './leftovers.js';
+import { entriesOf, type WriteTable } from './options.js';
 import { sleep, type Run } from './run.js';
 import { noteFailures } from './status.js';
-import { columnsIn, type Column } from './target-columns.js';
-import { isConflict, Target, type HasRow } from './target.js';
+import { isConflict } from './target.js';
+import type { LastWrite, Tombstones } from './tombstones.js';
+import { Turns } from './turns.js';
+import { Whereabouts, type SpacesWith } from './whereabouts.js';
+import { blaming, Writing } from './writing.js';
 
-/**
- * The feed merges commits, and the merged rows can block each other in a unique index although no
- * commit did. These are the ways to write a change, in the order in which they are tried:
- *
- * - `at once`: one statement for each table's upserts, and then the deletions.
- * - `reordered`: the deletions first, and each row after the one that blocks it.
- * - `by commit`: like that, for one commit after the other.
- * - `parked`: like `reordered`, but rows in a cycle take an unused value in between.
- */
-type Way = 'at once' | 'reordered' | 'by commit' | 'parked';
+/** So long and at least so often, the mirror gives way before it lets the feed pause the space. */
+const BLOCKED = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
+/** While few spaces are behind, a change waits briefly for its tombstones, so as to stay whole. */
+const RIPENING = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
+/** Around a move, one space may need another's change first. It waits six seconds in silence. */
+const PASSING = { afterMoveMs: 10_000, attemptsMax: 6 };
 
-/** So often the mirror gives way to the team's locks before it lets the feed pause the space. */
-const BLOCKED_MAX = 3;
-/** So often, and after such pauses, it looks whether a moved row has been taken over. */
-const MOVES = { looksMax: 5, pauseMs: 200 };
+/** A change on its way to the database. */
+interface Job {
+  readonly change: AnyChange;
+  readonly writes: readonly (LastWrite & AnyWrite)[];
+  readonly leftovers: Leftovers;
+  readonly call: FeedCall;
+}
 
 export class Copy {
   readonly #run: Run;
-  readonly #hasRow: HasRow;
-  readonly #moves: Moves;
-  readonly #tables: readonly (readonly [string, WriteTable])[];
+  readonly #feed: FeedControl;
+  readonly #spacesWith: SpacesWith;
+  readonly #tables: ReadonlyMap<string, WriteTable>;
+  readonly #turns = new Turns();
+  /** How often in a row each space was put off. */
+  readonly #putOff = new Map<string, number>();
+  #leftovers: Promise<Leftovers> | undefined;
+  #movedAt = -Infinity;
 
-  constructor(run: Run, keysIn: KeysIn) {
+  constructor(run: Run, feed: FeedControl, spacesWith: SpacesWith) {
     this.#run = run;
-    this.#hasRow = async (...asked) => (await keysIn(...asked)).length > 0;
-    this.#moves = new Moves(run, keysIn);
-    this.#tables = entriesOf(run.options.write);
+    this.#feed = feed;
+    this.#spacesWith = spacesWith;
+    this.#tables = new Map(entriesOf(run.options.write));
   }
 
   /**
    * Deals with the spaces that the server does not list, before it gives the rows of the others.
    */
   async beginRound(round: NewRound, listed: readonly string[], call: FeedCall): Promise<void> {
-    if (this.#tables.length === 0) return;
     const run = this.#run;
     const { history } = round;
-    this.#moves.beginRound();
+    const leftovers = new Leftovers(run, this.#feed);
+    this.#leftovers = Promise.resolve(leftovers);
     await assumeOrigin(run, round);
-    await this.#raiseToken(call);
-    await run.database.transaction('own', (db) => this.#fence(db, call));
-    for (const space of await checkSpaces(run, originOf(run, history), listed)) {
+    await this.#raiseToken();
+    await run.database.transaction('own', (db) => this.#fence(db).then(() => leftovers.clear(db)));
+    const origin = originOf(run, history);
+    for (const space of await this.#givingWay(call, () => checkSpaces(run, origin, listed))) {
+      const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       // An error here would stop all spaces. The next round tries this one again.
-      await this.write({ kind: 'rows', space, rows: [], history, csn: 0 }, call).catch((error: unknown) => {
-        if (!(error instanceof OxbowError) || error.code !== REFUSED) throw error;
-        run.home.report(error);
+      await this.#commit({ change, writes: [], leftovers, call }, []).catch(async (error: unknown) => {
+        if (!(error instanceof Refusal)) throw error;
+        run.home.report(await this.#noted(space, error));
       });
     }
   }
 
-  /** `askDue` is given if rows that the space lacks may have moved to another one. */
-  async write(change: AnyChange, call: FeedCall, askDue?: AskDue): Promise<void> {
-    const { database, home } = this.#run;
-    const { space } = change;
+  /** Call this regularly. Returns for how long the oldest deletion has waited. */
+  async step(): Promise<number> {
+    return this.#feed.isFollowing() ? (await this.#takeOver()).step() : 0;
+  }
+
+  /** `shared` has the commits whose updates have also written to other spaces. */
+  async write(change: AnyChange, shared: ReadonlySet<number>, call: FeedCall): Promise<void> {
+    const [{ clock }, { space }] = [this.#run.home, change];
+    const leftovers = await this.#takeOver();
+    const { tombstones } = leftovers;
+    const job = { change, leftovers, call, writes: this.#lastWrites(change, shared) };
+    throwIfAborted(call.signal);
+    tombstones.see(change, job.writes, clock.now());
     try {
-      const works = this.#worksOf(change, change.kind === 'rows' ? change.rows : change.commits.flatMap(({ writes }) => writes));
-      if (works.length === 0) return;
-      await this.#raiseToken(call);
-      for (let looks = 1; ; looks++) {
-        const spared = askDue
-          && await this.#moves.among(await this.#leaving(change, works, call), askDue, call.signal);
-        await this.#writeInSomeWay(change, works, spared, call);
-        this.#moves.wrote(change, spared);
-        if (spared === undefined) return;
-        if (looks === MOVES.looksMax) throw spared.refusal;
-        await sleep(home.clock, MOVES.pauseMs, call.signal);
-      }
+      if (change.kind === 'rows') await this.#buryMissingRows(job);
+      if (shared.size > 0 || !tombstones.isEmpty) this.#movedAt = clock.now();
+      await this.#letRipen(tombstones, space, call);
+      const waiting = tombstones.of(space).filter(({ isRipe }) => !isRipe);
+      await this.#commit(job, waiting).catch((error: unknown) => {
+        // A row that is leaving may still refer to a deleted one, and its new space may be waiting
+        // for our rows in turn. So these go first, and all deletions wait.
+        const hasPuts = job.writes.some(({ kind }) => kind === 'put');
+        if (waiting.length === 0 || !hasPuts || !isAboutOtherRow(error)) throw error;
+        const deletions = job.writes.filter(({ kind }) => kind === 'deletion');
+        return this.#commit(job, [...tombstones.of(space), ...deletions]);
+      });
+      this.#putOff.delete(space);
+      leftovers.refused.delete(space);
     } catch (error) {
+      tombstones.failed(space);
       if (!(error instanceof Refusal)) throw error;
-      const { table, key, message, cause } = error;
-      await database.query(`
-        delete from ${database.schema}.failure where direction = 'write' and space = $1 and message <> $2 and code <> $3`,
-      [space, message, CONFIRMED]);
-      await noteFailures(database, database.schema, [{ direction: 'write', space, table, key, code: REFUSED, message }]);
-      throw new OxbowError(REFUSED, message, { cause });
+      const attempts = this.#putOff.get(space) ?? 0;
+      const isNearMove = !tombstones.isEmpty || clock.now() - this.#movedAt < PASSING.afterMoveMs;
+      if (isNearMove && isAboutOtherRow(error) && attempts < PASSING.attemptsMax) {
+        this.#putOff.set(space, attempts + 1);
+        throw new PutOff();
+      }
+      leftovers.refused.add(space);
+      throw await this.#noted(space, error);
     }
   }
 
-  #worksOf({ space, kind }: AnyChange, writes: readonly AnyWrite[]): Work[] {
-    return this.#tables.map(([name, table]) => workOf({ name, table, space, isWhole: kind === 'rows' }, writes))
-      .filter(({ isWhole, kept, deleted }) => isWhole || kept.length + deleted.length > 0);
+  /** Once the token is raised, the last holder of the lock can store nothing more. */
+  #takeOver(): Promise<Leftovers> {
+    return this.#leftovers ??= this.#raiseToken()
+      .then(() => new Leftovers(this.#run, this.#feed).load())
+      .catch((error: unknown) => {
+        this.#leftovers = undefined;
+        throw error;
+      });
   }
 
-  /** A row cannot move if its space is a part of its key. */
-  async #leaving(change: AnyChange, works: readonly Work[], call: FeedCall): Promise<Leaving[]> {
-    const { database } = this.#run;
-    const movable = works.filter(({ table }) => !columnsOf(table.key).includes(table.spaceColumn));
-    const origin = originOf(this.#run, change.history);
-    let leaving = movable.map((work): Leaving => [work, work.deleted]);
-    if (change.kind === 'rows') {
-      await this.#givingWay(call, () => database.transaction('write', async (db) => {
-        await this.#fence(db, call);
-        leaving = [];
-        if (await isInDoubt(db, database.schema, origin, change.space)) return;
-        for (const work of movable) {
-          const target = await blaming(work, () => this.#targetOf(db, work, origin, new Map()));
-          // A row that fails here also fails the write, which can tell which row it is.
-          await blaming(work, () => attempt(db, async () => {
-            leaving.push([work, await target.entriesToDelete()]);
-          }));
-        }
-      }));
-    }
-    return leaving.filter(([, entries]) => entries.length > 0);
-  }
-
-  async #writeInSomeWay(
-    change: AnyChange, works: readonly Work[], spared: Spared | undefined, call: FeedCall,
-  ): Promise<void> {
-    const commits = change.kind === 'commits' ? change.commits : [];
-    const ways: Way[] = ['at once', 'reordered', ...(commits.length > 1 ? ['by commit' as const] : []), 'parked'];
-    let refusal: unknown;
-    for (const way of ways) {
-      try {
-        const steps = (way === 'by commit' ? commits.map(({ writes }) => this.#worksOf(change, writes)) : [works])
-          .map((step) => step.map((work) => sparing(work, spared)));
-        return await this.#givingWay(call, () => this.#transact(change, steps, way, call));
-      } catch (error) {
-        if (!(error instanceof Refusal) || (way === 'at once' && !isConflict(error))) throw error;
-        // The last two ways may fail because of a value that no row has any more.
-        if (way === 'at once' || way === 'reordered') refusal = error;
+  #lastWrites(change: AnyChange, shared: ReadonlySet<number>): Job['writes'] {
+    const last = new Map<string, LastWrite & AnyWrite>();
+    const commits = change.kind === 'rows' ? [{ csn: change.csn, writes: change.rows }] : change.commits;
+    for (const { csn, writes } of commits) {
+      for (const write of writes) {
+        const [{ table: name, row }, table] = [write, this.#tables.get(write.table)];
+        if (table === undefined) continue;
+        const deletion = shared.has(csn) && canMove(table) ? 'departure' : 'deletion';
+        // reason: the feed gives the keys of the app's table.
+        const named = rowNameOf({ name, table, space: change.space }, write.key as Key);
+        last.set(textOf(write), { ...named, row, csn, kind: row === null ? deletion : 'put' });
       }
     }
-    throw refusal;
+    return [...last.values()];
   }
 
-  /**
-   * The mirror waits only briefly for a lock, so that in a deadlock it gives up before PostgreSQL
-   * aborts the team's transaction (docs/internals/mirror.md, "Locks").
-   */
-  async #givingWay({ signal }: FeedCall, transact: () => Promise<void>): Promise<void> {
-    for (let attempts = 1; ; attempts++) {
-      try {
-        return await transact();
-      } catch (cause) {
-        if (!isBlocked(cause)) throw cause;
-        if (attempts === BLOCKED_MAX) {
-          throw new OxbowError('mirror-database-failed', `Another transaction holds the rows or their table: ${causeOf(cause)}.`, { cause });
-        }
-        await sleep(this.#run.home.clock, 50, signal);
+  /** Any row that a space lacks may have moved. */
+  async #buryMissingRows({ change, writes, leftovers: { tombstones }, call }: Job): Promise<void> {
+    const works = this.#worksOf(change, writes).filter(({ table }) => canMove(table));
+    const missing = await this.#transact(change, [], call, async (db, writing, isDoubted) => {
+      const names: RowName[][] = [];
+      for (const work of isDoubted ? [] : works) {
+        // A key that fails here also fails the write, which can tell which row it is.
+        await blaming(work, () => attempt(db, async () => {
+          const keys = await (await writing.targetOf(work)).otherKeys();
+          names.push(keys.map((key) => rowNameOf(work, key)));
+        }));
       }
+      return names.flat();
+    });
+    const texts = new Set(missing.map(textOf));
+    tombstones.drop(tombstones.of(change.space).filter((one) => !texts.has(textOf(one))));
+    for (const name of missing) tombstones.add(change.space, name, this.#run.home.clock.now());
+  }
+
+  async #letRipen(tombstones: Tombstones, space: string, { signal }: FeedCall): Promise<void> {
+    const isUndecided = (): boolean =>
+      tombstones.of(space).some((one) => !one.isRipe && tombstones.claimantOf(one) === undefined);
+    for (let looks = 0; looks < RIPENING.looksMax && isUndecided(); looks++) {
+      if (looks > 0) await sleep(this.#run.home.clock, RIPENING.pauseMs, signal);
+      tombstones.advance();
+      if (tombstones.awaitedSpaces > RIPENING.spacesMax) return;
     }
   }
 
-  async #raiseToken({ lock }: FeedCall): Promise<void> {
-    const { database } = this.#run;
-    await database.query(`update ${database.schema}.state set token = $1 where direction = 'write' and token < $1`, [lock.token]);
-  }
-
-  async #fence(db: Queries, { lock }: FeedCall): Promise<void> {
-    const found = await rowsOf(
-      db, `select from ${this.#run.database.schema}.state where direction = 'write' and token = $1 for share`, [lock.token]);
-    if (found.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
-  }
-
-  async #transact(
-    change: AnyChange, steps: readonly (readonly Work[])[], way: Way, call: FeedCall,
-  ): Promise<void> {
-    const { database, home } = this.#run;
-    const { schema } = database;
+  /** Writes the change and the deletions of its space's tombstones, but none that is `waiting`. */
+  async #commit(job: Job, waiting: readonly RowName[]): Promise<void> {
+    const { database: { schema }, home } = this.#run;
+    const { change, leftovers, leftovers: { tombstones }, call } = job;
     const { space, kind } = change;
-    const origin = originOf(this.#run, change.history);
-    const kept = await database.transaction('write', async (db) => {
-      await this.#fence(db, call);
+    const spared = new Set(waiting.map(textOf));
+    const ripe = tombstones.of(space).filter((one) => !spared.has(textOf(one)));
+    const writes = [...ripe.map((one) => ({ ...one, row: null, csn: 0 })), ...job.writes]
+      .filter((write) => write.row !== null || !spared.has(textOf(write)));
+    const works = this.#worksOf(change, writes).map((work) =>
+      ({ ...work, spared: bareEntries(work, waiting.filter(({ table }) => table === work.name)) }));
+    if (works.length + job.writes.length === 0) return tombstones.wrote(space, ripe);
+
+    const ids = writes.map(({ id }) => id);
+    const { left, kept } = await this.#transact(change, ids, call, async (db, writing, isDoubted) => {
       await db.query('set constraints all deferred');
-      const isDoubted = kind === 'rows' && await isInDoubt(db, schema, origin, space);
-      const [keeping, described] = [new Array<string>(), new Map<string, readonly Column[]>()];
-      for (const works of steps) {
-        const targets: (readonly [Work, Target])[] = [];
-        for (const work of works) {
-          const target = await blaming(work, () => this.#targetOf(db, work, origin, described));
-          targets.push([work, target]);
-        }
-        const upserts = targets.map(([work, target]) => () =>
-          blaming(work, () => (way === 'at once' ? target.upsert() : target.upsertInAnyOrder(way === 'parked'))));
-        const deletions = targets.map(([work, target]) => () => blaming(work, async () => {
-          if (!isDoubted) await target.delete();
-          else if (await target.hasOthers()) keeping.unshift(work.table.table);
-        })).reverse();
-        const [first] = isDoubted ? [] : works;
-        if (first !== undefined) {
-          const tables = this.#tables.map(([, table]) => table);
-          deletions.unshift(() => blaming(first, () => mustNotCascade(db, tables, targets)));
-        }
-        for (const step of way === 'at once' ? [...upserts, ...deletions] : [...deletions, ...upserts]) await step();
+      let left: Refusal[] = [];
+      if (kind === 'rows' && this.#feed.isRepeated(space)) left = await writing.repair(works);
+      else await writing.write(works, this.#replayOf(job, writes));
+      const keeping: string[] = [];
+      for (const work of isDoubted ? works : []) {
+        const others = await blaming(work, async () => (await writing.targetOf(work)).otherKeys());
+        if (others.length > 0) keeping.push(work.table.table);
       }
-      // The detail of a deferred constraint names its row.
-      for (const work of steps.flat().slice(0, 1)) await blaming(work, () => db.query('set constraints all immediate'));
       // Only all rows of the space can end a doubt, or use up a confirmation.
       await db.query(`
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
           and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && keeping.length === 0, CONFIRMED]);
-      const error = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
-      throwIfAborted(call.signal);
-      return error;
+      await leftovers.store(db, space, waiting, kind === 'rows' ? undefined : job.writes, left);
+      const kept = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
+      return { left, kept };
     });
+    // After a timeout, a later call has the space.
+    throwIfAborted(call.signal);
+    tombstones.wrote(space, ripe);
+    for (const name of waiting) tombstones.add(space, name, home.clock.now());
+    if (kind === 'rows') leftovers.repaired(space, left);
     if (kept !== undefined) home.report(kept);
   }
 
+  #worksOf({ space, kind }: AnyChange, writes: readonly AnyWrite[]): Work[] {
+    return [...this.#tables].map(([name, table]) => workOf({ name, table, space, isWhole: kind === 'rows' }, writes))
+      .filter(({ isWhole, kept, deleted }) => isWhole || kept.length + deleted.length > 0);
+  }
+
   /**
-   * The feed gives no earlier rows, so `state` remembers two things about them: the columns that
-   * `row` has returned, because a row may lose one, and the forms of their keys. The columns count
-   * only for this `row` and version of the app, since a later one may leave a column to the team.
+   * Divides a change into its commits. It keeps only the deletions among `final`, because the feed
+   * may be repeating commits, and deleting a row to insert it again would cascade.
    */
-  async #targetOf(
-    db: Queries, work: Work, origin: string, described: Map<string, readonly Column[]>,
-  ): Promise<Target> {
-    const { app, options, database: { schema } } = this.#run;
-    const { name, table, kept } = work;
-    const columns = described.get(name) ?? await columnsIn(db, table);
-    described.set(name, columns);
-    const facts = new Set([
-      ...work.columns.map((column) => `column ${name} ${column}`), ...formsOf(kept).map((form) => `key ${name} ${form}`),
-    ]);
-    const version = `${app.version} ${table.table} ${String(table.row)}`;
-    const found = await rowsOf<{ fact: string }>(db, `
-      with known as (
-        select direction as fact from ${schema}.state
-        where starts_with(direction, $3) and basis = $2 or starts_with(direction, $4)
-      ), learned as (
-        insert into ${schema}.state (direction, basis)
-        select fact, $2 from (select unnest($1::text[]) as fact except select fact from known) fresh order by 1
-        on conflict (direction) do update set basis = excluded.basis
-      ) select fact from known`, [[...facts], version, `column ${name} `, `key ${name} `]);
-    for (const { fact } of found) facts.add(fact);
-    const known = (prefix: string): string[] =>
-      [...facts].filter((fact) => fact.startsWith(prefix)).map((fact) => fact.slice(prefix.length));
-    return new Target({
-      db, work, columns, hasRow: this.#hasRow, owned: known(`column ${name} `),
-      hasMixedKeys: new Set([...known(`key ${name} `), ...formsOf(work.deleted)]).size > 1,
-      hasLeft: async (space, keys) => isInPattern(options.spaces, space)
-        && !await isInDoubt(db, schema, origin, space) && !await this.#hasRow(space, name, keys),
+  #replayOf({ change, writes }: Job, final: readonly (AnyWrite & { csn: number })[]) {
+    if (change.kind === 'rows' || change.commits.length < 2) return undefined;
+    return (): Work[][] => {
+      const deletions = new Map(final.filter(({ row }) => row === null).map((one) => [textOf(one), one]));
+      const transient = new Map([...this.#tables.keys()].map((name) => [name, new Set<string>()]));
+      for (const { table, key, row } of writes) if (row === null) transient.get(table)?.add(keyText(key));
+      const earlier = [...deletions.values()].filter(({ csn }) => csn === 0);
+      const steps = change.commits.map((commit) => commit.writes
+        .filter((write) => write.row !== null || deletions.get(textOf(write))?.csn === commit.csn));
+      return [earlier, ...steps].map((step) =>
+        this.#worksOf(change, step).map((work) => ({ ...work, transient: transient.get(work.name) })));
+    };
+  }
+
+  /** `ids` are those of the rows that `use` writes. */
+  #transact<R>(
+    { space, kind, history }: AnyChange, ids: readonly string[], call: FeedCall,
+    use: (db: Queries, writing: Writing, isDoubted: boolean) => Promise<R>,
+  ): Promise<R> {
+    const [run, origin] = [this.#run, originOf(this.#run, history)];
+    const once = (whereabouts: Whereabouts) => run.database.transaction('write', async (db) => {
+      await this.#fence(db);
+      const isDoubted = kind === 'rows' && await isInDoubt(db, run.database.schema, origin, space);
+      const result = await use(db, new Writing({ run, db, origin, whereabouts, isDoubted }), isDoubted);
+      throwIfAborted(call.signal);
+      return result;
     });
+    // The transaction that was in the way may be the mirror's own, for another space.
+    return this.#givingWay(call, (wasBlocked) =>
+      this.#turns.take(ids, wasBlocked, () => Whereabouts.around(this.#spacesWith, once)));
+  }
+
+  /** The mirror gives back its locks instead of waiting (docs/internals/mirror.md, "Locks"). */
+  async #givingWay<R>({ signal }: FeedCall, transact: (wasBlocked: boolean) => Promise<R>): Promise<R> {
+    const { clock } = this.#run.home;
+    const began = clock.now();
+    for (let attempts = 1; ; attempts++) {
+      throwIfAborted(signal);
+      try {
+        return await transact(attempts > 1);
+      } catch (cause) {
+        // PostgreSQL can report a lock timeout as a cancelled statement, if the lock comes with it.
+        if (!isBlocked(cause) && !(isTimeout(cause) && attempts < BLOCKED.attemptsMin)) throw cause;
+        if (attempts >= BLOCKED.attemptsMin && Math.abs(clock.now() - began) > BLOCKED.ms) {
+          throw new OxbowError('mirror-database-failed', `Another transaction holds the rows or their table: ${causeOf(cause)}.`, { cause });
+        }
+        await sleep(clock, BLOCKED.pauseMs * attempts, signal);
+      }
+    }
+  }
+
+  async #noted(space: string, { table, key, message, cause }: Refusal): Promise<OxbowError> {
+    const { database } = this.#run;
+    await database.query(`
+      delete from ${database.schema}.failure where direction = 'write' and space = $1 and message <> $2 and code <> $3`,
+    [space, message, CONFIRMED]);
+    await noteFailures(database, database.schema, [{ direction: 'write', space, table, key, code: REFUSED, message }]);
+    return new OxbowError(REFUSED, message, { cause });
+  }
+
+  async #raiseToken(): Promise<void> {
+    const { database } = this.#run;
+    await database.query(`update ${database.schema}.state set token = $1 where direction = 'write' and token < $1`, [this.#feed.lease.token]);
+  }
+
+  async #fence(db: Queries): Promise<void> {
+    const found = await rowsOf(
+      db, `select from ${this.#run.database.schema}.state where direction = 'write' and token = $1 for share`, [this.#feed.lease.token]);
+    if (found.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
   }
 }
 
-/** Turns an error about the table or one of its rows into a `Refusal`. */
-function blaming<R>(work: Work, use: () => Promise<R>): Promise<R> {
-  return use().catch((cause: unknown) => {
-    throw isAboutTable(cause) || isAboutRow(cause) ? new Refusal(work, undefined, cause) : cause;
-  });
-}
+const textOf = ({ table, key }: Pick<AnyWrite, 'table' | 'key'>): string => `${table} ${keyText(key)}`;
+
+const isAboutOtherRow = (error: unknown): boolean => error instanceof CascadeRefusal
+  || (error instanceof Refusal && (isConflict(error) || isReference(error.cause)));

@@ -99,7 +99,9 @@ export class Database implements Queries {
       ...settings.map((setting) => `set local ${setting}`),
       ...(isSnapshot ? [BY_INDEX] : []),
       ...(mode === 'bulk' ? [NO_TIMEOUT] : []),
-      ...(mode === 'own' || mode === 'bulk' ? [] : [`select set_config('lock_timeout', ${LOCK_WAIT_MS}::text, true)`]),
+      // A write holds row locks, for which the team may have waited for almost `deadlock_timeout`.
+      ...(mode === 'write' ? ['set local lock_timeout = 1'] : []),
+      ...(mode === 'read' || isSnapshot ? [`select set_config('lock_timeout', ${LOCK_WAIT_MS}::text, true)`] : []),
     ].join('; ');
   }
 }
@@ -112,19 +114,23 @@ export const ANY_PLAN = plansAre('default');
 /** For a statement that covers a whole table or space, and so cannot be made smaller. */
 export const NO_TIMEOUT = 'set local statement_timeout = 0';
 
-/** Runs `use` in a savepoint. If it fails as `isExpected` says, this undoes it and returns why. */
+/**
+ * Runs `use` in a savepoint. If it fails as `isExpected` says, this undoes it and returns why. Any
+ * other error leaves the savepoint behind, so an outer attempt that expects it needs another name.
+ */
 export async function attempt(
   db: Queries, use: () => Promise<unknown>, isExpected: (error: unknown) => boolean = isAboutRow,
+  name = 'attempt',
 ): Promise<{ readonly error: unknown } | undefined> {
-  await db.query('savepoint attempt');
+  await db.query(`savepoint ${name}`);
   try {
     await use();
   } catch (error) {
     if (!isExpected(error)) throw error;
-    await db.query('rollback to attempt; release attempt');
+    await db.query(`rollback to ${name}; release ${name}`);
     return { error };
   }
-  await db.query('release attempt');
+  await db.query(`release ${name}`);
   return undefined;
 }
 
@@ -182,6 +188,9 @@ export const isAboutRow = (error: unknown): boolean =>
 /** Another transaction was in the way, so the same statement may succeed in a moment. */
 export const isBlocked = (error: unknown): boolean =>
   /^(55P03|40001|40P01)$/.test(sqlStateOf(error));
+
+/** A foreign key is violated. */
+export const isReference = (error: unknown): boolean => /^23(503|001)$/.test(sqlStateOf(error));
 
 export const isTimeout = (error: unknown): boolean => sqlStateOf(error) === '57014';
 

@@ -1,27 +1,34 @@
 /**
- * What the mirror learns from watching its feed. It stores the feed's lag and failures for the
+ * Connects the mirror's feed to a `Copy`. It also stores the feed's lag and failures for the
  * status, and requests a comparison when an operator has changed a space past the mirror.
  */
 import { OxbowError, type CommitEntry } from '../../protocol/index.js';
-import type { AskDue, Backlog, FeedObserver, NewRound } from '../backend/feed/delivery.js';
+import type { AnyChange } from '../backend/feed/change.js';
+import type { Backlog, FeedControl, FeedObserver, NewRound } from '../backend/feed/delivery.js';
+import type { FeedCall } from '../backend/feed/feed.js';
 import { REFUSED } from './changes.js';
+import { Copy } from './copy.js';
 import { entriesOf, isInPattern } from './options.js';
 import { requestSql, type Run } from './run.js';
 import { HEARTBEAT_MS, noteFailures } from './status.js';
+import type { SpacesWith } from './whereabouts.js';
 
 /** The key of the feed's rows in `failure`. */
 const FEED = 'feed';
 const STEP_MS = 250;
 
 export class FeedWatch implements FeedObserver {
-  round: NewRound = { history: '', isFamiliar: false };
   readonly #run: Run;
+  readonly #spacesWith: SpacesWith;
   readonly #reads: boolean;
   readonly #writes: boolean;
   /** The spaces that may have been replaced. True: a comparison has been requested for it. */
   readonly #replaced = new Map<string, boolean>();
-  /** The spaces whose next change may lack rows because they have moved to another space. */
-  readonly #mayMove = new Map<string, AskDue>();
+  /** For the next change of each space: the commits whose updates have written to others, too. */
+  readonly #shared = new Map<string, ReadonlySet<number>>();
+  #round: NewRound = { history: '', isFamiliar: false };
+  /** Each lease has its own. A mirror without `write` has none. */
+  #copy: Copy | undefined;
   /** Undefined: there is no news, as in a process that stands by. */
   #backlog: Backlog | undefined;
   #unlisted: ReadonlyMap<string, OxbowError> = new Map();
@@ -29,26 +36,31 @@ export class FeedWatch implements FeedObserver {
   #mayHaveFailures = true;
   #storedLag: { readonly ageMs: number | undefined; readonly at: number } | undefined;
 
-  constructor(run: Run) {
+  constructor(run: Run, spacesWith: SpacesWith) {
     this.#run = run;
+    this.#spacesWith = spacesWith;
     this.#reads = entriesOf(run.options.read).length > 0;
     this.#writes = entriesOf(run.options.write).length > 0;
   }
 
+  leads(control: FeedControl): void {
+    if (this.#writes) this.#copy = new Copy(this.#run, control, this.#spacesWith);
+  }
+
   beginsRound(round: NewRound): void {
-    this.round = round;
+    this.#round = round;
   }
 
   replaced(space: string): void {
     if (this.#reads && !this.#replaced.has(space)) this.#replaced.set(space, false);
   }
 
-  delivers(space: string, entries: readonly CommitEntry[], askDue: AskDue): void {
+  delivers(space: string, entries: readonly CommitEntry[]): void {
     const isOther = (name: string): boolean =>
       name !== space && isInPattern(this.#run.options.spaces, name);
-    const mayMove = entries.length === 0
-      || entries.some(({ of, parts = {} }) => of !== undefined || Object.keys(parts).some(isOther));
-    if (mayMove) this.#mayMove.set(space, askDue);
+    const shared = entries
+      .filter(({ of, parts = {} }) => of !== undefined || Object.keys(parts).some(isOther));
+    this.#shared.set(space, new Set(shared.map(({ csn }) => csn)));
   }
 
   waits(backlog: Backlog): void {
@@ -58,31 +70,33 @@ export class FeedWatch implements FeedObserver {
   /**
    * A round gives rows instead of the commits that the feed has missed, so it can hide a rewind.
    */
-  async beforeRound(): Promise<void> {
-    const { database } = this.#run;
+  async beginRound(listed: readonly string[], call: FeedCall): Promise<void> {
+    const [{ database }, copy] = [this.#run, this.#copy];
     if (this.#reads) await database.query(`${requestSql(database, 'read')} and compared >= planned`);
+    await copy?.beginRound(this.#round, listed, call);
   }
 
   /**
    * Writes a change of the space. A refused change comes again and again, so a comparison is
    * requested only the first time, and once more when it succeeds, for what has happened since.
    */
-  async around(space: string, write: (askDue?: AskDue) => Promise<void>): Promise<void> {
-    const { database } = this.#run;
-    const askDue = this.#mayMove.get(space);
-    this.#mayMove.delete(space);
+  async write(change: AnyChange, call: FeedCall): Promise<void> {
+    const [{ database }, { space }, copy] = [this.#run, change, this.#copy];
+    const shared = this.#shared.get(space) ?? new Set();
+    this.#shared.delete(space);
     const wasRequested = this.#replaced.get(space);
     if (wasRequested === false) {
       await database.query(requestSql(database, 'read'));
       this.#replaced.set(space, true);
     }
-    await write(askDue);
+    await copy?.write(change, shared, call);
     if (wasRequested === true) await database.query(requestSql(database, 'read'));
     this.#replaced.delete(space);
   }
 
   /** Stores the last backlog. Returns the pause until the next step. */
   async step(): Promise<number> {
+    const waitedMs = await this.#copy?.step() ?? 0;
     const backlog = this.#backlog;
     this.#backlog = undefined;
     if (backlog === undefined) return STEP_MS;
@@ -90,7 +104,7 @@ export class FeedWatch implements FeedObserver {
       [space, this.#unlisted.get(space) ?? this.#reportUnlisted(space)]));
     this.#unlisted = unlisted;
     await this.#storeFailures(new Map([...backlog.errors, ...unlisted]));
-    await this.#storeLag(backlog.ageMs);
+    await this.#storeLag(backlog.ageMs === undefined ? undefined : Math.max(backlog.ageMs, waitedMs));
     return STEP_MS;
   }
 

@@ -17,20 +17,21 @@ import { lead, type Lock } from '../backend/locks/lead.js';
 import { LOCK_LOST } from '../backend/rows/tickets.js';
 import { Forwarder } from './forwarder.js';
 import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
-import { Copy } from './copy.js';
 import { Database, type Pool } from './database.js';
 import { FeedWatch } from './feed-watch.js';
 import { isOutdatedSql, mustBeInstalled, outdated } from './install.js';
 import { HOME } from './mirrored.js';
-import type { KeysIn } from './moves.js';
 import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
 import { fingerprintOf, LOOK_MS, repeat, sleep, type Run } from './run.js';
 import { TableStates } from './table-states.js';
 import { Trouble } from './status.js';
+import type { SpacesWith } from './whereabouts.js';
 
 const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
 /** Each takes a connection, and the other direction needs some of the ten that `pg` opens. */
 const SPACES_AT_ONCE = 4;
+/** Half of the time that the feed gives its handler. */
+const READ_MS = 30_000;
 
 /**
  * Copies the `read` tables from your database to the devices, and the `write` tables from the
@@ -193,9 +194,11 @@ async function toDatabase<A extends AppDefinition>(
   const { database, home, options: { spaces, write, label } } = run;
   const tables = entriesOf(write);
   const described = tables.map(([name, table]) => [name, table, String(table.row)]);
-  const keysIn: KeysIn = (space, table, keys) => replica.read([space], (tx) => keys.filter((key) =>
+  const spacesWith: SpacesWith = (names, table, keys) => replica.read(names, (tx) => {
     // reason: a `tx` has a getter for each table of the app.
-    (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true));
+    const tablesIn = (space: string) => tx.in(space) as unknown as Record<string, TableAccess>;
+    return keys.map((key) => names.filter((space) => tablesIn(space)[table]?.has(key) === true));
+  }, { timeoutMs: READ_MS });
   /** Returns the fingerprint as soon as it is not `known`, or undefined if `until` aborts first. */
   const otherFingerprint = async (known: string | undefined, until: AbortSignal) => {
     const changed = new AbortController();
@@ -209,7 +212,7 @@ async function toDatabase<A extends AppDefinition>(
     return until.aborted ? undefined : fingerprint;
   };
   for (let fingerprint = await otherFingerprint(undefined, signal); fingerprint !== undefined;) {
-    const [copy, watch, end] = [new Copy(run, keysIn), new FeedWatch(run), new AbortController()];
+    const [watch, end] = [new FeedWatch(run, spacesWith), new AbortController()];
     const next: Promise<string | undefined> =
       otherFingerprint(fingerprint, AbortSignal.any([signal, end.signal]))
         .finally(() => end.abort());
@@ -217,12 +220,8 @@ async function toDatabase<A extends AppDefinition>(
     await observedFeed(replica, {
       name: home.id.slice(FEEDS.length), spaces, revision: fingerprint, atOnce: SPACES_AT_ONCE,
       leaseMs: database.leaseMs, signal: end.signal, ...(label !== undefined && { label }),
-      onRestore: async (names, call) => {
-        await watch.beforeRound();
-        await copy.beginRound(watch.round, names, call);
-      },
-    }, (change, call) => watch.around(
-      change.space, (askDue) => copy.write(change, call, askDue)), watch)
+      onRestore: (names, call) => watch.beginRound(names, call),
+    }, (change, call) => watch.write(change, call), watch)
       .finally(() => {
         end.abort();
         return watching;

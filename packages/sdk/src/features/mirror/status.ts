@@ -119,8 +119,9 @@ export class Trouble {
   }
 }
 
+/** The status shows all directions but `read` as `write`. */
 export async function noteFailures(
-  db: Queries, schema: string, failures: readonly MirrorFailure[],
+  db: Queries, schema: string, failures: readonly Record<keyof MirrorFailure, string>[],
 ): Promise<void> {
   if (failures.length === 0) return;
   const fields = ['direction', 'space', 'table', 'key', 'code', 'message'] as const;

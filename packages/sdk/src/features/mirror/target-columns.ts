@@ -1,6 +1,6 @@
-/** What the mirror must know about the columns of a table that it writes. */
+/** What the mirror must know about the columns and constraints of a table that it writes. */
 import { quoted, rowsOf, type Queries } from './database.js';
-import type { WriteTable } from './options.js';
+import { columnsOf, type WriteTable } from './options.js';
 
 export interface Column {
   readonly name: string;
@@ -19,12 +19,54 @@ export interface Column {
   readonly sequence: readonly [string, string] | null;
 }
 
+export interface ForeignKey {
+  readonly name: string;
+  /** As SQL, and spelled like the `relation` of that table. */
+  readonly parent: string;
+  readonly columns: readonly string[];
+  readonly parentColumns: readonly string[];
+  /** Whether the mirror's role may do that with all rows of the parent. */
+  readonly mayRead: boolean;
+  readonly mayLock: boolean;
+}
+
+export interface Description {
+  readonly relation: string;
+  readonly columns: readonly Column[];
+  readonly foreignKeys: readonly ForeignKey[];
+  /** The unique indexes that have exactly the columns of `key`. */
+  readonly keyIndexes: readonly { readonly name: string; readonly isDeferrable: boolean }[];
+}
+
+export async function describe(db: Queries, table: WriteTable): Promise<Description> {
+  const names = (relation: string, numbers: string): string => `array(
+    select (select attname::text from pg_attribute where attrelid = ${relation} and attnum = number) from unnest(${numbers}) number)`;
+  const columns = await columnsIn(db, table);
+  const [found] = await rowsOf<{ json: string }>(db, `
+    select json_build_object(
+      'relation', $1::regclass::text,
+      'foreignKeys', array(
+        select json_build_object(
+          'name', conname, 'parent', confrelid::regclass::text,
+          'columns', ${names('conrelid', 'conkey')}, 'parentColumns', ${names('confrelid', 'confkey')},
+          'mayRead', may_read, 'mayLock', may_read and has_any_column_privilege(confrelid, 'update'))
+        from pg_constraint, lateral (
+          select has_schema_privilege(relnamespace, 'usage') and has_table_privilege(oid, 'select')
+            and not row_security_active(oid) as may_read from pg_class where oid = confrelid offset 0) parent
+        where conrelid = $1::regclass and contype = 'f' and conparentid = 0),
+      'keyIndexes', array(
+        select json_build_object('name', indexrelid::regclass::text, 'isDeferrable', not indimmediate)
+        from pg_index, lateral (select ${names('indrelid', '(indkey::int2[])[:indnkeyatts - 1]')} as names offset 0) key
+        where indrelid = $1::regclass and indisunique and indisvalid and indpred is null
+          and names <@ $2::text[] and names @> $2::text[]))::text as json`, [table.table, columnsOf(table.key)]);
+  // reason: the statement builds this object.
+  return { ...JSON.parse(found?.json ?? '') as Omit<Description, 'columns'>, columns };
+}
+
 /**
  * The team's rows have null in `spaceColumn`, so an index that has this column keeps them apart.
  */
-export async function columnsIn(
-  db: Queries, { table, spaceColumn }: WriteTable,
-): Promise<Column[]> {
+async function columnsIn(db: Queries, { table, spaceColumn }: WriteTable): Promise<Column[]> {
   const found = await rowsOf<{ json: string }>(db, `
     with indexes as (
       select (select relname from pg_class where oid = indexrelid) as name, array(

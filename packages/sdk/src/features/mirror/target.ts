@@ -3,32 +3,37 @@
  * choose the keys, so this checks that a key names no other row than its own: not one of another
  * space, not one of the team, and not one that a sequence of the team will make later.
  */
-import type { Key } from '../../model/index.js';
+import { keyText, type Key } from '../../model/index.js';
 import { invariant } from '../../protocol/index.js';
 import {
-  keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
+  bareEntries, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
 } from './changes.js';
 import {
-  attempt, bisect, fieldOf, isAboutRow, isAboutTable, literal, NO_TIMEOUT, quoted, rowsOf,
-  sqlStateOf, type Queries,
+  attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, NO_TIMEOUT, quoted,
+  rowsOf, sqlStateOf, type Queries,
 } from './database.js';
 import { columnsOf } from './options.js';
-import { parkingValues, type Column } from './target-columns.js';
+import { parkingValues, type Column, type Description, type ForeignKey } from './target-columns.js';
+import type { Whereabouts } from './whereabouts.js';
 
-/** Whether this space of Oxbow has a row with one of these keys now. */
-export type HasRow = (space: string, table: string, keys: readonly Key[]) => Promise<boolean>;
-
-export interface TargetParts {
+export interface TargetParts extends Description {
   readonly db: Queries;
   readonly work: Work;
-  readonly columns: readonly Column[];
   /** The columns that `row` has returned for earlier rows. */
   readonly owned: readonly string[];
   /** True: the table's keys come in more than one form, so two of them may name the same row. */
   readonly hasMixedKeys: boolean;
-  readonly hasRow: HasRow;
-  /** Whether it is certain that this other space has no row with one of the keys. */
-  readonly hasLeft: (space: string, keys: readonly Key[]) => Promise<boolean>;
+  readonly whereabouts: Whereabouts;
+  /** Whether Oxbow's word that this other space lacks a row is enough to take the row over. */
+  readonly isTrusted: (space: string) => Promise<boolean>;
+}
+
+/** An `insert`, `update` or `delete`. */
+export interface Statement {
+  /** `parameter` returns the SQL that stands for a value. */
+  sql(parameter: (value: unknown) => string): string;
+  /** Gets the number of rows that it has written. */
+  check?(count: number): void;
 }
 
 /** What the table has under the key of an entry. */
@@ -37,6 +42,8 @@ interface Found {
   readonly given: readonly (string | null)[];
   readonly held: readonly (string | null)[];
   readonly isHeld: boolean;
+  /** The row has all values of the entry already. */
+  readonly isEqual: boolean;
   readonly space: string | null;
   /** A column to which the entry would bring a value that its sequence can also produce. */
   readonly counted: string | null;
@@ -55,22 +62,37 @@ export const isConflict = (error: unknown): boolean => (error instanceof Refusal
 /** SQL for a text that names one version of a row, also in a partitioned table. */
 export const addressOf = (alias: string): string => `concat(${alias}.tableoid, ' ', ${alias}.ctid)`;
 
+/** Runs them in their order, as one statement. */
+export async function runTogether(db: Queries, statements: readonly Statement[]): Promise<void> {
+  if (statements.length === 0) return;
+  const values: unknown[] = [];
+  const nameOf = (at: number): string => (at === 0 ? 'changed' : `changed_${at}`);
+  const parts = statements.map((statement, at) =>
+    `${nameOf(at)} as (${statement.sql((value) => `$${values.push(value)}`)} returning 1)`);
+  const [counts] = await rowsOf<Record<string, string>>(db, `
+    with ${parts.join()} select ${parts.map((_, at) => `(select count(*)::text from ${nameOf(at)}) as "${at}"`).join()}`, values);
+  statements.forEach((statement, at) => statement.check?.(Number(counts?.[at])));
+}
+
 export class Target {
+  readonly work: Work;
   readonly #parts: TargetParts;
-  readonly #work: Work;
+  /** The work's space, and those from which rows are moving to it. */
+  readonly #spaces: Set<string>;
   /** Those that are written. */
   readonly #columns: readonly string[];
 
   constructor(parts: TargetParts) {
     this.#parts = parts;
-    this.#work = parts.work;
+    this.work = parts.work;
+    this.#spaces = new Set([parts.work.space]);
     const owned = parts.owned.filter((name) => this.#column(name) !== undefined);
     this.#columns = [...new Set([...parts.work.columns, ...owned])];
   }
 
   /** Throws a `Refusal` for the first row that the database refuses. */
   async upsert(): Promise<void> {
-    await this.#upsert(this.#work.kept, () => false);
+    await this.#upsert(this.work.kept, () => false);
   }
 
   /**
@@ -80,7 +102,7 @@ export class Target {
    */
   async upsertInAnyOrder(mayPark: boolean): Promise<void> {
     const parked = new Set<string>();
-    for (let [entries, passes] = [this.#work.kept, 0]; entries.length > 0; passes++) {
+    for (let [entries, passes] = [this.work.kept, 0]; entries.length > 0; passes++) {
       const blocked: (readonly [Entry, unknown])[] = [];
       await this.#upsert(entries, (entry, error) => {
         if (isConflict(error)) blocked.unshift([entry, error]);
@@ -92,42 +114,122 @@ export class Target {
       if (entry === undefined || !isStuck) continue;
       const index = fieldOf(error, 'constraint');
       const isParked = mayPark && !parked.has(index) && await this.#park(entries, error);
-      if (!isParked) throw new Refusal(this.#work, entry.key, error);
+      if (!isParked) throw new Refusal(this.work, entry.key, error);
       parked.add(index);
     }
   }
 
+  /** Returns the rows that the database refuses. It throws for a row that is moving here. */
+  async upsertWhatFits(): Promise<Map<Entry, unknown>> {
+    const refused = new Map<Entry, unknown>();
+    await this.#upsert(this.work.kept, async (entry, error) => {
+      refused.set(entry, error);
+      let found: Found | undefined;
+      await attempt(this.#parts.db, async () => ([found] = await this.#find(bareEntries(this.work, [entry]))));
+      return found !== undefined && (!found.isHeld || found.space === this.work.space);
+    });
+    return refused;
+  }
+
+  /** Whether the error says that a row lacks its parent in one of these tables. */
+  mayAwait(error: unknown, targets: readonly Target[]): boolean {
+    const key = this.#foreignKeys.find(({ name }) => name === fieldOf(error, 'constraint'));
+    return isReference(error) && targets.some((target) => target.#parts.relation === key?.parent);
+  }
+
+  /** Returns the waiting entries that have a parent which neither exists nor waits, too. */
+  async orphans(
+    targets: readonly Target[], waitingIn: (target: Target) => readonly Entry[],
+  ): Promise<Set<Entry | undefined>> {
+    const [entries, orphans] = [waitingIn(this), new Set<Entry | undefined>()];
+    for (const { parent, columns, parentColumns, mayRead } of this.#foreignKeys) {
+      if (!mayRead || entries.length === 0) continue;
+      const target = targets.find((one) => one.#parts.relation === parent);
+      const parents = target === undefined ? [parent]
+        : [parent, `(select * from ${target.#given(parentColumns, '$2')})`];
+      const found = await rowsOf<{ at: string }>(this.#parts.db, `
+        select "given at"::text as at from ${this.#given(columns)} where (${of('given', columns)}) is not null
+        ${parents.map((rows) => `and not exists (
+          select from ${rows} parent where (${of('parent', parentColumns)}) = (${of('given', columns)}))`).join(' ')}`,
+      [jsonOf(entries), ...(target === undefined ? [] : [jsonOf(waitingIn(target))])]);
+      for (const { at } of found) orphans.add(entries[Number(at) - 1]);
+    }
+    return orphans;
+  }
+
+  /**
+   * Locks the rows that differ, and returns the statements that write them. `on conflict` would
+   * fire the team's `before insert` triggers for each edit, and a statement without rows would
+   * still fire their statement triggers.
+   */
+  async upserts(entries = this.work.kept): Promise<Statement[]> {
+    if (entries.length === 0) return [];
+    this.#mustBeWritable();
+    const { table, spaceColumn } = this.work.table;
+    const { added, edited } = await this.#check(entries);
+    await this.#lock(added, edited);
+    const columns = this.#columns;
+    const updated = columns.filter((name) => name === spaceColumn || !this.#keys.includes(name));
+    const writing = (some: readonly Entry[], sql: Statement['sql']): Statement[] => {
+      const check = (count: number): void => {
+        if (count >= some.length) return;
+        throw new Refusal(this.work, some[0]?.key, 'a trigger has skipped this row or a later one, or another program has just changed it');
+      };
+      return some.length === 0 ? [] : [{ sql, check }];
+    };
+    return [
+      ...writing(added, (parameter) => `
+        insert into ${table} (${columns.map(quoted).join()}) overriding system value
+        select ${columns.map((name) => this.#value(name, false)).join()} from ${this.#given(columns, parameter(jsonOf(added)))}`),
+      ...writing(edited, (parameter) => `
+        update ${table} held set ${updated.map((name) => `${quoted(name)} = ${this.#value(name, true)}`).join()}
+        from ${this.#given(columns, parameter(jsonOf(edited)))}
+        where ${this.#hasKey} and ${this.#inSpace}::text = any (${parameter([...this.#spaces])})`),
+    ];
+  }
+
   async delete(): Promise<void> {
-    await this.#withGone((where, values) =>
-      this.#parts.db.query(`delete from ${this.#work.table.table} held where ${where}`, values));
+    const { db } = this.#parts;
+    await this.#withGone(async (where, values) => {
+      if ((await this.#lockGone(where, values)).length === 0) return;
+      await db.query(`delete from ${this.work.table.table} held where ${where}`, values);
+    });
+  }
+
+  async deletions(): Promise<Statement[]> {
+    const addresses = await this.addressesToDelete();
+    const places = addresses.map((address) => address.split(' ')[1]);
+    return addresses.length === 0 ? [] : [{
+      sql: (parameter) => `delete from ${this.work.table.table} held
+        where ctid = any (${parameter(places)}::tid[]) and ${addressOf('held')} in (select unnest(${parameter(addresses)}::text[]))`,
+    }];
   }
 
   /** Locks the rows that `delete` would remove, so that their addresses stay valid. */
   async addressesToDelete(): Promise<string[]> {
-    const addresses: string[] = [];
-    await this.#withGone(async (where, values) => {
-      const found = await rowsOf<{ address: string }>(this.#parts.db, `
-        select ${addressOf('held')} as address from ${this.#work.table.table} held where ${where} for update`, values);
-      for (const { address } of found) addresses.push(address);
-    });
-    return addresses;
+    const addresses: string[][] = [];
+    await this.#withGone(async (...gone) => addresses.push(await this.#lockGone(...gone)));
+    return addresses.flat();
   }
 
-  /** The keys of the rows that `delete` would remove, as the database spells them. */
-  async entriesToDelete(): Promise<Entry[]> {
-    const entries: Entry[] = [];
-    await this.#withGone(async (where, values) => {
-      const found = await rowsOf<{ texts: string; json: string }>(this.#parts.db, `
-        select to_json(${this.#texts('held')})::text as texts,
-          (select to_json(keys.*)::text from (select ${of('held', this.#keys)}) keys) as json
-        from ${this.#work.table.table} held where ${where}`, values);
-      for (const { texts, json } of found) {
-        // reason: the statement builds an array of texts.
-        const parts = JSON.parse(texts) as string[];
-        entries.push({ key: parts.length === 1 ? String(parts[0]) : texts, parts, json });
-      }
+  async #lockGone(where: string, values: unknown[]): Promise<string[]> {
+    const found = await rowsOf<{ address: string }>(this.#parts.db, `
+      select ${addressOf('held')} as address from ${this.work.table.table} held where ${where} for update nowait`, values);
+    return found.map(({ address }) => address);
+  }
+
+  /** The keys of the rows that a whole change lacks, as the database spells them. */
+  async otherKeys(): Promise<Key[]> {
+    const { table: { table }, space, kept } = this.work;
+    await this.#parts.db.query(NO_TIMEOUT);
+    const found = await rowsOf<{ texts: string }>(this.#parts.db, `
+      select to_json(${this.#texts('held')})::text as texts from ${table} held where ${this.#isOther}`,
+    [jsonOf(bareEntries(this.work, kept)), space]);
+    return found.map(({ texts }) => {
+      // reason: the statement builds an array of texts.
+      const parts = JSON.parse(texts) as string[];
+      return parts.length === 1 ? String(parts[0]) : texts;
     });
-    return entries;
   }
 
   /**
@@ -136,7 +238,7 @@ export class Target {
    */
   async #withGone(use: (where: string, values: unknown[]) => Promise<unknown>): Promise<void> {
     const { db } = this.#parts;
-    const { space, kept, deleted, spared, isWhole } = this.#work;
+    const { space, kept, deleted, spared, isWhole } = this.work;
     if (isWhole) {
       await db.query(NO_TIMEOUT);
       return void await use(this.#isOther, [jsonOf([...kept, ...spared]), space]);
@@ -147,19 +249,12 @@ export class Target {
       for (const [at, entry] of entries.entries()) {
         const isStored = survives(entry, found[at]?.given ?? [])
           && spellingsOf(entry).has(entry.key);
-        if (isStored && !await this.#hasTwin(entry)) gone.push(entry);
+        if (isStored && !this.#hasTwin(entry)) gone.push(entry);
       }
+      this.#parts.whereabouts.mustKnow();
       await use(`${this.#inSpace} = $2 and ${this.#isGiven}`, [jsonOf(gone), space]);
       // No row has a key that the column's type refuses, so there is nothing to delete.
     }, async (entry) => await attempt(db, () => this.#find([entry])) !== undefined);
-  }
-
-  /** Whether the table has rows of the space that a whole change lacks. */
-  async hasOthers(): Promise<boolean> {
-    const { table: { table }, space, kept } = this.#work;
-    await this.#parts.db.query(NO_TIMEOUT);
-    const found = await rowsOf(this.#parts.db, `select from ${table} held where ${this.#isOther} limit 1`, [jsonOf(kept), space]);
-    return found.length > 0;
   }
 
   /** `isTolerated` decides whether a refused entry is left out, or ends the transaction. */
@@ -168,63 +263,62 @@ export class Target {
     isTolerated: (entry: Entry, error: unknown) => boolean | Promise<boolean>,
   ): Promise<void> {
     await bisect(this.#parts.db, entries, write, async (entry, error) => {
-      if (!await isTolerated(entry, error)) throw new Refusal(this.#work, entry.key, error);
+      if (!await isTolerated(entry, error)) throw new Refusal(this.work, entry.key, error);
     }).catch((error: unknown) => {
-      // `on conflict` fails with this code, and names the constraint, if the key is deferrable.
-      if (sqlStateOf(error) === '55000' && fieldOf(error, 'constraint') !== '') {
-        throw new Refusal(
-          this.#work, undefined, `the constraint ${fieldOf(error, 'constraint')} of its key is deferrable`,
-          'Replace it by one that is not deferrable');
-      }
-      throw isAboutTable(error) ? new Refusal(this.#work, entries[0]?.key, error) : error;
+      throw isAboutTable(error) ? new Refusal(this.work, entries[0]?.key, error) : error;
     });
   }
 
   async #upsert(
-    all: readonly Entry[], isTolerated: (entry: Entry, error: unknown) => boolean,
+    all: readonly Entry[], isTolerated: (entry: Entry, error: unknown) => boolean | Promise<boolean>,
   ): Promise<void> {
-    const { db } = this.#parts;
-    const { table: { table, spaceColumn }, space, binary } = this.#work;
-    for (const [name, key] of binary) {
-      if (this.#column(name)?.isText === true) throw new Refusal(this.#work, key, `\`row\` has returned bytes for ${name}, which is not a bytea`);
-    }
-    const columns = this.#columns;
-    const updated = columns.filter((name) => name === spaceColumn || !this.#keys.includes(name));
     await this.#bisect(all, async (entries) => {
-      const formerSpaces = await this.#check(entries);
-      const [counts] = await rowsOf<{ raced: boolean }>(db, `
-        with changed as (
-          select * from (select ${columns.map((name) => `${this.#value(name)} as ${quoted(name)}`).join()}
-            from ${this.#given(columns)}) given
-          where not exists (
-            select from ${table} held where ${this.#hasKey}
-              and row(${of('held', columns)})::text = row(${of('given', columns)})::text)
-        ), written as (
-          insert into ${table} as held (${columns.map(quoted).join()}) overriding system value select * from changed
-          on conflict (${this.#keys.map(quoted).join()}) do update
-          set ${updated.map(quoted).map((column) => `${column} = excluded.${column}`).join()}
-          where held.${quoted(spaceColumn)}::text = any ($2) returning 1
-        )
-        select (select count(*) from changed) > (select count(*) from written) as raced`,
-      [jsonOf(entries), [space, ...formerSpaces]]);
-      if (counts?.raced === true) {
-        throw new Refusal(this.#work, entries[0]?.key, 'a trigger has skipped this row or a later one, or another space has just taken its key');
-      }
+      for (const one of await this.upserts(entries)) await runTogether(this.#parts.db, [one]);
     }, isTolerated);
   }
 
+  #mustBeWritable(): void {
+    const { keyIndexes, work } = this.#parts;
+    for (const [name, key] of work.binary) {
+      if (this.#column(name)?.isText === true) throw new Refusal(work, key, `\`row\` has returned bytes for ${name}, which is not a bytea`);
+    }
+    if (keyIndexes.length === 0) {
+      throw new Refusal(work, undefined, `no unique constraint has exactly the columns (${this.#keys.join(', ')})`);
+    }
+    // Two keys that are equal for PostgreSQL must fail in the statement that can name their row.
+    const deferrable = keyIndexes.find(({ isDeferrable }) => isDeferrable);
+    if (deferrable === undefined) return;
+    throw new Refusal(
+      work, undefined, `the constraint ${deferrable.name} of its key is deferrable`, 'Replace it by one that is not deferrable');
+  }
+
+  /** A transaction that never waits cannot be in a deadlock (docs/internals/mirror.md, "Locks"). */
+  async #lock(added: readonly Entry[], edited: readonly Entry[]): Promise<void> {
+    const { table } = this.work.table;
+    const locks = this.#foreignKeys.filter(({ mayLock }) => mayLock).map((key) => `
+      select from ${key.parent} parent where (${of('parent', key.parentColumns)}) in (
+        select ${of('given', key.columns)} from given where not exists (
+          select from ${table} held where ${this.#hasKey} and (${of('held', key.columns)}) = (${of('given', key.columns)})))
+      for key share nowait`);
+    if (edited.length > 0) locks.push(`select from ${table} held join given on ${this.#hasKey} for no key update of held nowait`);
+    if (locks.length === 0 || added.length + edited.length === 0) return;
+    await this.#parts.db.query(`
+      with given as (select * from ${this.#given(this.#columns)})
+      select ${locks.map((lock) => `(select count(*) from (${lock}) locked)`).join()}`, [jsonOf([...added, ...edited])]);
+  }
+
   /**
-   * Refuses an entry whose key is not its own. Returns the spaces from which entries have moved,
-   * because the feed can give the new space of a row before its old one.
+   * Refuses an entry whose key is not its own, and returns those that must be written. The feed can
+   * give the spaces of a moving row in any order, so Oxbow decides about a row of another space.
    */
-  async #check(entries: readonly Entry[]): Promise<string[]> {
-    const work = this.#work;
-    const formerSpaces = new Set<string>();
+  async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
+    const { work, whereabouts, isTrusted } = this.#parts;
+    const [added, edited] = [new Array<Entry>(), new Array<Entry>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
       const one = found[at];
       invariant(one !== undefined, 'a left join keeps each entry');
-      const { given, held, isHeld, space, counted } = one;
+      const { given, held, isHeld, isEqual, space, counted } = one;
       const refusal = (why: string, cure?: string): Refusal =>
         new Refusal(work, entry.key, why, cure);
       const spellings = spellingsOf(entry);
@@ -239,33 +333,43 @@ export class Target {
           'Give the devices a column without a sequence, or values outside of its MINVALUE and MAXVALUE');
       }
       const isOtherKey = isHeld && JSON.stringify(held) !== JSON.stringify(given);
-      if (isOtherKey || await this.#hasTwin(entry)) throw refusal(SAME_KEY);
-      if (!isHeld || space === work.space) continue;
-      if (space === null || !await this.#parts.hasLeft(space, [...spellings.keys()])) {
-        throw refusal(`a row of ${space ?? 'another program'} has this key`);
+      if (isOtherKey || this.#hasTwin(entry)) throw refusal(SAME_KEY);
+      if (isHeld && space !== work.space) {
+        const taken = `a row of ${space ?? 'another program'} has this key`;
+        if (space === null || !await isTrusted(space)) throw refusal(taken);
+        if (work.transient?.has(keyText(entry.key)) === true) continue;
+        const owners = whereabouts.of([work.space, space], work.name, [...spellings.keys()]);
+        if (owners.includes(space) && owners.includes(work.space)) throw refusal(taken);
+        // The row has moved on since this change, and the database has the later version.
+        if (owners.includes(space)) continue;
+        this.#spaces.add(space);
       }
-      formerSpaces.add(space);
+      if (!isEqual) (isHeld ? edited : added).push(entry);
     }
-    return [...formerSpaces];
+    whereabouts.mustKnow();
+    return { added, edited };
   }
 
-  async #hasTwin(entry: Entry): Promise<boolean> {
-    const { hasMixedKeys, hasRow, work: { space, name } } = this.#parts;
+  #hasTwin(entry: Entry): boolean {
+    const { hasMixedKeys, whereabouts, work: { space, name } } = this.#parts;
     if (!hasMixedKeys) return false;
     const twins = [...spellingsOf(entry).keys()].filter((key) => key !== entry.key);
-    return twins.length > 0 && hasRow(space, name, twins);
+    return whereabouts.of([space], name, twins).length > 0;
   }
 
   async #find(entries: readonly Entry[], isUpsert = false): Promise<Found[]> {
-    const { table } = this.#work;
+    const { table } = this.work;
     const counted = (isUpsert ? this.#columns : []).flatMap((name) => {
       const [column, given] = [this.#column(name), `given.${quoted(name)}`];
       if (column === undefined || column.sequence === null) return [];
       const isInRange = column.isNumber ? `${given} between ${column.sequence.join(' and ')}` : `${given} is not null`;
       return `case when ${isInRange} and ${given} is distinct from held.${quoted(name)} then ${literal(name)} end`;
     });
+    const isEqual = !isUpsert ? 'false' : `case when held.tableoid is null then false
+      else row(${of('held', this.#columns)})::text = row(${this.#columns.map((name) => this.#value(name, true)).join()})::text end`;
     const found = await rowsOf<{ json: string }>(this.#parts.db, `
       select json_build_object(
+        'isEqual', ${isEqual},
         'given', ${this.#texts('given')}, 'held', ${this.#texts('held')}, 'isHeld', held.tableoid is not null,
         'space', held.${quoted(table.spaceColumn)}::text, 'counted', coalesce(${[...counted, 'null'].join()}))::text as json
       from ${this.#given(isUpsert ? this.#columns : this.#keys)} left join ${table.table} held on ${this.#hasKey}
@@ -277,7 +381,7 @@ export class Target {
   /** Gives the rows unused values in a column of the violated index, until their upsert follows. */
   async #park(entries: readonly Entry[], error: unknown): Promise<boolean> {
     const { db } = this.#parts;
-    const { table: { table, spaceColumn }, space } = this.#work;
+    const { table, spaceColumn } = this.work.table;
     const index = fieldOf(error, 'constraint');
     const movable = this.#parts.columns.filter(({ name, indexes }) =>
       indexes.includes(index) && this.#columns.includes(name)
@@ -286,7 +390,7 @@ export class Target {
       for (const value of parkingValues(column, table, '"given at"')) {
         const failure = await attempt(db, () => db.query(`
           update ${table} held set ${quoted(column.name)} = ${value} from ${this.#given(this.#keys)}
-          where ${this.#inSpace} = $2 and ${this.#hasKey}`, [jsonOf(entries), space]),
+          where ${this.#inSpace}::text = any ($2) and ${this.#hasKey}`, [jsonOf(entries), [...this.#spaces]]),
         (cause) => isAboutRow(cause) || isAboutTable(cause));
         if (failure === undefined) return true;
       }
@@ -297,11 +401,17 @@ export class Target {
   // Pieces of SQL. `given` has the entries, and `held` is the team's table.
 
   get #keys(): readonly string[] {
-    return columnsOf(this.#work.table.key);
+    return columnsOf(this.work.table.key);
+  }
+
+  /** Those whose columns the mirror writes. */
+  get #foreignKeys(): ForeignKey[] {
+    return this.#parts.foreignKeys
+      .filter(({ columns }) => columns.every((name) => this.#columns.includes(name)));
   }
 
   get #inSpace(): string {
-    return `held.${quoted(this.#work.table.spaceColumn)}`;
+    return `held.${quoted(this.work.table.spaceColumn)}`;
   }
 
   get #hasKey(): string {
@@ -319,25 +429,24 @@ export class Target {
 
   /** A `char(n)` pads its value, and a cast to text removes that again. */
   #texts(alias: string): string {
-    return `array[${keyColumnsOf(this.#work.table).map((name) => (this.#column(name)?.isText === true
+    return `array[${keyColumnsOf(this.work.table).map((name) => (this.#column(name)?.isText === true
       ? `${alias}.${quoted(name)}::text` : `to_jsonb(${alias}.${quoted(name)}) #>> '{}'`)).join()}] collate "C"`;
   }
 
-  /** Reads the JSON array in `$1`. PostgreSQL reports a column that the table lacks. */
-  #given(names: readonly string[]): string {
+  /** Reads a JSON array of entries. PostgreSQL reports a column that the table lacks. */
+  #given(names: readonly string[], json = '$1'): string {
     const typed = names.map((name) => `${quoted(name)} ${this.#column(name)?.type ?? 'text'}`);
-    return `rows from (jsonb_to_recordset($1::jsonb) as (${typed.join()}), jsonb_array_elements($1::jsonb))
+    return `rows from (jsonb_to_recordset(${json}::jsonb) as (${typed.join()}), jsonb_array_elements(${json}::jsonb))
       with ordinality as given (${names.map(quoted).join()}, "given json", "given at")`;
   }
 
   /** A column that an entry lacks gets its default. One such as `now()` is computed only once. */
-  #value(name: string): string {
+  #value(name: string, isHeld: boolean): string {
     const [column, given] = [this.#column(name), `given.${quoted(name)}`];
     if (column === undefined || column.default === null) return given;
-    const kept = `(select held.${quoted(name)} from ${this.#work.table.table} held where ${this.#hasKey})`;
     const fresh = `(${column.default})::${column.type}`;
     return `case when "given json" ? ${literal(name)} then ${given}
-      else ${column.hasConstantDefault ? fresh : `coalesce(${kept}, ${fresh})`} end`;
+      else ${column.hasConstantDefault || !isHeld ? fresh : `coalesce(held.${quoted(name)}, ${fresh})`} end`;
   }
 
   #column(name: string): Column | undefined {

@@ -49,20 +49,37 @@ export interface NewRound {
   readonly isFamiliar: boolean;
 }
 
-/**
- * Calls `done` with the spaces that have commits up to now which the handler has not finished, and
- * with their heads. A space that a transaction still holds has the head `Infinity`.
- */
-export type AskDue = (done: (heads: ReadonlyMap<SpaceId, number>) => void) => void;
+/** A handler throws this to be called again after the usual pause, without a report. */
+export class PutOff extends Error {}
+
+/** What the mirror can ask of its feed, for as long as this lease lasts. */
+export interface FeedControl {
+  readonly lease: Lease;
+  /** Whether the round has begun, and new commits arrive. */
+  isFollowing(): boolean;
+  /**
+   * Calls `done` with the heads of the spaces that have commits up to now which the handler has not
+   * finished, or with undefined if the feed cannot tell at present.
+   */
+  askDue(done: (heads: ReadonlyMap<string, number> | undefined) => void): void;
+  /** Whether the handler has nothing more to get of the space, up to this commit. */
+  isPast(space: string, csn: number): boolean;
+  /** Whether an earlier round or change may have given the rows of the space already. */
+  isRepeated(space: string): boolean;
+  /** Asks for a change of this kind, even if the space has no new commit. */
+  deliver(space: string, kind: AnyChange['kind']): void;
+}
 
 /** What the mirror needs to know about its feed, beyond the changes. */
 export interface FeedObserver {
+  /** This process has got the lock. */
+  leads(control: FeedControl): void;
   /** `onRestore` is called next. */
   beginsRound(round: NewRound): void;
   /** The next change of this space may come from a rewind, an import or a deletion. */
   replaced(space: string): void;
   /** The next change of this space comes from these entries, or has all rows if there are none. */
-  delivers(space: string, entries: readonly CommitEntry[], askDue: AskDue): void;
+  delivers(space: string, entries: readonly CommitEntry[]): void;
   /** Called once a second. */
   waits(backlog: Backlog): void;
 }
@@ -98,6 +115,8 @@ export class Delivery {
   readonly #paused = new Set<SpaceId>();
   /** Spaces whose copies may be wrong although their cursors are not. */
   readonly #spoiled = new Set<SpaceId>();
+  /** The changes that the observer has asked for. */
+  readonly #wanted = new Map<SpaceId, AnyChange['kind']>();
   /** Failed attempts in a row, by space. Those of `onRestore` are under the empty name. */
   readonly #failures = new Map<string, number>();
   readonly #errors = new Map<string, OxbowError>();
@@ -132,6 +151,7 @@ export class Delivery {
         this.#lookAtAll();
       },
     });
+    parts.observer?.leads(this.#control());
     this.#beat();
   }
 
@@ -201,18 +221,40 @@ export class Delivery {
   #isDue(space: SpaceId): boolean {
     const head = this.#watch.heads.get(space);
     if (head === undefined || !this.#isFollowed(space)) return false;
-    return head > this.#cursors.of(space) || this.#spoiled.has(space);
+    return head > this.#cursors.of(space) || this.#spoiled.has(space) || this.#wanted.has(space);
   }
 
-  /** A server that cannot set a mark leaves the heads as they are known. */
-  #askDue(done: Parameters<AskDue>[0]): void {
+  #control(): FeedControl {
+    // reason: a name that is not that of a listed space is never due.
+    const idOf = (space: string) => space as SpaceId;
+    return {
+      lease: this.#lease,
+      isFollowing: () => !this.#isEnded && this.#isFollowing,
+      askDue: (done) => this.#askDue(done),
+      isPast: (space, csn) =>
+        this.#isFollowing && (this.#cursors.of(space) >= csn || !this.#isDue(idOf(space))),
+      isRepeated: (space) => this.#cursors.round?.number !== 1 || this.#cursors.of(space) > 0,
+      deliver: (space, kind) => {
+        if (this.#busy.has(idOf(space))) return;
+        if (this.#wanted.get(idOf(space)) !== 'rows') this.#wanted.set(idOf(space), kind);
+        this.#look(idOf(space));
+      },
+    };
+  }
+
+  /**
+   * The head of a space that a transaction holds may lack its commit, so this waits until each such
+   * space has been free once. A server that cannot set a mark leaves the heads as they are known.
+   */
+  #askDue(done: Parameters<FeedControl['askDue']>[0], awaited?: readonly SpaceId[]): void {
+    if (this.#isEnded || !this.#isFollowing) return done(undefined);
     this.#watch.mark(undefined, (mark) => {
+      if (!this.#isFollowing) return done(undefined);
+      const held = (mark instanceof OxbowError ? [] : mark.held)
+        .filter((space) => this.#isFollowed(space) && awaited?.includes(space) !== false);
+      if (held.length > 0) return void this.#timers.after(PAUSE_MS.min, () => this.#askDue(done, held));
       const due = [...this.#dueSince.keys()].filter((space) => this.#isDue(space));
-      const held = mark instanceof OxbowError ? [] : mark.held;
-      done(new Map([
-        ...due.map((space) => [space, this.#watch.heads.get(space) ?? 0] as const),
-        ...held.map((space) => [space, Infinity] as const),
-      ]));
+      done(new Map(due.map((space) => [space, this.#watch.heads.get(space) ?? 0])));
     });
   }
 
@@ -313,8 +355,11 @@ export class Delivery {
     if (this.#spoiled.delete(space)) this.#cursors.set(space, 0);
     const [{ history }, csn] = [this.#watch, this.#cursors.of(space)];
     this.#busy.add(space);
-    this.#reader.read(
-      space, csn > 0 ? { history, csn } : undefined, (read) => this.#onRead(space, history, read));
+    // New commits come first, unless the handler fails with them.
+    const wantsRows = this.#wanted.get(space) === 'rows'
+      && (this.#errors.has(space) || csn >= (this.#watch.heads.get(space) ?? 0));
+    const after = csn > 0 && !wantsRows ? { history, csn } : undefined;
+    this.#reader.read(space, after, (read) => this.#onRead(space, history, read));
   }
 
   #onRead(space: SpaceId, history: string, read: Read): void {
@@ -322,6 +367,10 @@ export class Delivery {
     if (read.kind === 'refused') return this.#onRefused(space, read.code, read.isPassing);
     if (read.kind === 'commits') {
       const [commits, last] = [commitsOf(app, read.entries), read.entries.at(-1)];
+      if (commits?.length === 0 && this.#wanted.has(space)) {
+        const csn = last?.csn ?? this.#cursors.of(space);
+        return this.#deliver(space, { kind: 'commits', space, history, csn, commits });
+      }
       // A list can name a commit before the leader sends it.
       if (last === undefined) return this.#pause(space, undefined);
       if (commits === undefined) return this.#done(space, 0);
@@ -337,7 +386,8 @@ export class Delivery {
     if (rows === 'older' || isOther) return this.#pause(space, undefined);
     const isFirstSight = this.#cursors.of(space) === 0;
     const isEmpty = read.base.pages.length === 0;
-    if (!isFirstSight || isEmpty || wasImported(read.base)) observer?.replaced(space);
+    const isNews = csn !== this.#cursors.of(space);
+    if (isNews && (!isFirstSight || isEmpty || wasImported(read.base))) observer?.replaced(space);
     this.#deliver(space, { kind: 'rows', space, history, csn, rows });
   }
 
@@ -359,7 +409,7 @@ export class Delivery {
 
   #deliver(space: SpaceId, change: AnyChange, entries: readonly CommitEntry[] = []): void {
     if (this.#onDrained !== undefined || !this.#lease.isHeld) return this.#pause(space, undefined);
-    this.#parts.observer?.delivers(space, entries, (done) => this.#askDue(done));
+    this.#parts.observer?.delivers(space, entries);
     const { handlers } = this.#parts;
     this.#call(`The handler for '${space}'`, (done) => handlers.change(change, this.#lease, done), {
       late: () => {
@@ -368,7 +418,7 @@ export class Delivery {
       },
       ended: (error) => {
         if (error === undefined) this.#done(space, change.csn);
-        else this.#pause(space, error);
+        else this.#pause(space, error.cause instanceof PutOff ? undefined : error);
       },
     });
   }
@@ -378,6 +428,7 @@ export class Delivery {
     this.#failures.delete(space);
     this.#errors.delete(space);
     this.#dueSince.delete(space);
+    this.#wanted.delete(space);
     this.#free(space);
     this.#look(space);
   }

@@ -1,0 +1,131 @@
+/**
+ * What a written change leaves for later: its tombstones, and the rows that a repair has left out.
+ * The feed's cursor moves on, so they are stored in the change's transaction, as rows of `failure`:
+ *
+ * - `gone` has all tombstones of a space, as JSON in its message.
+ * - `moved` tells the operator of a row whose new space is refused.
+ * - `repair` is a row that was left out.
+ */
+import { keyText, keyValue } from '../../model/index.js';
+import { OxbowError, type KeyText } from '../../protocol/index.js';
+import type { FeedControl } from '../backend/feed/delivery.js';
+import { Refusal, REFUSED, rowNameOf, type RowName } from './changes.js';
+import { rowsOf, type Queries } from './database.js';
+import type { Run } from './run.js';
+import { noteFailures, UNCHECKED } from './status.js';
+import { Tombstones, type Tombstone } from './tombstones.js';
+
+/** A repair reads the whole space, so its pauses grow far beyond those of the feed. */
+const REPAIR_PAUSE_MS = { min: 1_000, factor: 4, max: 3_600_000 };
+/** Of the rows that one repair leaves out, so many are reported. The status has all. */
+const REPORTS_MAX = 10;
+const CURE = 'It stays in its old space until that one is copied, so look at the other failures';
+
+export class Leftovers {
+  readonly tombstones: Tombstones;
+  /** The spaces whose last change was refused. */
+  readonly refused = new Set<string>();
+  readonly #run: Run;
+  readonly #feed: FeedControl;
+  /** The spaces with rows that were left out. */
+  readonly #repairs = new Map<string, { readonly count: number; readonly at: number }>();
+  /** The messages of the rows `moved`. */
+  #told = '';
+
+  constructor(run: Run, feed: FeedControl) {
+    this.#run = run;
+    this.#feed = feed;
+    this.tombstones = new Tombstones(feed);
+  }
+
+  /** Takes over from the last holder of the lock. */
+  async load(): Promise<this> {
+    const { database, options, home: { clock } } = this.#run;
+    const found = await rowsOf<{ space: string; keys: string | null }>(database, `
+      with untold as (delete from ${database.schema}.failure where direction = 'moved')
+      select distinct space, case direction when 'gone' then message end as keys
+      from ${database.schema}.failure where direction in ('gone', 'repair')`);
+    for (const { space, keys } of found) {
+      if (keys === null) this.#repairs.set(space, { count: 1, at: clock.now() });
+      // reason: `store` has written this.
+      for (const [name, key] of JSON.parse(keys ?? '[]') as [string, KeyText][]) {
+        const table = options.write?.[name];
+        if (table === undefined) continue;
+        this.tombstones.add(space, rowNameOf({ name, table, space }, keyValue(key)), clock.now());
+      }
+    }
+    return this;
+  }
+
+  /** A round gives all rows of each space, which shows again what is gone. */
+  async clear(db: Queries): Promise<void> {
+    await db.query(`delete from ${this.#run.database.schema}.failure where direction in ('gone', 'moved')`);
+  }
+
+  /** `written` is undefined if the change has had all rows of the space. */
+  async store(
+    db: Queries, space: string, waiting: readonly RowName[], written: readonly RowName[] | undefined,
+    left: readonly Refusal[],
+  ): Promise<void> {
+    const { schema } = this.#run.database;
+    const names = this.#repairs.has(space) ? written ?? [] : [];
+    await db.query(`
+      delete from ${schema}.failure where direction in ('gone', 'repair') and space = $1
+        and (direction = 'gone' or $2 or (tab, key) in (select * from unnest($3::text[], $4::text[])))`,
+    [space, written === undefined, names.map(({ table }) => table), names.map(({ key }) => String(key).replaceAll('\0', '\\0'))]);
+    const keys = JSON.stringify(waiting.map(({ table, key }) => [table, keyText(key)]));
+    // At first, a row may only be waiting for another space of the same round.
+    const code = this.#repairs.has(space) ? REFUSED : UNCHECKED;
+    await noteFailures(db, schema, [
+      ...(waiting.length === 0 ? [] : [{ direction: 'gone', space, table: '', key: '', code: UNCHECKED, message: keys }]),
+      ...left.map(({ table, key, message }) => ({ direction: 'repair', space, table, key, code, message })),
+    ]);
+  }
+
+  /** Call this when all rows of the space are written, except for those in `left`. */
+  repaired(space: string, left: readonly Refusal[]): void {
+    const { home } = this.#run;
+    const count = this.#repairs.get(space)?.count ?? 0;
+    if (left.length === 0) return void this.#repairs.delete(space);
+    this.#repairs.set(space, { count: count + 1, at: home.clock.now() });
+    for (const { message, cause } of count === 0 ? [] : left.slice(0, REPORTS_MAX)) {
+      home.report(new OxbowError(REFUSED, `${message} The space's other rows are copied.`, { cause }));
+    }
+  }
+
+  /** Asks the feed for the spaces that can go on. Returns the age of the oldest tombstone. */
+  async step(): Promise<number> {
+    const now = this.#run.home.clock.now();
+    const { min, factor, max } = REPAIR_PAUSE_MS;
+    for (const [space, { count, at }] of this.#repairs) {
+      const pauseMs = Math.min(max, min * factor ** (count - 1));
+      if (Math.abs(now - at) >= pauseMs) this.#feed.deliver(space, 'rows');
+    }
+    this.tombstones.advance();
+    const all = this.tombstones.all();
+    const ripe = new Set(all.filter(({ isRipe }) => isRipe).map(({ space }) => space));
+    for (const space of ripe) this.#feed.deliver(space, 'commits');
+    await this.#tellMoved(all);
+    return all.reduce((ageMs, { since }) => Math.max(ageMs, now - since), 0);
+  }
+
+  /** Names one such row for each space. */
+  async #tellMoved(tombstones: readonly Tombstone[]): Promise<void> {
+    const { database, options } = this.#run;
+    const refusals = new Map<string, Refusal>();
+    for (const tombstone of tombstones) {
+      const { space, table: name, key } = tombstone;
+      const [to = '', table] = [this.tombstones.claimantOf(tombstone), options.write?.[name]];
+      if (!this.refused.has(to) || refusals.has(space) || table === undefined) continue;
+      refusals.set(space, new Refusal({ name, table, space }, key, `it has moved to '${to}'`, CURE));
+    }
+    const told = [...refusals.values()].map(({ message }) => message).join();
+    if (told === this.#told) return;
+    await database.transaction('own', async (db) => {
+      await db.query(`delete from ${database.schema}.failure where direction = 'moved'`);
+      await noteFailures(db, database.schema, [...refusals].map(([space, { table, key, message }]) =>
+        ({ direction: 'moved', space, table, key, code: REFUSED, message })));
+    });
+    this.#told = told;
+  }
+}

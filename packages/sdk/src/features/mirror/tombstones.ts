@@ -1,0 +1,162 @@
+/**
+ * An update can move a row from one space to another, but the feed gives the two spaces in any
+ * order. If the deletion came first, it would cascade to the team's rows, and lose the team's
+ * columns. So a deletion that may be a move only leaves a *tombstone*, and its space goes on.
+ *
+ * 1. A change *claims* the keys that it puts, from when it is seen until it is written.
+ * 2. A *check* takes the tombstones without a claim, and asks the feed which spaces are behind. If
+ *    a row still exists and has not been taken over, one of these spaces has it.
+ * 3. Any write of the key takes a tombstone out of the check, because the row may have moved on.
+ * 4. When all those spaces have been seen, the rest are *ripe*, and their rows are deleted. That
+ *    names the old space, so it does nothing to a row that another space has taken over.
+ */
+import { keyText } from '../../model/index.js';
+import type { AnyChange } from '../backend/feed/change.js';
+import type { FeedControl } from '../backend/feed/delivery.js';
+import { isSameRow, type RowName } from './changes.js';
+
+export interface Tombstone extends RowName {
+  readonly space: string;
+  readonly since: number;
+  isRipe: boolean;
+}
+
+/** The last write of a key in a change. */
+export interface LastWrite extends RowName {
+  readonly csn: number;
+  /** `departure`: a deletion by an update that has also written to another space. */
+  readonly kind: 'put' | 'deletion' | 'departure';
+}
+
+interface Check {
+  /** By the ID of their row. */
+  readonly tombstones: Map<string, Tombstone[]>;
+  /** The heads of the spaces that are still to be seen. Undefined until the feed has answered. */
+  awaited?: Map<string, number>;
+  /** All rows of a space do not show which rows have passed through it, so they prove nothing. */
+  isSpoiled: boolean;
+}
+
+/** Beyond this, a space that fails counts as unseen, so all tombstones wait for it. */
+const CLAIMS_MAX = 1_000_000;
+
+export class Tombstones {
+  readonly #feed: Pick<FeedControl, 'askDue' | 'isPast'>;
+  /** By space, and then by the ID of their row. */
+  readonly #all = new Map<string, Map<string, Tombstone[]>>();
+  /** The changes that are seen, but not written. */
+  readonly #seen = new Map<string, { readonly csn: number; readonly claimed: Set<string> }>();
+  /** The spaces that claim each ID. */
+  readonly #claims = new Map<string, string[]>();
+  #check: Check | undefined;
+
+  constructor(feed: Pick<FeedControl, 'askDue' | 'isPast'>) {
+    this.#feed = feed;
+  }
+
+  get isEmpty(): boolean {
+    return this.#all.size === 0;
+  }
+
+  /** For how many spaces the present check waits at most. */
+  get awaitedSpaces(): number {
+    return this.#check?.awaited?.size ?? 0;
+  }
+
+  all(): Tombstone[] {
+    return [...this.#all.keys()].flatMap((space) => this.of(space));
+  }
+
+  of(space: string): Tombstone[] {
+    return [...this.#all.get(space)?.values() ?? []].flat();
+  }
+
+  claimantOf({ id }: RowName): string | undefined {
+    return this.#claims.get(id)?.[0];
+  }
+
+  /** Call this before each attempt to write a change. */
+  see(
+    { space, csn, kind }: Pick<AnyChange, 'space' | 'csn' | 'kind'>, writes: readonly LastWrite[],
+    now: number,
+  ): void {
+    const [seenCsn, check] = [this.#seen.get(space)?.csn ?? 0, this.#check];
+    if (check !== undefined && kind === 'rows' && csn > seenCsn) {
+      check.isSpoiled ||= check.awaited?.has(space) ?? true;
+    }
+    for (const write of writes.filter((one) => one.csn > seenCsn)) {
+      check?.tombstones.delete(write.id);
+      this.#remove(space, write.id, (tombstone) => isSameRow(write, tombstone));
+      if (write.kind === 'departure') this.add(space, write, now);
+    }
+    this.#forget(space);
+    const claimed = new Set(writes.filter((write) => write.kind === 'put').map(({ id }) => id));
+    for (const id of claimed) this.#claims.set(id, [...this.#claims.get(id) ?? [], space]);
+    this.#seen.set(space, { csn, claimed });
+  }
+
+  /** Does nothing if the key has a tombstone in this space already. */
+  add(space: string, { id, table, key, parts }: RowName, since: number): void {
+    const byId = this.#all.get(space) ?? new Map<string, Tombstone[]>();
+    const alike = byId.get(id) ?? [];
+    if (alike.some((one) => keyText(one.key) === keyText(key))) return;
+    byId.set(id, [...alike, { id, table, key, parts, space, since, isRipe: false }]);
+    this.#all.set(space, byId);
+  }
+
+  /** The change of the space is written, and these tombstones are dealt with. */
+  wrote(space: string, done: readonly Tombstone[]): void {
+    this.#forget(space);
+    this.drop(done);
+  }
+
+  drop(tombstones: readonly Tombstone[]): void {
+    for (const one of tombstones) this.#remove(one.space, one.id, (other) => other === one);
+  }
+
+  failed(space: string): void {
+    if (this.#claims.size > CLAIMS_MAX) this.#forget(space);
+  }
+
+  /** Ends the present check if it can, and begins the next one. */
+  advance(): void {
+    if (this.#check !== undefined) {
+      const { awaited, tombstones, isSpoiled } = this.#check;
+      if (awaited === undefined) return;
+      for (const [space, head] of awaited) {
+        if ((this.#seen.get(space)?.csn ?? 0) < head && !this.#feed.isPast(space, head)) return;
+        awaited.delete(space);
+      }
+      for (const tombstone of [...tombstones.values()].flat()) tombstone.isRipe = !isSpoiled;
+      this.#check = undefined;
+    }
+    const check: Check = { tombstones: new Map(), isSpoiled: false };
+    for (const one of this.all()) {
+      if (one.isRipe || this.#claims.has(one.id)) continue;
+      check.tombstones.set(one.id, [...check.tombstones.get(one.id) ?? [], one]);
+    }
+    if (check.tombstones.size === 0) return;
+    this.#check = check;
+    this.#feed.askDue((heads) => {
+      check.awaited = new Map(heads);
+      check.isSpoiled ||= heads === undefined;
+    });
+  }
+
+  #remove(space: string, id: string, isRemoved: (tombstone: Tombstone) => boolean): void {
+    const byId = this.#all.get(space);
+    const rest = byId?.get(id)?.filter((tombstone) => !isRemoved(tombstone)) ?? [];
+    if (rest.length > 0) byId?.set(id, rest);
+    else byId?.delete(id);
+    if (byId?.size === 0) this.#all.delete(space);
+  }
+
+  #forget(space: string): void {
+    for (const id of this.#seen.get(space)?.claimed ?? []) {
+      const others = this.#claims.get(id)?.filter((one) => one !== space) ?? [];
+      if (others.length > 0) this.#claims.set(id, others);
+      else this.#claims.delete(id);
+    }
+    this.#seen.delete(space);
+  }
+}
