@@ -10,6 +10,9 @@ import { startNode } from './servers.js';
 import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
 import { SHOP_MIRROR } from './shop-app.js';
 
+/** These builds number their notes with a sequence. */
+const WITH_SEQUENCE = ['1311e094', 'b80b8e0f'];
+
 let postgres: SharedPostgres;
 beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
@@ -19,6 +22,7 @@ describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unr
     ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
     ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
     ['with the backend of that build', { isReleased: true, isInstalledAgain: false }],
+    ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
   ])('%s', async (_, { isReleased, isInstalledAgain }) => {
     const scene = new Scene(build);
     const folder = scene.unpack('shop.gz');
@@ -27,9 +31,15 @@ describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unr
     const pool = new pg.Pool({ connectionString: url });
     scene.atEnd(() => pool.end());
     const of = isReleased ? await import(scene.stored('client.mjs')) as typeof today : today;
-    if (isInstalledAgain) await pool.query(of.mirrorSql(SHOP_MIRROR));
+    if (isInstalledAgain) await pool.query(today.mirrorSql(SHOP_MIRROR));
     const status = () => of.mirrorStatus(pool, SHOP_MIRROR.name);
-    expect(await status()).toMatchObject({ waitingNotes: 5 });
+    const isTold = !isReleased && !isInstalledAgain && WITH_SEQUENCE.includes(build);
+    const failures = isTold ? [{ code: 'mirror-outdated' }] : [];
+    expect(await status()).toMatchObject({ waitingNotes: 5, failures });
+    if (isInstalledAgain) {
+      const write = "create sequence own start 77; select nextval('own'); update products set name = name where id = 1";
+      expect(await query(url, `${write}; select lastval()`)).toEqual([{ lastval: '77' }]);
+    }
 
     const { urls } = await scene.running(startNode(join(folder, 'node'), {}, undefined, SHOP_SERVER));
     const backend = await scene.running(signIn(urls, of));
@@ -42,6 +52,6 @@ describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unr
     await expect.poll(() => copiesOf(backend, pool), WAIT).toEqual([
       'shop/north 1 long nail', 'shop/north 4 file', 'shop/south 2 saw', 'shop/north copied 1', 'shop/north late 4',
     ]);
-    await expect.poll(status, WAIT).toMatchObject({ waitingNotes: 0, failed: 0 });
+    await expect.poll(status, WAIT).toMatchObject({ waitingNotes: 0, failed: failures.length, failures });
   });
 });
