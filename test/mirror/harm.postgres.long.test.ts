@@ -1,7 +1,7 @@
 /**
  * The mirror destroys no data, stays out of the team's way, and is never wrong or stuck in silence.
  */
-import { mirrorSql, mirrorStatus, type Pool, type ReadTable } from '@oxbow/sdk/mirror';
+import { mirrorSql, mirrorStatus, type ReadTable } from '@oxbow/sdk/mirror';
 import type pg from 'pg';
 import { afterAll, beforeAll, describe, test, type TestContext } from 'vitest';
 import { writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { isLeftOut } from '../../scripts/programs.mjs';
 import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import type { Order } from './app.js';
-import { preparing, SOME, thingOf } from './prepare.js';
+import { preparing, SOME, thingOf, watched } from './prepare.js';
 import { differences, RENTALS, rentalsOf } from './rentals.js';
 import { oxbow, Site } from './site.js';
 
@@ -29,20 +29,6 @@ async function session({ onTestFinished }: TestContext, pool: pg.Pool): Promise<
   onTestFinished(() => client.release(true));
   return client;
 }
-
-/** A pool that awaits `before` ahead of each statement of a transaction. */
-const watched = (pool: pg.Pool, before: (text: string, values?: unknown[]) => unknown): Pool => ({
-  query: (text, values) => pool.query(text, values),
-  async connect() {
-    const client = await pool.connect();
-    return {
-      query: async (text, values) => (await before(text, values), client.query(text, values)),
-      release: (isBroken) => client.release(isBroken),
-      on: (event, listener) => client.on(event, listener),
-      off: (event, listener) => client.off(event, listener),
-    };
-  },
-});
 
 describe.concurrent('the mirror destroys no data', () => {
   test('with a token that lacks the spaces, or with another server', async (context) => {

@@ -1,6 +1,7 @@
 /** One case of a test, with a database and spaces of its own. */
 import { mirror, mirrorSql, mirrorStatus, type Pool } from '@oxbow/sdk/mirror';
 import type { OxbowError } from '@oxbow/sdk/node';
+import type pg from 'pg';
 import type { TestContext } from 'vitest';
 import { optionsFor, TABLES, type Options } from './app.js';
 import { linesInDatabase, linesInOxbow, type Site } from './site.js';
@@ -46,6 +47,20 @@ export const preparing = (siteOf: () => Site) => async (
     }, PATIENT).toEqual([[], []]),
   };
 };
+
+/** A pool that awaits `before` ahead of each statement of a transaction. */
+export const watched = (pool: pg.Pool, before: (text: string, values?: unknown[]) => unknown): Pool => ({
+  query: (text, values) => pool.query(text, values),
+  async connect() {
+    const client = await pool.connect();
+    return {
+      query: async (text, values) => (await before(text, values), client.query(text, values)),
+      release: (isBroken) => client.release(isBroken),
+      on: (event, listener) => client.on(event, listener),
+      off: (event, listener) => client.off(event, listener),
+    };
+  },
+});
 
 export const SOME = "insert into products values (1, '1', 'nail', 5), (2, '1', 'saw', 900), (3, '2', 'glue', 70);";
 export const thingOf = (name: string, key: string | string[], columns: string, table = 'things'): Partial<Options> =>

@@ -193,7 +193,8 @@ async function toDatabase<A extends AppDefinition>(
 ): Promise<void> {
   const { database, home, options: { spaces, write, label } } = run;
   const tables = entriesOf(write);
-  const described = tables.map(([name, table]) => [name, table, String(table.row)]);
+  // A backend of 0.4 or 0.5 ignores stored tombstones, so a new round must clear them after it.
+  const described = ['tombstones', tables.map(([name, table]) => [name, table, String(table.row)])];
   const spacesWith: SpacesWith = (names, table, keys) => replica.read(names, (tx) => {
     // reason: a `tx` has a getter for each table of the app.
     const tablesIn = (space: string) => tx.in(space) as unknown as Record<string, TableAccess>;

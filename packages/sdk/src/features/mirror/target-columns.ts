@@ -41,10 +41,9 @@ export interface Description {
 export async function describe(db: Queries, table: WriteTable): Promise<Description> {
   const names = (relation: string, numbers: string): string => `array(
     select (select attname::text from pg_attribute where attrelid = ${relation} and attnum = number) from unnest(${numbers}) number)`;
-  const columns = await columnsIn(db, table);
   const [found] = await rowsOf<{ json: string }>(db, `
     select json_build_object(
-      'relation', $1::regclass::text,
+      'relation', $1::regclass::text, 'columns', array(${COLUMNS}),
       'foreignKeys', array(
         select json_build_object(
           'name', conname, 'parent', confrelid::regclass::text,
@@ -53,21 +52,21 @@ export async function describe(db: Queries, table: WriteTable): Promise<Descript
         from pg_constraint, lateral (
           select has_schema_privilege(relnamespace, 'usage') and has_table_privilege(oid, 'select')
             and not row_security_active(oid) as may_read from pg_class where oid = confrelid offset 0) parent
-        where conrelid = $1::regclass and contype = 'f' and conparentid = 0),
+        where conrelid = $1::regclass and contype = 'f' and conparentid = 0 and convalidated),
       'keyIndexes', array(
         select json_build_object('name', indexrelid::regclass::text, 'isDeferrable', not indimmediate)
         from pg_index, lateral (select ${names('indrelid', '(indkey::int2[])[:indnkeyatts - 1]')} as names offset 0) key
         where indrelid = $1::regclass and indisunique and indisvalid and indpred is null
-          and names <@ $2::text[] and names @> $2::text[]))::text as json`, [table.table, columnsOf(table.key)]);
+          and names <@ $3::text[] and names @> $3::text[]))::text as json`,
+  [table.table, table.spaceColumn, columnsOf(table.key)]);
   // reason: the statement builds this object.
-  return { ...JSON.parse(found?.json ?? '') as Omit<Description, 'columns'>, columns };
+  return JSON.parse(found?.json ?? '') as Description;
 }
 
 /**
- * The team's rows have null in `spaceColumn`, so an index that has this column keeps them apart.
+ * The team's rows have null in `spaceColumn` ($2), so an index with this column keeps them apart.
  */
-async function columnsIn(db: Queries, { table, spaceColumn }: WriteTable): Promise<Column[]> {
-  const found = await rowsOf<{ json: string }>(db, `
+const COLUMNS = `
     with indexes as (
       select (select relname from pg_class where oid = indexrelid) as name, array(
         select attname from pg_attribute where attrelid = indrelid and (attnum = any (indkey) or attnum in (
@@ -88,13 +87,10 @@ async function columnsIn(db: Queries, { table, spaceColumn }: WriteTable): Promi
           select refobjid from pg_depend where classid = 'pg_attrdef'::regclass and objid = d.oid
           union select objid from pg_depend
           where refclassid = 'pg_class'::regclass and refobjid = attrelid and refobjsubid = attnum and deptype = 'i')
-        limit 1))::text as json
+        limit 1))
     from pg_attribute join pg_type t on t.oid = atttypid
     left join pg_attrdef d on adrelid = attrelid and adnum = attnum
-    where attrelid = $1::regclass and attnum > 0 and not attisdropped`, [table, spaceColumn]);
-  // reason: the statement builds these objects.
-  return found.map(({ json }) => JSON.parse(json) as Column);
-}
+    where attrelid = $1::regclass and attnum > 0 and not attisdropped`;
 
 /**
  * SQL for values that no other row has in this column, to be tried in order. PostgreSQL refuses

@@ -92,7 +92,7 @@ export class Target {
 
   /** Throws a `Refusal` for the first row that the database refuses. */
   async upsert(): Promise<void> {
-    await this.#upsert(this.work.kept, () => false);
+    await this.#bisect(this.work.kept, (part) => this.#write(part), () => false);
   }
 
   /**
@@ -104,7 +104,7 @@ export class Target {
     const parked = new Set<string>();
     for (let [entries, passes] = [this.work.kept, 0]; entries.length > 0; passes++) {
       const blocked: (readonly [Entry, unknown])[] = [];
-      await this.#upsert(entries, (entry, error) => {
+      await this.#bisect(entries, (part) => this.#write(part), (entry, error) => {
         if (isConflict(error)) blocked.unshift([entry, error]);
         return isConflict(error);
       });
@@ -119,42 +119,77 @@ export class Target {
     }
   }
 
-  /** Returns the rows that the database refuses. It throws for a row that is moving here. */
+  /** Returns the rows that the database refuses, with the reasons. */
   async upsertWhatFits(): Promise<Map<Entry, unknown>> {
+    const { work, db } = this.#parts;
     const refused = new Map<Entry, unknown>();
-    await this.#upsert(this.work.kept, async (entry, error) => {
+    await bisect(db, work.kept, (part) => this.#write(part.filter((one) => !refused.has(one))), async (entry, error) => {
       refused.set(entry, error);
-      let found: Found | undefined;
-      await attempt(this.#parts.db, async () => ([found] = await this.#find(bareEntries(this.work, [entry]))));
-      return found !== undefined && (!found.isHeld || found.space === this.work.space);
+      const key = this.violatedKey(error);
+      if (key === undefined) return;
+      // Thousands of rows may have lost their parent, and finding each by halves would take long.
+      const cause = Object.assign(
+        new Error(`its foreign key ${key.name} refers to a row that ${key.parent} lacks`),
+        { code: sqlStateOf(error), constraint: key.name });
+      const others = work.kept.filter((one) => !refused.has(one));
+      const orphans = key.mayRead ? await this.#without(key, others) : await this.#siblings(key, others, entry);
+      for (const orphan of orphans) refused.set(orphan, cause);
     });
+    // A row that is moving here cannot be left out, because its old space would then delete it.
+    const entries = [...refused.keys()];
+    const found = entries.length === 0 ? [] : await this.#find(bareEntries(work, entries));
+    const moving = entries[found.findIndex(({ isHeld, space }) => isHeld && space !== work.space)];
+    if (moving !== undefined) throw new Refusal(work, moving.key, refused.get(moving));
     return refused;
   }
 
-  /** Whether the error says that a row lacks its parent in one of these tables. */
-  mayAwait(error: unknown, targets: readonly Target[]): boolean {
-    const key = this.#foreignKeys.find(({ name }) => name === fieldOf(error, 'constraint'));
-    return isReference(error) && targets.some((target) => target.#parts.relation === key?.parent);
+  get relation(): string {
+    return this.#parts.relation;
+  }
+
+  violatedKey(error: unknown): ForeignKey | undefined {
+    return this.#foreignKeys.find(({ name }) => isReference(error) && name === fieldOf(error, 'constraint'));
   }
 
   /** Returns the waiting entries that have a parent which neither exists nor waits, too. */
   async orphans(
     targets: readonly Target[], waitingIn: (target: Target) => readonly Entry[],
-  ): Promise<Set<Entry | undefined>> {
-    const [entries, orphans] = [waitingIn(this), new Set<Entry | undefined>()];
-    for (const { parent, columns, parentColumns, mayRead } of this.#foreignKeys) {
-      if (!mayRead || entries.length === 0) continue;
-      const target = targets.find((one) => one.#parts.relation === parent);
-      const parents = target === undefined ? [parent]
-        : [parent, `(select * from ${target.#given(parentColumns, '$2')})`];
-      const found = await rowsOf<{ at: string }>(this.#parts.db, `
-        select "given at"::text as at from ${this.#given(columns)} where (${of('given', columns)}) is not null
-        ${parents.map((rows) => `and not exists (
-          select from ${rows} parent where (${of('parent', parentColumns)}) = (${of('given', columns)}))`).join(' ')}`,
-      [jsonOf(entries), ...(target === undefined ? [] : [jsonOf(waitingIn(target))])]);
-      for (const { at } of found) orphans.add(entries[Number(at) - 1]);
+  ): Promise<Set<Entry>> {
+    const orphans: Entry[][] = [];
+    for (const key of this.#foreignKeys.filter(({ mayRead }) => mayRead)) {
+      const lacking = await this.#without(key, waitingIn(this));
+      const parent = targets.find(({ relation }) => relation === key.parent);
+      orphans.push(parent === undefined ? lacking : await this.#without(
+        key, lacking, `(select * from ${parent.#given(key.parentColumns, '$2')})`, waitingIn(parent)));
     }
-    return orphans;
+    return new Set(orphans.flat());
+  }
+
+  /** The entries that refer to none of `parents`. */
+  #without(key: ForeignKey, entries: readonly Entry[], parents = key.parent, more?: readonly Entry[]) {
+    const own = of('given', key.columns);
+    return this.#those(key, entries, more, `(${own}) is not null
+      and not exists (select from ${parents} parent where (${of('parent', key.parentColumns)}) = (${own}))`);
+  }
+
+  #siblings(key: ForeignKey, entries: readonly Entry[], entry: Entry): Promise<Entry[]> {
+    const own = of('given', key.columns);
+    return this.#those(key, entries, [entry], `(${own}) = (select ${own} from ${this.#given(key.columns, '$2')})`);
+  }
+
+  /** `more` is the `$2` of the condition. An entry that PostgreSQL cannot read does not meet it. */
+  async #those(
+    { columns }: ForeignKey, entries: readonly Entry[], more: readonly Entry[] | undefined,
+    condition: string,
+  ): Promise<Entry[]> {
+    const [{ db }, those] = [this.#parts, new Array<Entry[]>()];
+    await bisect(db, entries, async (part) => {
+      const found = await rowsOf<{ at: string }>(
+        db, `select "given at"::text as at from ${this.#given(columns)} where ${condition}`,
+        (more === undefined ? [part] : [part, more]).map(jsonOf));
+      those.push(found.flatMap(({ at }) => part[Number(at) - 1] ?? []));
+    }, () => undefined);
+    return those.flat();
   }
 
   /**
@@ -269,12 +304,8 @@ export class Target {
     });
   }
 
-  async #upsert(
-    all: readonly Entry[], isTolerated: (entry: Entry, error: unknown) => boolean | Promise<boolean>,
-  ): Promise<void> {
-    await this.#bisect(all, async (entries) => {
-      for (const one of await this.upserts(entries)) await runTogether(this.#parts.db, [one]);
-    }, isTolerated);
+  async #write(entries: readonly Entry[]): Promise<void> {
+    for (const one of await this.upserts(entries)) await runTogether(this.#parts.db, [one]);
   }
 
   #mustBeWritable(): void {

@@ -84,9 +84,11 @@ export class Tombstones {
     if (check !== undefined && kind === 'rows' && csn > seenCsn) {
       check.isSpoiled ||= check.awaited?.has(space) ?? true;
     }
-    for (const write of writes.filter((one) => one.csn > seenCsn)) {
-      check?.tombstones.delete(write.id);
-      this.#remove(space, write.id, (tombstone) => isSameRow(write, tombstone));
+    for (const write of writes) {
+      if (write.csn > seenCsn) {
+        check?.tombstones.delete(write.id);
+        this.#remove(space, write.id, (tombstone) => isSameRow(write, tombstone));
+      }
       if (write.kind === 'departure') this.add(space, write, now);
     }
     this.#forget(space);

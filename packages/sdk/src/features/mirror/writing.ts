@@ -74,7 +74,9 @@ export class Writing {
       this.#tried(works, () => this.write(works.map((work) => leavingOut(work, left))));
     const refusal = await without(new Map());
     if (refusal === undefined) return [];
-    const { refused, hopeless } = await this.#sift(await this.#targetsOf(works));
+    const { refused, hopeless } = await this.#sift(await this.#targetsOf(works)).catch((error: unknown) => {
+      throw error instanceof Refusal && error.key === '' ? refusal : error;
+    });
     for (const left of [hopeless, refused]) {
       if (left.size > 0 && await without(left) === undefined) return [...left.values()];
     }
@@ -93,7 +95,9 @@ export class Writing {
       for (const [entry, error] of await blaming(target.work, () => target.upsertWhatFits())) {
         const refusal = new Refusal(target.work, entry.key, error);
         refused.set(entry, refusal);
-        if (!isConflict(error) && !target.mayAwait(error, targets)) hopeless.set(entry, refusal);
+        const parent = target.violatedKey(error)?.parent;
+        const mayPass = isConflict(error) || targets.some(({ relation }) => relation === parent);
+        if (!mayPass) hopeless.set(entry, refusal);
       }
     }
     const waitingIn = ({ work }: Target): Entry[] =>

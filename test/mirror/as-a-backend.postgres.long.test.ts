@@ -1,0 +1,141 @@
+/** The mirror treats the database as a careful backend would, in cases that the twin cannot draw. */
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import type { Order } from './app.js';
+import { PATIENT, preparing, SOME, thingOf, watched } from './prepare.js';
+import { RENTALS, rentalsOf } from './rentals.js';
+import { Site } from './site.js';
+
+let site: Site;
+beforeAll(async () => {
+  site = await Site.start({ postgres: { settings: { max_connections: 300 } } });
+});
+afterAll(() => site.close());
+const prepare = preparing(() => site);
+
+const order = (id: string, product = 1, more: Order['more'] = {}): Order => ({ id, product, amount: 1, more });
+const onlyWrite = () => ({ read: {} });
+
+describe.concurrent('the copy', () => {
+  test.for([
+    ['a row', "select from orders where id = 'b' for update"],
+    ['a parent', 'select from products where id = 2 for update'],
+  ])('writes nothing while the team holds %s that it needs', async ([, lock = ''], context) => {
+    const { expect } = context;
+    const { sql, start, shop, pool, said } = await prepare(context, `${SOME}
+      alter table orders add foreign key (product) references products; create sequence calls;
+      create function counted() returns trigger language plpgsql as $$ begin perform nextval('calls'); return new; end $$;
+      create trigger counted before update on orders for each row execute function counted();`, onlyWrite);
+    start();
+    shop.mutate.edit({ put: [order('a'), order('b')] });
+    await expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(2);
+    const team = await pool.connect();
+    context.onTestFinished(() => team.release(true));
+    await team.query(`begin; ${lock}`);
+    shop.mutate.edit({ put: [order('a', 3), order('b', 2)] });
+    await expect.poll(() => said('feed-failed'), PATIENT).toMatch(/Another transaction holds/);
+    expect(await sql('select is_called from calls')).toEqual([{ is_called: false }]);
+    await team.query('commit');
+    await expect.poll(() => sql('select from orders where product > 1'), PATIENT).toHaveLength(2);
+  });
+
+  test('takes one commit after the other if a trigger refuses their sum, and mends half an emoji', async (context) => {
+    const { sql, start, shop } = await prepare(context, `alter table orders add remark text;
+      create function stepwise() returns trigger language plpgsql as $$ begin
+        if new.product > old.product + 1 then raise 'one step at a time'; end if; return new; end $$;
+      create trigger stepwise before update on orders for each row execute function stepwise();`, onlyWrite);
+    const stored = () => sql('select product, remark from orders');
+    const stop = start();
+    shop.mutate.edit({ put: [order('a')] });
+    await context.expect.poll(stored, PATIENT).toHaveLength(1);
+    await stop();
+    for (const product of [2, 3]) {
+      await shop.mutate.edit({ put: [order('a', product, { remark: '\u{1F514} \\ud83d \ud83d' })] }).until('committed');
+    }
+    start();
+    await context.expect.poll(stored, PATIENT).toEqual([{ product: 3, remark: '\u{1F514} \\ud83d \uFFFD' }]);
+  });
+
+  test('repairs a space around many orders whose product is gone, and brings them back with it', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, status, pool } = await prepare(
+      context, `${SOME} alter table orders add foreign key (product) references products on delete cascade;`, onlyWrite);
+    const has = (count: number) => expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(count);
+    let inserts = 0;
+    const stop = start({}, watched(pool, (text) => (inserts += Number(text.includes('insert into orders')))));
+    shop.mutate.edit({ put: Array.from({ length: 500 }, (_, at) => order(`old ${at}`)) });
+    await has(500);
+    await sql('delete from products where id = 1; alter table orders add remark text');
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 500 });
+    shop.mutate.edit({ put: [order('new', 2)], remove: ['old 0'] });
+    await has(1);
+    expect(await status()).toMatchObject({ failed: 499 });
+    expect(inserts).toBeLessThan(500);
+    await stop();
+    await sql("insert into products values (1, '1')");
+    start();
+    await has(500);
+    expect(await status()).toMatchObject({ failed: 0 });
+  });
+
+  test('goes on behind a row that has left, and the next backend deletes that row once it is gone', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, name } = await prepare(context, "alter table orders add check (space not like '%/2');", onlyWrite);
+    const has = (ids: string) => expect.poll(() => sql("select string_agg(id, ' ' order by id) as ids from orders"), PATIENT).toEqual([{ ids }]);
+    const [admin, other] = [await site.connect('admin', { '*': 'all' }), `${name}/2`];
+    const stop = start();
+    shop.mutate.edit({ put: [order('a'), order('b')] });
+    await has('a b');
+    await admin.transact([shop.id, other], { id: name, timeoutMs: PATIENT.timeout }, (tx) => {
+      for (const id of ['a', 'b']) tx.in(shop.id).order.delete(id);
+      tx.in(other).order.put(order('a'));
+    });
+    shop.mutate.edit({ put: [order('c')] });
+    await has('a c');
+    await stop();
+    await (await admin.open(other)).mutate.edit({ remove: ['a'] }).until('committed');
+    start();
+    await has('c');
+  });
+});
+
+describe.concurrent('devices', () => {
+  test('keep rows whose keys a migration has changed, until their successors are valid', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, status, idle, equal } = await prepare(context, SOME, () => ({ write: {} }));
+    start();
+    await equal();
+    await idle();
+    await sql('alter table products alter id type int using id + 10, alter cents type int using -cents');
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 3, waitingNotes: 0, uncomparedSpaces: 0 });
+    expect(await shop.read((tx) => tx.product.all().map(({ id }) => id), { timeoutMs: PATIENT.timeout })).toEqual([1, 2]);
+    await sql('update products set cents = 1');
+    await equal();
+  });
+
+  test('get all rows of a table that is scanned in ranges, with a migration between two of them', async (context) => {
+    const { sql, start, shop, pool } = await prepare(context, `create table things (a int, b text, primary key (b, a));
+      insert into things select i, 'it''s \\' || i % 3 from generate_series(1, 2500) i;`,
+    ({ name }) => ({ ...thingOf(name, ['a', 'b'], 'a'), write: {} }));
+    let [ranges, isMigrated] = [0, false];
+    start({}, watched(pool, async (text) => {
+      if (text !== 'select from things limit 0' || ++ranges !== 2) return;
+      await sql('alter table things add check (a > 0)');
+      isMigrated = true;
+    }));
+    await context.expect.poll(() => shop.query((tx) => tx.thing.scan().count()), PATIENT).toBe(2_500);
+    context.expect(isMigrated).toBe(true);
+  });
+
+  test('see a transaction whole, although its notes take several steps to place', async (context) => {
+    const { sql, start, shop, idle } = await prepare(context, RENTALS, ({ name }) => ({ read: rentalsOf(name), write: {} }));
+    start();
+    await idle();
+    const live = shop.live((tx) => [tx.inventory.has(99), tx.rental.has(99)].join());
+    const seen = new Set([live.get()]);
+    live.subscribe(() => seen.add(live.get()));
+    await sql(`insert into inventory values (99, 1); insert into rental values (99, 99);
+      insert into rental select generate_series(100000, 120000)`);
+    await context.expect.poll(() => seen, PATIENT).toContain('true,true');
+    context.expect([...seen]).toEqual(['false,false', 'true,true']);
+  });
+});
