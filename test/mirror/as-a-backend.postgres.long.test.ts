@@ -1,4 +1,4 @@
-/** The mirror treats the database as a careful backend would, in cases that the twin cannot draw. */
+/** The mirror treats the database as a careful backend would, in cases that the twin lacks. */
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import type { Order } from './app.js';
 import { PATIENT, preparing, SOME, thingOf, watched } from './prepare.js';

@@ -136,7 +136,8 @@ export function rowNameOf(
 /** Whether a write of the first key reaches the row of the second. Both have the same ID. */
 export const isSameRow = (written: RowName, other: RowName): boolean =>
   keyText(written.key) === keyText(other.key)
-  || (survives(written, other.parts.map(String)) && spellingsOf(written).has(written.key));
+  || (other.parts.every((part) => typeof part !== 'object')
+    && survives(written, other.parts.map(String)) && spellingsOf(written).has(written.key));
 
 function arrayIn(key: Key): readonly unknown[] | undefined {
   try {

@@ -213,7 +213,8 @@ export class Comparison {
     // The plan lacks keys of a postponed table, so it cannot tell which rows are invalid.
     const postponed = await rowsOf<{ tab: string }>(
       database, `select tab from ${schema}.uncompared where space = $1`, [POSTPONED]);
-    const working = [...sources.working].filter(([name]) => !postponed.some(({ tab }) => tab === name));
+    const working = [...sources.working]
+      .filter(([name]) => !postponed.some(({ tab }) => tab === name));
     const [skipped, withheld] = [sources.waiting, new Array<string>()];
     const withParents = working.filter(([, { hasParents }]) => hasParents).map(([name]) => name);
     // Oxbow may have rows that this mirror has not sent. If one moves later, it must leave this

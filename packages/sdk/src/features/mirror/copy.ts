@@ -74,8 +74,9 @@ export class Copy {
     const origin = originOf(run, history);
     for (const space of await this.#givingWay(call, () => checkSpaces(run, origin, listed))) {
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
+      const job = { change, writes: [], leftovers, call };
       // An error here would stop all spaces. The next round tries this one again.
-      await this.#commit({ change, writes: [], leftovers, call }, []).catch(async (error: unknown) => {
+      await this.#commit(job, []).catch(async (error: unknown) => {
         if (!(error instanceof Refusal)) throw error;
         run.home.report(await this.#noted(space, error));
       });
@@ -193,7 +194,7 @@ export class Copy {
     if (works.length + job.writes.length === 0) return tombstones.wrote(space, ripe);
 
     const ids = writes.map(({ id }) => id);
-    const { left, kept } = await this.#transact(change, ids, call, async (db, writing, isDoubted) => {
+    const written = await this.#transact(change, ids, call, async (db, writing, isDoubted) => {
       await db.query('set constraints all deferred');
       let left: Refusal[] = [];
       if (kind === 'rows' && this.#feed.isRepeated(space)) left = await writing.repair(works);
@@ -207,7 +208,7 @@ export class Copy {
       await db.query(`
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
           and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && keeping.length === 0, CONFIRMED]);
-      await leftovers.store(db, space, waiting, kind === 'rows' ? undefined : job.writes, left);
+      await leftovers.store(db, space, { waiting, left, written: kind === 'rows' ? undefined : job.writes });
       const kept = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
       return { left, kept };
     });
@@ -215,8 +216,8 @@ export class Copy {
     throwIfAborted(call.signal);
     tombstones.wrote(space, ripe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
-    if (kind === 'rows') leftovers.repaired(space, left);
-    if (kept !== undefined) home.report(kept);
+    if (kind === 'rows') leftovers.repaired(space, written.left);
+    if (written.kept !== undefined) home.report(written.kept);
   }
 
   #worksOf({ space, kind }: AnyChange, writes: readonly AnyWrite[]): Work[] {
@@ -231,14 +232,17 @@ export class Copy {
   #replayOf({ change, writes }: Job, final: readonly (AnyWrite & { csn: number })[]) {
     if (change.kind === 'rows' || change.commits.length < 2) return undefined;
     return (): Work[][] => {
-      const deletions = new Map(final.filter(({ row }) => row === null).map((one) => [textOf(one), one]));
+      const deletions = new Map(final.filter(({ row }) => row === null)
+        .map((one) => [textOf(one), one]));
       const transient = new Map([...this.#tables.keys()].map((name) => [name, new Set<string>()]));
-      for (const { table, key, row } of writes) if (row === null) transient.get(table)?.add(keyText(key));
+      for (const { table, key, row } of writes) {
+        if (row === null) transient.get(table)?.add(keyText(key));
+      }
       const earlier = [...deletions.values()].filter(({ csn }) => csn === 0);
       const steps = change.commits.map((commit) => commit.writes
         .filter((write) => write.row !== null || deletions.get(textOf(write))?.csn === commit.csn));
-      return [earlier, ...steps].map((step) =>
-        this.#worksOf(change, step).map((work) => ({ ...work, transient: transient.get(work.name) })));
+      return [earlier, ...steps].map((step) => this.#worksOf(change, step)
+        .map((work) => ({ ...work, transient: transient.get(work.name) })));
     };
   }
 
@@ -251,7 +255,8 @@ export class Copy {
     const once = (whereabouts: Whereabouts) => run.database.transaction('write', async (db) => {
       await this.#fence(db);
       const isDoubted = kind === 'rows' && await isInDoubt(db, run.database.schema, origin, space);
-      const result = await use(db, new Writing({ run, db, origin, whereabouts, isDoubted }), isDoubted);
+      const writing = new Writing({ run, db, origin, whereabouts, isDoubted });
+      const result = await use(db, writing, isDoubted);
       throwIfAborted(call.signal);
       return result;
     });
@@ -261,7 +266,9 @@ export class Copy {
   }
 
   /** The mirror gives back its locks instead of waiting (docs/internals/mirror.md, "Locks"). */
-  async #givingWay<R>({ signal }: FeedCall, transact: (wasBlocked: boolean) => Promise<R>): Promise<R> {
+  async #givingWay<R>(
+    { signal }: FeedCall, transact: (wasBlocked: boolean) => Promise<R>,
+  ): Promise<R> {
     const { clock } = this.#run.home;
     const began = clock.now();
     for (let attempts = 1; ; attempts++) {

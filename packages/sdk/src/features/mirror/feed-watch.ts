@@ -104,7 +104,8 @@ export class FeedWatch implements FeedObserver {
       [space, this.#unlisted.get(space) ?? this.#reportUnlisted(space)]));
     this.#unlisted = unlisted;
     await this.#storeFailures(new Map([...backlog.errors, ...unlisted]));
-    await this.#storeLag(backlog.ageMs === undefined ? undefined : Math.max(backlog.ageMs, waitedMs));
+    const { ageMs } = backlog;
+    await this.#storeLag(ageMs === undefined ? undefined : Math.max(ageMs, waitedMs));
     return STEP_MS;
   }
 

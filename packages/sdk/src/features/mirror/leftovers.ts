@@ -21,6 +21,15 @@ const REPAIR_PAUSE_MS = { min: 1_000, factor: 4, max: 3_600_000 };
 const REPORTS_MAX = 10;
 const CURE = 'It stays in its old space until that one is copied, so look at the other failures';
 
+interface Outcome {
+  /** The deletions that must wait. */
+  readonly waiting: readonly RowName[];
+  /** Undefined if the change has had all rows of the space. */
+  readonly written: readonly RowName[] | undefined;
+  /** The rows that a repair has left out. */
+  readonly left: readonly Refusal[];
+}
+
 export class Leftovers {
   readonly tombstones: Tombstones;
   /** The spaces whose last change was refused. */
@@ -62,11 +71,7 @@ export class Leftovers {
     await db.query(`delete from ${this.#run.database.schema}.failure where direction in ('gone', 'moved')`);
   }
 
-  /** `written` is undefined if the change has had all rows of the space. */
-  async store(
-    db: Queries, space: string, waiting: readonly RowName[], written: readonly RowName[] | undefined,
-    left: readonly Refusal[],
-  ): Promise<void> {
+  async store(db: Queries, space: string, { waiting, written, left }: Outcome): Promise<void> {
     const { schema } = this.#run.database;
     const names = this.#repairs.has(space) ? written ?? [] : [];
     await db.query(`
@@ -123,8 +128,9 @@ export class Leftovers {
     if (told === this.#told) return;
     await database.transaction('own', async (db) => {
       await db.query(`delete from ${database.schema}.failure where direction = 'moved'`);
-      await noteFailures(db, database.schema, [...refusals].map(([space, { table, key, message }]) =>
-        ({ direction: 'moved', space, table, key, code: REFUSED, message })));
+      const failures = [...refusals].map(([space, { table, key, message }]) =>
+        ({ direction: 'moved', space, table, key, code: REFUSED, message }));
+      await noteFailures(db, database.schema, failures);
     });
     this.#told = told;
   }

@@ -37,7 +37,8 @@ export async function makePlan(
     const prefix = `${unfinished} ${name} `;
     let ranges = 0;
     const done = await sources.guard(name, () => scanInRanges(run, source.table, (db, isInRange) =>
-      storeKeys(db, schema, source, prefix + String(ranges++), isInRange)).then(() => true));
+      storeKeys(db, schema, source, { tab: prefix + String(ranges++), isInRange }))
+      .then(() => true));
     await database.transaction('bulk', (db) => db.query(`
       with ranges as (delete from ${schema}.uncompared where starts_with(tab, $1) returning space, keys)
       insert into ${schema}.uncompared select space, $2, array_agg(distinct key collate "C") from ranges, unnest(keys) key
@@ -58,7 +59,8 @@ export async function makePlan(
 }
 
 async function storeKeys(
-  db: Queries, schema: string, { table }: Source, tab: string, isInRange: string,
+  db: Queries, schema: string, { table }: Source,
+  { tab, isInRange }: { readonly tab: string; readonly isInRange: string },
 ): Promise<void> {
   const store = (placed: string): string => `
     insert into ${schema}.uncompared

@@ -123,7 +123,8 @@ export class Target {
   async upsertWhatFits(): Promise<Map<Entry, unknown>> {
     const { work, db } = this.#parts;
     const refused = new Map<Entry, unknown>();
-    await bisect(db, work.kept, (part) => this.#write(part.filter((one) => !refused.has(one))), async (entry, error) => {
+    const write = (part: readonly Entry[]) => this.#write(part.filter((one) => !refused.has(one)));
+    await bisect(db, work.kept, write, async (entry, error) => {
       refused.set(entry, error);
       const key = this.violatedKey(error);
       if (key === undefined) return;
@@ -132,7 +133,8 @@ export class Target {
         new Error(`its foreign key ${key.name} refers to a row that ${key.parent} lacks`),
         { code: sqlStateOf(error), constraint: key.name });
       const others = work.kept.filter((one) => !refused.has(one));
-      const orphans = key.mayRead ? await this.#without(key, others) : await this.#siblings(key, others, entry);
+      const orphans = key.mayRead
+        ? await this.#without(key, others) : await this.#siblings(key, others, entry);
       for (const orphan of orphans) refused.set(orphan, cause);
     });
     // A row that is moving here cannot be left out, because its old space would then delete it.
@@ -166,7 +168,9 @@ export class Target {
   }
 
   /** The entries that refer to none of `parents`. */
-  #without(key: ForeignKey, entries: readonly Entry[], parents = key.parent, more?: readonly Entry[]) {
+  #without(
+    key: ForeignKey, entries: readonly Entry[], parents = key.parent, more?: readonly Entry[],
+  ): Promise<Entry[]> {
     const own = of('given', key.columns);
     return this.#those(key, entries, more, `(${own}) is not null
       and not exists (select from ${parents} parent where (${of('parent', key.parentColumns)}) = (${own}))`);

@@ -1,6 +1,6 @@
 /**
  * Which space of Oxbow has a key now. A transaction that waited for Oxbow would keep the team's
- * rows locked meanwhile. So it only collects its questions, and begins again when they are answered.
+ * rows locked meanwhile. So it only collects its questions, and begins again with the answers.
  */
 import { keyText, type Key } from '../../model/index.js';
 
@@ -35,7 +35,7 @@ export class Whereabouts {
     }
   }
 
-  /** Returns those of the spaces that have one of the keys. Call `mustKnow` before relying on it. */
+  /** Returns the spaces that have one of the keys. Call `mustKnow` before you rely on it. */
   of(spaces: readonly string[], table: string, keys: readonly Key[]): string[] {
     const topic = JSON.stringify([spaces, table]);
     return keys.flatMap((key) => {

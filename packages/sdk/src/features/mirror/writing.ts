@@ -74,7 +74,8 @@ export class Writing {
       this.#tried(works, () => this.write(works.map((work) => leavingOut(work, left))));
     const refusal = await without(new Map());
     if (refusal === undefined) return [];
-    const { refused, hopeless } = await this.#sift(await this.#targetsOf(works)).catch((error: unknown) => {
+    const targets = await this.#targetsOf(works);
+    const { refused, hopeless } = await this.#sift(targets).catch((error: unknown) => {
       throw error instanceof Refusal && error.key === '' ? refusal : error;
     });
     for (const left of [hopeless, refused]) {
@@ -106,7 +107,7 @@ export class Writing {
       size = hopeless.size;
       for (const target of targets) {
         const orphans = await blaming(target.work, () => target.orphans(targets, waitingIn));
-        for (const [entry, refusal] of refused) if (orphans.has(entry)) hopeless.set(entry, refusal);
+        for (const [entry, why] of refused) if (orphans.has(entry)) hopeless.set(entry, why);
       }
     }
     await db.query('rollback to sift; release sift');
@@ -129,7 +130,9 @@ export class Writing {
     const each = async (some: readonly Target[], use: (target: Target) => Promise<unknown>) => {
       for (const target of some) await blaming(target.work, () => use(target));
     };
-    const together = async (some: readonly Target[], plan: (one: Target) => Promise<Statement[]>) => {
+    const together = async (
+      some: readonly Target[], plan: (one: Target) => Promise<Statement[]>,
+    ) => {
       const statements: Statement[] = [];
       await each(some, async (target) => statements.push(...await plan(target)));
       await runTogether(db, statements);

@@ -252,7 +252,8 @@ export class Delivery {
       if (!this.#isFollowing) return done(undefined);
       const held = (mark instanceof OxbowError ? [] : mark.held)
         .filter((space) => this.#isFollowed(space) && awaited?.includes(space) !== false);
-      if (held.length > 0) return void this.#timers.after(PAUSE_MS.min, () => this.#askDue(done, held));
+      const askAgain = (): void => this.#askDue(done, held);
+      if (held.length > 0) return void this.#timers.after(PAUSE_MS.min, askAgain);
       const due = [...this.#dueSince.keys()].filter((space) => this.#isDue(space));
       done(new Map(due.map((space) => [space, this.#watch.heads.get(space) ?? 0])));
     });
