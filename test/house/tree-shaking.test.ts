@@ -64,7 +64,7 @@ test('an app with mirrored tables brings a page no SQL and no worker', async () 
   const files = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs))
     .flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : []));
   expect(files.filter((file) => !/^src\/(model|protocol|features\/backend\/rows)\//.test(file)))
-    .toEqual(['src/features/mirror/mirrored.ts']);
+    .toEqual(['src/features/mirror/base/mirrored.ts']);
 });
 
 test('an app with jobs brings a page the rows of coordination, and no worker, feed, report or library', async () => {

@@ -1,5 +1,5 @@
 /** A normalised schema, in which only stores and their inventory name a store. */
-import type { Queries } from '../../packages/sdk/src/features/mirror/database.js';
+import type { Queries } from '../../packages/sdk/src/features/mirror/base/database.js';
 import type { Options } from './app.js';
 import type { Shop } from './site.js';
 

@@ -15,17 +15,17 @@ import { observedFeed } from '../backend/feed/feed.js';
 import { LEASE_MS } from '../backend/locks/candidate.js';
 import { lead, type Lock } from '../backend/locks/lead.js';
 import { LOCK_LOST } from '../backend/rows/tickets.js';
-import { Forwarder } from './forwarder.js';
-import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
-import { Database, type Pool } from './database.js';
-import { FeedWatch } from './feed-watch.js';
-import { isOutdatedSql, mustBeInstalled, outdated } from './install.js';
-import { HOME } from './mirrored.js';
-import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
-import { fingerprintOf, LOOK_MS, repeat, sleep, type Run } from './run.js';
-import { TableStates } from './table-states.js';
-import { Trouble } from './status.js';
-import type { SpacesWith } from './whereabouts.js';
+import { Forwarder } from './read/forwarder.js';
+import { COMPARE_EVERY_MS, Comparison } from './read/comparison.js';
+import { Database, type Pool } from './base/database.js';
+import { FeedWatch } from './write/feed-watch.js';
+import { isOutdatedSql, mustBeInstalled, outdated } from './base/install.js';
+import { HOME } from './base/mirrored.js';
+import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './base/options.js';
+import { fingerprintOf, LOOK_MS, repeat, sleep, type Run } from './base/run.js';
+import { TableStates } from './read/table-states.js';
+import { Trouble } from './base/status.js';
+import type { SpacesWith } from './write/whereabouts.js';
 
 const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
 /** Each takes a connection, and the other direction needs some of the ten that `pg` opens. */

@@ -6,12 +6,12 @@
  * - It is *stopped* by an error. Its notes are dropped, so that they cannot slow the others. A row
  *   in `failure` stands for them, and removing that row requests a comparison.
  */
-import { invariant, OxbowError } from '../../protocol/index.js';
-import { causeOf, cureOfTable, isAboutRow, isAboutTable, isBlocked } from './database.js';
-import { readTablesOf, type ReadTable } from './options.js';
-import { Pauses, requestSql, type Run } from './run.js';
+import { invariant, OxbowError } from '../../../protocol/index.js';
+import { causeOf, cureOfTable, isAboutRow, isAboutTable, isBlocked } from '../base/database.js';
+import { readTablesOf, type ReadTable } from '../base/options.js';
+import { Pauses, requestSql, type Run } from '../base/run.js';
 import { Altered, Misfit, Source } from './source.js';
-import { noteFailures, type MirrorFailure } from './status.js';
+import { noteFailures, type MirrorFailure } from '../base/status.js';
 
 export class TableStates {
   readonly tables: ReadonlyMap<string, ReadTable>;

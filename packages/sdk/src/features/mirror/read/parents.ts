@@ -8,12 +8,12 @@
  *
  * A row enters `placed` before it is sent to a space, and leaves it after its deletion there.
  */
-import { modelLimits } from '../../model/index.js';
-import { ANY_PLAN, bisect, BY_INDEX, NO_TIMEOUT, rowsOf, type Queries } from './database.js';
+import { modelLimits } from '../../../model/index.js';
+import { ANY_PLAN, bisect, BY_INDEX, NO_TIMEOUT, rowsOf, type Queries } from '../base/database.js';
 import { fieldsOf, type Note } from './notes.js';
-import type { ReadTable } from './options.js';
+import type { ReadTable } from '../base/options.js';
 import type { Source } from './source.js';
-import { keySqlOf, listOf, notedKeySql, spaceSql, unplacedTab } from './triggers.js';
+import { keySqlOf, listOf, notedKeySql, spaceSql, unplacedTab } from '../base/triggers.js';
 
 export const unplacedTabs = (name: string, { parents = [] }: ReadTable): string[] =>
   (parents.length === 0 ? [] : [name, ...parents].map((_, level) => unplacedTab(name, level)));

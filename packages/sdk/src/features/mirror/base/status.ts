@@ -1,5 +1,5 @@
 /** What operators see of a mirror. All of it is in the database, so any process can ask. */
-import type { OxbowError } from '../../protocol/index.js';
+import type { OxbowError } from '../../../protocol/index.js';
 import {
   causeOf, isAboutTable, literal, type Database, type Pool, type Queries,
 } from './database.js';

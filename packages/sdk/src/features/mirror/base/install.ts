@@ -3,7 +3,7 @@
  * each table that it reads. The trigger notes the space and key of each changed row. A note has no
  * values, and there is no cursor, so a transaction that commits late is simply found later.
  */
-import { OxbowError } from '../../protocol/index.js';
+import { OxbowError } from '../../../protocol/index.js';
 import {
   causeOf, dollarQuoted, isAboutTable, literal, LOCK_WAIT_MS, READ_FORMATS, rowsOf, type Database,
   type Queries,

@@ -1,5 +1,5 @@
 /** The team's database as the mirror uses it: transactions, quoting, and the kinds of errors. */
-import { errorMessage } from '../../protocol/index.js';
+import { errorMessage } from '../../../protocol/index.js';
 import { Connection, quickQuery, type ConnectionParts, type Pool, type SqlResult } from './connection.js';
 
 export type { Pool, PoolClient, SqlResult } from './connection.js';

@@ -3,24 +3,24 @@
  * transaction, except for deletions that may be moves (tombstones.ts). If the database refuses a
  * row, the feed repeats the space with all later commits, and others go on.
  */
-import { throwIfAborted } from '../../host/closing.js';
-import { keyText, type Key } from '../../model/index.js';
-import { OxbowError } from '../../protocol/index.js';
-import type { AnyChange, AnyWrite } from '../backend/feed/change.js';
-import { PutOff, type FeedControl, type NewRound } from '../backend/feed/delivery.js';
-import type { FeedCall } from '../backend/feed/feed.js';
+import { throwIfAborted } from '../../../host/closing.js';
+import { keyText, type Key } from '../../../model/index.js';
+import { OxbowError } from '../../../protocol/index.js';
+import type { AnyChange, AnyWrite } from '../../backend/feed/change.js';
+import { PutOff, type FeedControl, type NewRound } from '../../backend/feed/delivery.js';
+import type { FeedCall } from '../../backend/feed/feed.js';
 import { CascadeRefusal } from './cascades.js';
 import {
   bareEntries, canMove, Refusal, REFUSED, rowNameOf, workOf, type RowName, type Work,
 } from './changes.js';
 import {
   attempt, causeOf, isBlocked, isReference, isTimeout, rowsOf, type Queries,
-} from './database.js';
+} from '../base/database.js';
 import { assumeOrigin, checkSpaces, CONFIRMED, isInDoubt, keepRows, originOf } from './kept-rows.js';
 import { Leftovers } from './leftovers.js';
-import { entriesOf, type WriteTable } from './options.js';
-import { sleep, type Run } from './run.js';
-import { noteFailures } from './status.js';
+import { entriesOf, type WriteTable } from '../base/options.js';
+import { sleep, type Run } from '../base/run.js';
+import { noteFailures } from '../base/status.js';
 import { isConflict } from './target.js';
 import type { LastWrite, Tombstones } from './tombstones.js';
 import { Turns } from './turns.js';

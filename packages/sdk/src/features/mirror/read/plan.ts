@@ -3,13 +3,13 @@
  * comparison scans each table once, and stores its keys by space in `uncompared`. No transaction
  * covers two tables, so that the mirror never holds one table's lock while it waits for another.
  */
-import { attempt, dollarQuoted, literal, quoted, type Queries } from './database.js';
-import { columnsOf } from './options.js';
-import { scanInRanges } from './ranges.js';
-import type { Run } from './run.js';
+import { attempt, dollarQuoted, literal, quoted, type Queries } from '../base/database.js';
+import { columnsOf } from '../base/options.js';
+import { scanInRanges } from '../base/ranges.js';
+import type { Run } from '../base/run.js';
 import type { Source } from './source.js';
 import type { TableStates } from './table-states.js';
-import { keySqlOf, listOf, spaceSql } from './triggers.js';
+import { keySqlOf, listOf, spaceSql } from '../base/triggers.js';
 
 /** A row of `uncompared` with this table says that Oxbow has the space. */
 export const IN_OXBOW = '';

@@ -10,9 +10,9 @@
  * 4. When all those spaces have been seen, the rest are *ripe*, and their rows are deleted. That
  *    names the old space, so it does nothing to a row that another space has taken over.
  */
-import { keyText } from '../../model/index.js';
-import type { AnyChange } from '../backend/feed/change.js';
-import type { FeedControl } from '../backend/feed/delivery.js';
+import { keyText } from '../../../model/index.js';
+import type { AnyChange } from '../../backend/feed/change.js';
+import type { FeedControl } from '../../backend/feed/delivery.js';
 import { isSameRow, type RowName } from './changes.js';
 
 export interface Tombstone extends RowName {

@@ -1,9 +1,9 @@
 /** What the parts of a running mirror share, and how they wait and try again. */
-import type { Clock } from '../../drivers/clock.js';
-import { throwIfAborted } from '../../host/closing.js';
-import type { AppDefinition } from '../../model/index.js';
-import { OxbowError } from '../../protocol/index.js';
-import type { BackendSpace } from '../backend/backend-space.js';
+import type { Clock } from '../../../drivers/clock.js';
+import { throwIfAborted } from '../../../host/closing.js';
+import type { AppDefinition } from '../../../model/index.js';
+import { OxbowError } from '../../../protocol/index.js';
+import type { BackendSpace } from '../../backend/backend-space.js';
 import { causeOf, rowsOf, type Database } from './database.js';
 import type { MirrorOptions } from './options.js';
 import type { Trouble } from './status.js';

@@ -2,7 +2,7 @@
  * Turns the values of PostgreSQL into those of a row. They travel as JSON text, so they depend
  * neither on the type parsers of the pool nor on the time zone of this process.
  */
-import { quoted, rowsOf, type Queries, type SqlResult } from './database.js';
+import { quoted, rowsOf, type Queries, type SqlResult } from '../base/database.js';
 
 export interface Field {
   readonly name: string;

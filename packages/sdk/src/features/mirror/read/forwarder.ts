@@ -11,26 +11,26 @@
  *
  * When all spaces have had their turn, the forwarder reads no table until some transaction commits.
  */
-import { modelLimits } from '../../model/index.js';
-import { isSpaceId, OxbowError } from '../../protocol/index.js';
-import type { FinalOutcome } from '../../replica/log/receipt.js';
-import { FEEDS } from '../backend/feed/delivery.js';
-import type { Lock } from '../backend/locks/lead.js';
-import { LOCK_LOST } from '../backend/rows/tickets.js';
-import { BY_INDEX, isBlocked, isTimeout, type Queries } from './database.js';
-import { MUTATION, type Part, type Write } from './mirrored.js';
+import { modelLimits } from '../../../model/index.js';
+import { isSpaceId, OxbowError } from '../../../protocol/index.js';
+import type { FinalOutcome } from '../../../replica/log/receipt.js';
+import { FEEDS } from '../../backend/feed/delivery.js';
+import type { Lock } from '../../backend/locks/lead.js';
+import { LOCK_LOST } from '../../backend/rows/tickets.js';
+import { BY_INDEX, isBlocked, isTimeout, type Queries } from '../base/database.js';
+import { MUTATION, type Part, type Write } from '../base/mirrored.js';
 import {
   deleteNotes, notedSpaces, NOTES_AT_ONCE, readNotes, withoutWaiting, type Note,
 } from './notes.js';
-import { isInPattern } from './options.js';
+import { isInPattern } from '../base/options.js';
 import { hasUnplaced, markGone, markPlaced, placeNotes, unplacedTabs } from './parents.js';
-import { called, Pauses, requestSql, type Run } from './run.js';
+import { called, Pauses, requestSql, type Run } from '../base/run.js';
 import {
   charsOf, KEYS_AT_ONCE, STRAY, strayOf, UPDATE_CHARS, type Loaded, type Source,
 } from './source.js';
 import type { TableStates } from './table-states.js';
-import { noteFailures, type MirrorFailure } from './status.js';
-import { nameIn, TRIGGER_FAILED } from './triggers.js';
+import { noteFailures, type MirrorFailure } from '../base/status.js';
+import { nameIn, TRIGGER_FAILED } from '../base/triggers.js';
 
 const POLL_MS = 50;
 /** The notes of a waiting table are read in vain, so the forwarder then looks less often. */

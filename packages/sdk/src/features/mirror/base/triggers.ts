@@ -3,8 +3,8 @@
  * with the backend. A trigger uses only the row that has changed. If it read another table, it
  * would race with that table's writers, and could make a serializable transaction fail.
  */
-import { modelLimits } from '../../model/index.js';
-import * as limits from '../../protocol/data/limits.js';
+import { modelLimits } from '../../../model/index.js';
+import * as limits from '../../../protocol/data/limits.js';
 import { dollarQuoted, literal, quoted } from './database.js';
 import { columnsOf, type ReadTable } from './options.js';
 

@@ -2,15 +2,15 @@
  * Connects the mirror's feed to a `Copy`. It also stores the feed's lag and failures for the
  * status, and requests a comparison when an operator has changed a space past the mirror.
  */
-import { OxbowError, type CommitEntry } from '../../protocol/index.js';
-import type { AnyChange } from '../backend/feed/change.js';
-import type { Backlog, FeedControl, FeedObserver, NewRound } from '../backend/feed/delivery.js';
-import type { FeedCall } from '../backend/feed/feed.js';
+import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
+import type { AnyChange } from '../../backend/feed/change.js';
+import type { Backlog, FeedControl, FeedObserver, NewRound } from '../../backend/feed/delivery.js';
+import type { FeedCall } from '../../backend/feed/feed.js';
 import { REFUSED } from './changes.js';
 import { Copy } from './copy.js';
-import { entriesOf, isInPattern } from './options.js';
-import { requestSql, type Run } from './run.js';
-import { HEARTBEAT_MS, noteFailures } from './status.js';
+import { entriesOf, isInPattern } from '../base/options.js';
+import { requestSql, type Run } from '../base/run.js';
+import { HEARTBEAT_MS, noteFailures } from '../base/status.js';
 import type { SpacesWith } from './whereabouts.js';
 
 /** The key of the feed's rows in `failure`. */

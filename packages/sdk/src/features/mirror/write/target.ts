@@ -3,16 +3,16 @@
  * choose the keys, so this checks that a key names no other row than its own: not one of another
  * space, not one of the team, and not one that a sequence of the team will make later.
  */
-import { keyText, type Key } from '../../model/index.js';
-import { invariant } from '../../protocol/index.js';
+import { keyText, type Key } from '../../../model/index.js';
+import { invariant } from '../../../protocol/index.js';
 import {
   bareEntries, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
 } from './changes.js';
 import {
   attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, NO_TIMEOUT, quoted,
   rowsOf, sqlStateOf, type Queries,
-} from './database.js';
-import { columnsOf } from './options.js';
+} from '../base/database.js';
+import { columnsOf } from '../base/options.js';
 import { parkingValues, type Column, type Description, type ForeignKey } from './target-columns.js';
 import type { Whereabouts } from './whereabouts.js';
 

@@ -6,13 +6,13 @@
  * - `moved` tells the operator of a row whose new space is refused.
  * - `repair` is a row that was left out.
  */
-import { keyText, keyValue } from '../../model/index.js';
-import { OxbowError, type KeyText } from '../../protocol/index.js';
-import type { FeedControl } from '../backend/feed/delivery.js';
+import { keyText, keyValue } from '../../../model/index.js';
+import { OxbowError, type KeyText } from '../../../protocol/index.js';
+import type { FeedControl } from '../../backend/feed/delivery.js';
 import { Refusal, REFUSED, rowNameOf, type RowName } from './changes.js';
-import { rowsOf, type Queries } from './database.js';
-import type { Run } from './run.js';
-import { noteFailures, UNCHECKED } from './status.js';
+import { rowsOf, type Queries } from '../base/database.js';
+import type { Run } from '../base/run.js';
+import { noteFailures, UNCHECKED } from '../base/status.js';
 import { Tombstones, type Tombstone } from './tombstones.js';
 
 /** A repair reads the whole space, so its pauses grow far beyond those of the feed. */

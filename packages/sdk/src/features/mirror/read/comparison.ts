@@ -5,24 +5,24 @@
  *
  * The plan (plan.ts) is stored in the database, so the next holder of the lock goes on from there.
  */
-import type { Replica } from '../../api/replica.js';
-import { throwIfAborted } from '../../host/closing.js';
+import type { Replica } from '../../../api/replica.js';
+import { throwIfAborted } from '../../../host/closing.js';
 import {
   keyText, modelLimits, sameValue, type AppDefinition, type Key,
-} from '../../model/index.js';
-import { OxbowError, type Row, type SpaceId } from '../../protocol/index.js';
-import { rowsOf as rowsOfBase } from '../backend/feed/change.js';
-import { SpaceReader, type Read, type ReaderHost } from '../backend/feed/space-reader.js';
-import { HeadWatch, type WatchHost } from '../heads/head-watch.js';
+} from '../../../model/index.js';
+import { OxbowError, type Row, type SpaceId } from '../../../protocol/index.js';
+import { rowsOf as rowsOfBase } from '../../backend/feed/change.js';
+import { SpaceReader, type Read, type ReaderHost } from '../../backend/feed/space-reader.js';
+import { HeadWatch, type WatchHost } from '../../heads/head-watch.js';
 import { isMirrorSpace, type Forwarder } from './forwarder.js';
-import { rowsOf } from './database.js';
+import { rowsOf } from '../base/database.js';
 import { placingSql } from './parents.js';
 import { IN_OXBOW, makePlan, POSTPONED } from './plan.js';
-import { fingerprintOf, called, LOOK_MS, Pauses, requestSql, type Run } from './run.js';
+import { fingerprintOf, called, LOOK_MS, Pauses, requestSql, type Run } from '../base/run.js';
 import { KEYS_AT_ONCE, strayNote, type Source } from './source.js';
 import type { TableStates } from './table-states.js';
-import { noteFailures, UNCHECKED } from './status.js';
-import { nameIn } from './triggers.js';
+import { noteFailures, UNCHECKED } from '../base/status.js';
+import { nameIn } from '../base/triggers.js';
 
 export const COMPARE_EVERY_MS = 86_400_000;
 /** The key of the row in `failure` for a space that cannot be read. */

@@ -1,18 +1,18 @@
 /** Describes one table of the database, and reads its present rows by their keys. */
 import {
   copyValue, keyText, keyValue, modelLimits, type Key, type TableShape,
-} from '../../model/index.js';
-import { checkIndexed } from '../../model/rows/table-shape.js';
-import { issuesText, validate } from '../../model/values/schema.js';
-import * as limits from '../../protocol/data/limits.js';
-import { encodeValue } from '../../protocol/data/value.js';
-import type { KeyText, Row } from '../../protocol/index.js';
-import { bisect, causeOf, rowsOf, type Queries } from './database.js';
-import { hasTrigger } from './install.js';
-import { columnsOf, type ReadTable } from './options.js';
+} from '../../../model/index.js';
+import { checkIndexed } from '../../../model/rows/table-shape.js';
+import { issuesText, validate } from '../../../model/values/schema.js';
+import * as limits from '../../../protocol/data/limits.js';
+import { encodeValue } from '../../../protocol/data/value.js';
+import type { KeyText, Row } from '../../../protocol/index.js';
+import { bisect, causeOf, rowsOf, type Queries } from '../base/database.js';
+import { hasTrigger } from '../base/install.js';
+import { columnsOf, type ReadTable } from '../base/options.js';
 import {
   blindSpotSql, keySql, keySqlOf, listOf, namesSql, notedKeySql, spaceSql, triggersOf, type Trigger,
-} from './triggers.js';
+} from '../base/triggers.js';
 import { fieldsOf, parsed, type Field } from './values.js';
 
 /** What the rows of one update may take. The rest is for the names of its spaces, and its ids. */

@@ -1,6 +1,6 @@
 /** The options of a mirror, and what can be checked about them without a database. */
-import type { AppDefinition, RowOf, TableName } from '../../model/index.js';
-import { isSpaceId, OxbowError } from '../../protocol/index.js';
+import type { AppDefinition, RowOf, TableName } from '../../../model/index.js';
+import { isSpaceId, OxbowError } from '../../../protocol/index.js';
 import { MUTATION } from './mirrored.js';
 
 /** One step of a chain of foreign keys. The parent need not be mirrored itself. */

@@ -8,13 +8,13 @@
  * the rows are kept and reported, until the operator confirms their deletion. A doubt is a row in
  * `failure` with the direction `doubt`.
  */
-import { OxbowError } from '../../protocol/index.js';
-import type { NewRound } from '../backend/feed/delivery.js';
-import { isAboutTable, quoted, rowsOf, type Queries } from './database.js';
-import { entriesOf, isInPattern } from './options.js';
-import { scanInRanges } from './ranges.js';
-import { requestSql, type Run } from './run.js';
-import { noteFailures, UNCHECKED } from './status.js';
+import { OxbowError } from '../../../protocol/index.js';
+import type { NewRound } from '../../backend/feed/delivery.js';
+import { isAboutTable, quoted, rowsOf, type Queries } from '../base/database.js';
+import { entriesOf, isInPattern } from '../base/options.js';
+import { scanInRanges } from '../base/ranges.js';
+import { requestSql, type Run } from '../base/run.js';
+import { noteFailures, UNCHECKED } from '../base/status.js';
 
 const KEPT = 'mirror-rows-kept';
 /** The operator gives a failure this code to have the rows deleted. */

@@ -2,8 +2,8 @@
  * The statements on the queue of notes. Millions of notes may wait, so each statement skips through
  * the index and does a bounded amount of work.
  */
-import { modelLimits } from '../../model/index.js';
-import { rowsOf, type Queries } from './database.js';
+import { modelLimits } from '../../../model/index.js';
+import { rowsOf, type Queries } from '../base/database.js';
 import type { Loaded } from './source.js';
 
 /** One step takes so many notes. A key with more is sent again, which does no harm. */

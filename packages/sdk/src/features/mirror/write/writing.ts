@@ -14,10 +14,10 @@ import { mustNotCascade } from './cascades.js';
 import { formsOf, leavingOut, Refusal, type Entry, type Work } from './changes.js';
 import {
   attempt, isAboutRow, isAboutTable, isReference, rowsOf, type Queries,
-} from './database.js';
+} from '../base/database.js';
 import { isInDoubt } from './kept-rows.js';
-import { entriesOf, isInPattern } from './options.js';
-import type { Run } from './run.js';
+import { entriesOf, isInPattern } from '../base/options.js';
+import type { Run } from '../base/run.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Statement } from './target.js';
 import type { Whereabouts } from './whereabouts.js';

@@ -1,10 +1,10 @@
 /** The mirror's part of an app: tables that a database owns, and the mutation that writes them. */
-import { TableDefinition } from '../../model/define/table.js';
-import { reject, sameValue, type AnyTables, type Key } from '../../model/index.js';
-import type { TableAccess } from '../../model/rows/table-access.js';
-import { OxbowError, type Row } from '../../protocol/index.js';
-import { BACKENDS_ONLY, backendMutation } from '../backend/rows/backend-mutation.js';
-import { holds, LOCK_LOST, type TicketTables } from '../backend/rows/tickets.js';
+import { TableDefinition } from '../../../model/define/table.js';
+import { reject, sameValue, type AnyTables, type Key } from '../../../model/index.js';
+import type { TableAccess } from '../../../model/rows/table-access.js';
+import { OxbowError, type Row } from '../../../protocol/index.js';
+import { BACKENDS_ONLY, backendMutation } from '../../backend/rows/backend-mutation.js';
+import { holds, LOCK_LOST, type TicketTables } from '../../backend/rows/tickets.js';
 
 export const MUTATION = 'oxbowMirror';
 /** A mirror has its locks and cursors in this space, with its name at the end. */

@@ -4,7 +4,7 @@
  * whole table may run for long. So when an answer is late, a second connection asks whether the
  * session is still in its transaction.
  */
-import type { Clock } from '../../drivers/clock.js';
+import type { Clock } from '../../../drivers/clock.js';
 
 /** What `query` of `pg` returns. */
 export interface SqlResult {
