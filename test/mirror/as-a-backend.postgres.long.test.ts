@@ -38,6 +38,13 @@ describe.concurrent('the copy', () => {
     await expect.poll(() => sql('select from orders where product > 1'), PATIENT).toHaveLength(2);
   });
 
+  test('reports at its start that a table is missing, or that its key is not unique', async (context) => {
+    const { start, said } = await prepare(context, 'drop table items; alter table orders drop constraint orders_pkey;', onlyWrite);
+    start();
+    await context.expect.poll(() => said('mirror-table-failed'), PATIENT)
+      .toMatch(/to orders: no unique constraint.*\n.*"items" does not exist/);
+  });
+
   test('takes one commit after the other if a trigger refuses their sum, and mends half an emoji', async (context) => {
     const { sql, start, shop } = await prepare(context, `alter table orders add remark text;
       create function stepwise() returns trigger language plpgsql as $$ begin

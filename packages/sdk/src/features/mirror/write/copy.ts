@@ -14,13 +14,15 @@ import {
   bareEntries, canMove, Refusal, REFUSED, rowNameOf, workOf, type RowName, type Work,
 } from './changes.js';
 import {
-  attempt, causeOf, isBlocked, isReference, isTimeout, rowsOf, type Queries,
+  attempt, causeOf, cureOfTable, isAboutTable, isBlocked, isReference, isTimeout, rowsOf,
+  type Queries,
 } from '../base/database.js';
 import { assumeOrigin, checkSpaces, CONFIRMED, isInDoubt, keepRows, originOf } from './kept-rows.js';
 import { Leftovers } from './leftovers.js';
 import { entriesOf, type WriteTable } from '../base/options.js';
 import { sleep, type Run } from '../base/run.js';
 import { noteFailures } from '../base/status.js';
+import { describe, flawOf } from './target-columns.js';
 import { isConflict } from './target.js';
 import type { LastWrite, Tombstones } from './tombstones.js';
 import { Turns } from './turns.js';
@@ -71,6 +73,7 @@ export class Copy {
     await assumeOrigin(run, round);
     await this.#raiseToken();
     await run.database.transaction('own', (db) => this.#fence(db).then(() => leftovers.clear(db)));
+    await this.#givingWay(call, () => this.#checkTables());
     const origin = originOf(run, history);
     for (const space of await this.#givingWay(call, () => checkSpaces(run, origin, listed))) {
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
@@ -122,6 +125,20 @@ export class Copy {
       }
       leftovers.refused.add(space);
       throw await this.#noted(space, error);
+    }
+  }
+
+  /** Tells of a table that can take no row, before a device has written one. */
+  async #checkTables(): Promise<void> {
+    const { database, home } = this.#run;
+    for (const [name, table] of this.#tables) {
+      const flaw = await database.transaction('read', async (db) => flawOf(await describe(db, table), table))
+        .catch((error: unknown) => {
+          if (!isAboutTable(error)) throw error;
+          return [causeOf(error), cureOfTable(error)];
+        });
+      if (flaw === undefined) continue;
+      home.report(new OxbowError('mirror-table-failed', `The mirror cannot copy '${name}' to ${table.table}: ${flaw.join('. ')}.`));
     }
   }
 

@@ -63,6 +63,19 @@ export async function describe(db: Queries, table: WriteTable): Promise<Descript
   return JSON.parse(found?.json ?? '') as Description;
 }
 
+/** Says why the table's key cannot tell the rows of the devices apart, if that is so. */
+export function flawOf(
+  { keyIndexes }: Description, { key }: WriteTable,
+): readonly [why: string, cure: string] | undefined {
+  if (keyIndexes.length === 0) {
+    return [`no unique constraint has exactly the columns (${columnsOf(key).join(', ')})`, 'Add one, or correct `key`'];
+  }
+  // Two keys that are equal for PostgreSQL must fail in the statement that can name their row.
+  const deferrable = keyIndexes.find(({ isDeferrable }) => isDeferrable);
+  return deferrable
+    && [`the constraint ${deferrable.name} of its key is deferrable`, 'Replace it by one that is not deferrable'];
+}
+
 /**
  * The team's rows have null in `spaceColumn` ($2), so an index with this column keeps them apart.
  */

@@ -13,7 +13,9 @@ import {
   rowsOf, sqlStateOf, type Queries,
 } from '../base/database.js';
 import { columnsOf } from '../base/options.js';
-import { parkingValues, type Column, type Description, type ForeignKey } from './target-columns.js';
+import {
+  flawOf, parkingValues, type Column, type Description, type ForeignKey,
+} from './target-columns.js';
 import type { Whereabouts } from './whereabouts.js';
 
 export interface TargetParts extends Description {
@@ -313,18 +315,12 @@ export class Target {
   }
 
   #mustBeWritable(): void {
-    const { keyIndexes, work } = this.#parts;
+    const { work } = this.#parts;
     for (const [name, key] of work.binary) {
       if (this.#column(name)?.isText === true) throw new Refusal(work, key, `\`row\` has returned bytes for ${name}, which is not a bytea`);
     }
-    if (keyIndexes.length === 0) {
-      throw new Refusal(work, undefined, `no unique constraint has exactly the columns (${this.#keys.join(', ')})`);
-    }
-    // Two keys that are equal for PostgreSQL must fail in the statement that can name their row.
-    const deferrable = keyIndexes.find(({ isDeferrable }) => isDeferrable);
-    if (deferrable === undefined) return;
-    throw new Refusal(
-      work, undefined, `the constraint ${deferrable.name} of its key is deferrable`, 'Replace it by one that is not deferrable');
+    const flaw = flawOf(this.#parts, work.table);
+    if (flaw !== undefined) throw new Refusal(work, undefined, ...flaw);
   }
 
   /** A transaction that never waits cannot be in a deadlock (docs/internals/mirror.md, "Locks"). */

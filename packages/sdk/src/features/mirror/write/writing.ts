@@ -13,7 +13,7 @@
 import { mustNotCascade } from './cascades.js';
 import { formsOf, leavingOut, Refusal, type Entry, type Work } from './changes.js';
 import {
-  attempt, isAboutRow, isAboutTable, isReference, rowsOf, type Queries,
+  attempt, isAboutRow, isAboutTable, isReference, rowsOf, sqlStateOf, type Queries,
 } from '../base/database.js';
 import { isInDoubt } from './kept-rows.js';
 import { entriesOf, isInPattern } from '../base/options.js';
@@ -23,6 +23,9 @@ import { isConflict, runTogether, Target, type Statement } from './target.js';
 import type { Whereabouts } from './whereabouts.js';
 
 type Way = 'by table' | 'together' | 'reordered' | 'parked';
+
+/** A longer replay takes seconds, which a space that is stuck would spend again and again. */
+const FEW_COMMITS = 200;
 
 export interface WritingParts {
   readonly run: Run;
@@ -58,8 +61,14 @@ export class Writing {
     // The later ways may fail because of a value that no row has any more, so they name no row.
     if (hasConflict) refusal = await inWay('reordered');
     if (refusal === undefined) return;
+    const { table, cause } = refusal;
+    const key = targets.find(({ work }) => work.name === table)?.violatedKey(cause);
+    const isOfLastValue = /^(22|23502)/.test(sqlStateOf(cause))
+      || (key !== undefined && !targets.some(({ relation }) => relation === key.parent));
     const byCommit = commits && (async (): Promise<void> => {
-      for (const step of commits()) await this.write(step);
+      const steps = commits();
+      if (steps.length > FEW_COMMITS && isOfLastValue) throw refusal;
+      for (const step of steps) await this.write(step);
     });
     if (byCommit !== undefined && await this.#tried(works, byCommit) === undefined) return;
     if (!hasConflict || await inWay('parked') !== undefined) throw refusal;
