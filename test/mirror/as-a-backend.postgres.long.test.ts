@@ -84,6 +84,34 @@ describe.concurrent('the copy', () => {
     expect(await status()).toMatchObject({ failed: 0 });
   });
 
+  test('does not insert a deleted row again for a space through which it has passed', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, name, pool } = await prepare(context, '', onlyWrite);
+    const has = (count: number) => expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(count);
+    const [admin, other] = [await site.connect('admin', { '*': 'all' }), `${name}/2`];
+    const move = (from: string, to: string) => admin.transact([from, to], { id: from, timeoutMs: PATIENT.timeout }, (tx) => {
+      tx.in(from).order.delete('a');
+      tx.in(to).order.put(order('a'));
+      tx.in(other).order.put(order('b'));
+    });
+    let [inserts, isOvertaken] = [0, false];
+    start({ leaseMs: 60_000 }, watched(pool, async (text, values) => {
+      if (text.includes('insert into orders') && String(values).includes('"a"')) inserts += 1;
+      if (isOvertaken || !text.includes('as texts') || values?.[1] !== other) return;
+      isOvertaken = true;
+      await move(other, shop.id);
+      shop.mutate.edit({ remove: ['a'] });
+      await has(0);
+    }));
+    shop.mutate.edit({ put: [order('a')] });
+    await has(1);
+    await move(shop.id, other);
+    await expect.poll(() => sql('select id from orders'), PATIENT).toEqual([{ id: 'b' }]);
+    expect([isOvertaken, inserts]).toEqual([true, 1]);
+    shop.mutate.edit({ put: [order('a')] });
+    await has(2);
+  });
+
   test('goes on behind a row that has left, and the next backend deletes that row once it is gone', async (context) => {
     const { expect } = context;
     const { sql, start, shop, name } = await prepare(context, "alter table orders add check (space not like '%/2');", onlyWrite);

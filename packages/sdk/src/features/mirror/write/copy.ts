@@ -35,6 +35,8 @@ const BLOCKED = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
 const RIPENING = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
 /** Around a move, one space may need another's change first. It waits six seconds in silence. */
 const PASSING = { afterMoveMs: 10_000, attemptsMax: 6 };
+/** So many deletions are remembered, for the few changes that were read before them. */
+const DELETED_MAX = 100_000;
 
 /** A change on its way to the database. */
 interface Job {
@@ -50,6 +52,7 @@ export class Copy {
   readonly #spacesWith: SpacesWith;
   readonly #tables: ReadonlyMap<string, WriteTable>;
   readonly #turns = new Turns();
+  readonly #deleted = new Set<string>();
   /** How often in a row each space was put off. */
   readonly #putOff = new Map<string, number>();
   #leftovers: Promise<Leftovers> | undefined;
@@ -227,6 +230,7 @@ export class Copy {
           and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && keeping.length === 0, CONFIRMED]);
       await leftovers.store(db, space, { waiting, left, written: kind === 'rows' ? undefined : job.writes });
       const kept = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
+      this.#remember(writes.filter(({ row }) => row === null));
       return { left, kept };
     });
     // After a timeout, a later call has the space.
@@ -235,6 +239,17 @@ export class Copy {
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
     if (kind === 'rows') leftovers.repaired(space, written.left);
     if (written.kept !== undefined) home.report(written.kept);
+  }
+
+  #remember(deletions: readonly RowName[]): void {
+    for (const { id } of deletions) {
+      this.#deleted.delete(id);
+      this.#deleted.add(id);
+    }
+    for (const id of this.#deleted) {
+      if (this.#deleted.size <= DELETED_MAX) break;
+      this.#deleted.delete(id);
+    }
   }
 
   #worksOf({ space, kind }: AnyChange, writes: readonly AnyWrite[]): Work[] {
@@ -272,7 +287,8 @@ export class Copy {
     const once = (whereabouts: Whereabouts) => run.database.transaction('write', async (db) => {
       await this.#fence(db);
       const isDoubted = kind === 'rows' && await isInDoubt(db, run.database.schema, origin, space);
-      const writing = new Writing({ run, db, origin, whereabouts, isDoubted });
+      const writing = new Writing(
+        { run, db, origin, whereabouts, isDoubted, deleted: this.#deleted });
       const result = await use(db, writing, isDoubted);
       throwIfAborted(call.signal);
       return result;

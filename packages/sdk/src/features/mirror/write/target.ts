@@ -6,7 +6,7 @@
 import { keyText, type Key } from '../../../model/index.js';
 import { invariant } from '../../../protocol/index.js';
 import {
-  bareEntries, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
+  bareEntries, canMove, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
 } from './changes.js';
 import {
   attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, NO_TIMEOUT, quoted,
@@ -26,6 +26,7 @@ export interface TargetParts extends Description {
   /** True: the table's keys come in more than one form, so two of them may name the same row. */
   readonly hasMixedKeys: boolean;
   readonly whereabouts: Whereabouts;
+  readonly wasDeleted: (key: Key) => boolean;
   /** Whether Oxbow's word that this other space lacks a row is enough to take the row over. */
   readonly isTrusted: (space: string) => Promise<boolean>;
 }
@@ -343,7 +344,7 @@ export class Target {
    * give the spaces of a moving row in any order, so Oxbow decides about a row of another space.
    */
   async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
-    const { work, whereabouts, isTrusted } = this.#parts;
+    const { work, whereabouts, isTrusted, wasDeleted } = this.#parts;
     const [added, edited] = [new Array<Entry>(), new Array<Entry>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
@@ -375,6 +376,9 @@ export class Target {
         if (owners.includes(space)) continue;
         this.#spaces.add(space);
       }
+      // Since this change was read, the row may have moved on and been deleted in another space.
+      const mayBeGone = !isHeld && canMove(work.table) && wasDeleted(entry.key);
+      if (mayBeGone && whereabouts.of([work.space], work.name, [entry.key]).length === 0) continue;
       if (!isEqual) (isHeld ? edited : added).push(entry);
     }
     whereabouts.mustKnow();

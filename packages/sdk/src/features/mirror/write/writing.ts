@@ -11,7 +11,7 @@
  * - `parked`: like `reordered`, but rows in a cycle take an unused value in between.
  */
 import { mustNotCascade } from './cascades.js';
-import { formsOf, leavingOut, Refusal, type Entry, type Work } from './changes.js';
+import { formsOf, leavingOut, Refusal, rowNameOf, type Entry, type Work } from './changes.js';
 import {
   attempt, isAboutRow, isAboutTable, isReference, rowsOf, sqlStateOf, type Queries,
 } from '../base/database.js';
@@ -32,6 +32,8 @@ export interface WritingParts {
   readonly db: Queries;
   readonly origin: string;
   readonly whereabouts: Whereabouts;
+  /** The IDs of the rows that the copy has deleted lately. */
+  readonly deleted: ReadonlySet<string>;
   /** True: the space is in doubt, so nothing is deleted (kept-rows.ts). */
   readonly isDoubted: boolean;
 }
@@ -194,6 +196,7 @@ export class Writing {
     return new Target({
       ...description, db, work, whereabouts, owned: known(`column ${name} `),
       hasMixedKeys: new Set([...known(`key ${name} `), ...formsOf(work.deleted)]).size > 1,
+      wasDeleted: (key) => this.#parts.deleted.has(rowNameOf(work, key).id),
       isTrusted: (space) => this.#isTrusted(space),
     });
   }
