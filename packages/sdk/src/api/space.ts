@@ -135,9 +135,10 @@ export class Space<A extends AppDefinition> {
       health: parts.health,
       onRefused: parts.onRefused,
     };
-    const calls = [...parts.app.definitions.keys()].map((name) => [
-      name, (args: Value) => this.#write((now) => parts.replica.mutate(name, args, now)),
-    ] as const);
+    const calls = [...parts.app.definitions].map(([name, definition]) => [name, (args: Value) => {
+      if (definition.endsAccessTo) parts.closing.writeDrafts();
+      return this.#write((now) => parts.replica.mutate(name, args, now));
+    }] as const);
     // reason: the names are those of the app; the types of their arguments are checked by each
     // mutation's schema.
     this.mutate = Object.freeze(Object.fromEntries(calls)) as Mutate<A>;

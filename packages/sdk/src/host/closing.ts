@@ -44,7 +44,7 @@ export class Closing {
   /** Each function writes input that a feature has collected, such as the last keystrokes. */
   readonly drafts = new Set<() => void>();
 
-  /** Call this before a space or the replica is closed. */
+  /** Call this before a step that must see all input, such as closing a space or leaving it. */
   writeDrafts(): void {
     for (const write of this.drafts) write();
   }

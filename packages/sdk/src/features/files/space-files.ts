@@ -158,6 +158,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    */
   async cancel(id: string): Promise<boolean> {
     const file = checked(id);
+    this.#insides.parts.closing.writeDrafts();
     return this.#wait<boolean>({}, (machine, done) => machine.cancel(this.#space.id, file, done));
   }
 

@@ -21,7 +21,7 @@ import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { View } from '../../../replica/space/live.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
-import { isWhole, type Copies, type NamedCopy } from './copies.js';
+import { fileName, isWhole, type Copies, type NamedCopy } from './copies.js';
 import { isCurrent, rowOnServer, stateOnServer } from './file-server.js';
 import type { NamedFiles } from './named-files.js';
 import type { Copy, FileOutputs } from './outputs.js';
@@ -120,7 +120,7 @@ export class Cache {
   /** Pins the files that committed rows name, and no others. Returns those that can be fetched. */
   pin({ space, replica }: OpenSpace): FileId[] {
     const { copies } = this.#parts;
-    const named = this.#named.inRows(replica, 'committed') ?? this.#named.search(replica, 'committed');
+    const named = this.#inRowsNow(replica, 'committed');
     for (const { place, space: of, id, isPinned = false } of [...copies.all.values()]) {
       if (of !== space || id === undefined || named.has(id) === isPinned) continue;
       copies.change(place, { isPinned: !isPinned });
@@ -211,7 +211,23 @@ export class Cache {
     const { machine } = this.#parts;
     const replica = machine.space(copy.space);
     return replica !== undefined && isCurrent(machine, copy.space)
-      && this.#named.isAwaited(replica, copy.id) && this.sendable([copy]).length === 0;
+      && this.#named.isPending(copy.id) && this.sendable([copy]).length === 0
+      && !this.#inRowsNow(replica, 'committed').has(copy.id);
+  }
+
+  /** Like `isUnsent`, but also true while the rows here may be from before a restore. */
+  mayBeUnsent(copy: NamedCopy): boolean {
+    const { spaces, syncLinks } = this.#parts.machine;
+    const open = spaces.get(copy.space);
+    if (this.isUnsent(copy)) return true;
+    if (open === undefined || open.right.value === 'r' || syncLinks.size === 0) return false;
+    if (![...syncLinks.values()].some((peer) => peer.hasAll(copy.space))) return true;
+    // A row may have named the file since `judge` last looked.
+    return this.#canSupply(open, copy) && this.#inRowsNow(open.replica, viewOf(copy)).has(copy.id);
+  }
+
+  #inRowsNow(replica: SpaceReplica, view: View): ReadonlySet<FileId> {
+    return this.#named.inRows(replica, view) ?? this.#named.search(replica, view);
   }
 
   /** The app has forgotten the space, or the user's right to it has ended. */
@@ -226,8 +242,10 @@ export class Cache {
   /** Only its space tells whether a file may go, so closed spaces are loaded for a moment. */
   *shrink(bytesMax: number): Task<void> {
     const { machine, out, copies } = this.#parts;
+    const moving = copies.moving();
     const mayGo = (copy: Copy | undefined): copy is NamedCopy =>
-      copy?.id !== undefined && !copy.isUnsent && !copy.isKept && !copy.isPinned;
+      copy?.id !== undefined && !copy.isUnsent && !copy.isKept && !copy.isPinned
+      && !moving.has(fileName(copy.space, copy.id));
     let excess = this.bytes - bytesMax;
     if (excess <= 0) return;
     const oldestFirst = [...copies.all.values()].filter(mayGo).sort((a, b) => a.usedAt - b.usedAt);

@@ -46,6 +46,11 @@ export class Copies {
     return this.all.get(this.#best.get(fileName(space, id)) ?? '');
   }
 
+  /** The `fileName` of each source of a move. It is cached, so a download survives a cut. */
+  moving(): ReadonlySet<string> {
+    return new Set([...this.moves.values()].map(({ move }) => fileName(move.from, move.id)));
+  }
+
   reset(notes: readonly string[]): void {
     this.all.clear();
     this.moves.clear();

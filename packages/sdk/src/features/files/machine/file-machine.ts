@@ -17,7 +17,7 @@ import { Cache, DAY_MS } from './cache.js';
 import { Copies, damaged, fileName, hasId, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import {
-  FileServer, stateOnServer, unavailable, type FileAddress,
+  FileServer, HOPELESS, stateOnServer, unavailable, type FileAddress,
 } from './file-server.js';
 import { Moves } from './moves.js';
 import { NamedFiles } from './named-files.js';
@@ -59,10 +59,6 @@ const ROUND_MS = 60_000;
 const RETRY_MS = 1_000;
 /** How much of the cache goes when the disk is full. */
 const ROOM_CHUNKS = 64;
-/** After these errors an upload may never succeed, so nothing waits for it. */
-const HOPELESS = [
-  'forbidden', 'file-damaged', 'file-too-large', 'files-off', 'files-quota-used', 'server-outdated',
-];
 const CANCELLED = {
   code: 'upload-cancelled', message: 'The app has cancelled the upload. Add the file again.',
 };
@@ -130,6 +126,7 @@ export class FileMachine implements Extension {
     this.#moves = new Moves({
       machine, out, copies, named, wake, newCopy: (space) => this.#newCopy(space),
       copy: (move, to) => call((done) => this.#copy(move, to, 0, done)),
+      partsMoved: () => server.partsMoved,
     });
     this.#cache = new Cache({
       machine, out, copies, named, kept: (space) => this.#kept(space),
@@ -142,7 +139,8 @@ export class FileMachine implements Extension {
     const downloads = this.#downloads = new Downloads({
       out, copies, sources, chunkBytes, wake, partsMoved: () => server.partsMoved,
       fits: (space, id) => !this.#isStopped && this.#afterLoad === undefined
-        && (sizeOfFile(id) <= this.#budget || this.#wanted(space).has(id)),
+        && (sizeOfFile(id) <= this.#budget || this.#wanted(space).has(id)
+          || copies.moving().has(fileName(space, id))),
       absent: (space, id) => this.#absent(space, id),
       newCopy: (space) =>
         ({ ...this.#newCopy(space), ...(this.#pins.has(space) && { isPinned: true }) }),
@@ -382,7 +380,7 @@ export class FileMachine implements Extension {
     if (this.#afterLoad !== undefined || this.#adding.some(isMeant)) return true;
     if (this.#moves.isUnderWay(isMeant)) return true;
     return [...this.#copies.all.values()].some((copy) =>
-      isMeant(copy.space) && isWhole(copy) && this.#cache.isUnsent(copy)
+      isMeant(copy.space) && isWhole(copy) && this.#cache.mayBeUnsent(copy)
       && !HOPELESS.includes(this.#progress.get(copy.place)?.error?.code ?? '')
       && !this.#cache.waitsForUpdate(copy));
   }

@@ -29,6 +29,10 @@ export const CHUNKS_AT_ONCE = 4;
  */
 const PART = { firstBytes: 128 * 1_024, leastBytes: 16 * 1_024, quickMs: 2_000 };
 const BEGUN_MAX = 16;
+/** After these errors a transfer may never succeed, so nothing waits for it. */
+export const HOPELESS = [
+  'forbidden', 'file-damaged', 'file-too-large', 'files-off', 'files-quota-used', 'server-outdated',
+];
 
 export const rowOnServer = (replica: SpaceReplica | undefined, id: FileId): FileRow | undefined =>
   fileOfRow(replica?.base.row(FILE_TABLE, fileKey(id)));

@@ -6,12 +6,13 @@
  * committed row of the new space names the file, because a rejected update must not show it to the
  * readers there. An id that is only copied brings no file along, for the same reason.
  */
-import { OxbowError, updateKey, type FileId, type SpaceId } from '../../../protocol/index.js';
+import { OxbowError, type FileId, type SpaceId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
+import { lacksRight } from '../../../replica/primitives/stall.js';
 import { UNNAMED_MS } from './cache.js';
 import { fileName, isWhole, type Copies, type MoveNote } from './copies.js';
-import { stateOnServer } from './file-server.js';
+import { HOPELESS, isCurrent, stateOnServer, unavailable } from './file-server.js';
 import { idsInRows, type NamedFiles } from './named-files.js';
 import type { Copy, FileOutputs, Move } from './outputs.js';
 import { call, run, type Task } from './task.js';
@@ -30,6 +31,8 @@ export interface MoveParts {
   newCopy(space: SpaceId): Copy;
   /** Adds the file to the space `to`. */
   copy(move: Move, to: SpaceId): Task<unknown>;
+  /** See `FileServer.partsMoved`. */
+  partsMoved(): number;
   /** `plan` should be called after this time. */
   wake(delayMs: number): void;
 }
@@ -41,6 +44,10 @@ export class Moves {
   /** The sum of the commit numbers of the open spaces at the last look. */
   #commits = 0;
   readonly #running = new Set<string>();
+  /** The places of the moves for which an update waits. They do not wait for pending updates. */
+  readonly #urgent = new Set<string>();
+  /** Urgent moves whose row has not arrived. Its update may be behind the one that waits. */
+  readonly #premature = new Set<string>();
   readonly #pauses = new Map<string, { readonly failures: number; readonly untilMs: number }>();
 
   constructor(parts: MoveParts) {
@@ -85,8 +92,11 @@ export class Moves {
   /** True if a copy needs one of these spaces, and neither waits for an update nor has failed. */
   isUnderWay(isMeant: (space: SpaceId) => boolean): boolean {
     const { copies, named } = this.#parts;
-    return [...copies.moves.values()].some(({ space, move: { id, from, isReported } }) =>
-      (isMeant(space) || isMeant(from)) && isReported !== true && !named.isPending(id));
+    const due = [...copies.moves.values()].filter(({ place, space, move }) =>
+      (isMeant(space) || isMeant(move.from)) && move.isReported !== true
+      && !(this.#premature.has(place) && named.isPending(move.id)));
+    for (const { place } of due) this.#urgent.add(place);
+    return due.length > 0;
   }
 
   /** A move that has failed must not bring back a space that the app has forgotten. */
@@ -99,14 +109,17 @@ export class Moves {
 
   plan(): void {
     const { machine, out, copies, named, wake } = this.#parts;
-    for (const place of this.#pauses.keys()) if (!copies.all.has(place)) this.#pauses.delete(place);
+    for (const places of [this.#pauses, this.#urgent, this.#premature]) {
+      for (const place of places.keys()) if (!copies.all.has(place)) places.delete(place);
+    }
     // Spaces with pending updates are still being opened.
     if (machine.joint?.order.isHeld === true) return;
     for (const note of [...copies.moves.values()]) {
       if (this.#running.size >= MOVES_AT_ONCE) return;
+      if (this.#running.has(note.place)) continue;
       const pauseMs = (this.#pauses.get(note.place)?.untilMs ?? 0) - out.now();
       if (pauseMs > 0) wake(pauseMs);
-      else if (!this.#running.has(note.place) && !named.isPending(note.move.id)) this.#begin(note);
+      else if (this.#urgent.has(note.place) || !named.isPending(note.move.id)) this.#begin(note);
     }
   }
 
@@ -119,8 +132,9 @@ export class Moves {
     for (const left of written) {
       const ground = this.#parts.machine.space(left.space)?.insides.state.ground;
       const before = left.effects.map(({ table, key }) => {
+        // Each space numbers its own updates, so an id does not tell them apart.
         const own = ground?.overlay.written(table, key)?.versions
-          .find((version) => updateKey(version.entry.update.id) === updateKey(entry.update.id));
+          .find(({ entry: writer }) => ('whole' in writer ? writer.whole : writer) === entry);
         return { table, row: ground?.overlay.rowBelow(table, key, own?.entry.rank ?? -Infinity) };
       });
       for (const id of idsInRows(before)) {
@@ -135,8 +149,9 @@ export class Moves {
   }
 
   #begin(note: MoveNote): void {
-    const { machine, out, copies, wake } = this.#parts;
+    const { machine, out, copies, wake, partsMoved } = this.#parts;
     const { place, move, usedAt } = note;
+    const moved = partsMoved();
     this.#running.add(place);
     run(this.#bring(note), (result) => {
       this.#running.delete(place);
@@ -144,33 +159,59 @@ export class Moves {
       // An update that ends the user's access may have waited for this.
       machine.endTurnSoon();
       if (result.ok && result.value) return copies.remove(place);
-      const failures = (this.#pauses.get(place)?.failures ?? 0) + (result.ok ? 0 : 1);
+      const isHopeless = !result.ok && this.#isHopeless(note, result.error);
+      const failures = !isHopeless && partsMoved() > moved ? 0
+        : (this.#pauses.get(place)?.failures ?? 0) + (result.ok ? 0 : 1);
       const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** failures);
       this.#pauses.set(place, { failures, untilMs: out.now() + pauseMs });
       if (result.ok || failures <= SILENT_FAILURES) return;
-      if (move.isReported !== true) {
+      if (!isHopeless) out.report(result.error);
+      else if (move.isReported !== true) {
         out.report(notMoved(note, result.error));
         copies.change(place, { move: { ...move, isReported: true }, usedAt: out.wallNow() });
       } else if (out.wallNow() - usedAt > UNNAMED_MS) copies.remove(place);
     });
   }
 
+  /** Only the server's word ends the waiting. A link or a disk that fails may work again. */
+  #isHopeless({ space, move: { from } }: MoveNote, { code }: OxbowError): boolean {
+    const { machine } = this.#parts;
+    if (HOPELESS.includes(code) || this.#isRefused(space) || this.#isRefused(from)) return true;
+    return code === 'file-missing' && isCurrent(machine, from);
+  }
+
+  #isRefused(space: SpaceId): boolean {
+    const { spaces, syncLinks } = this.#parts.machine;
+    return spaces.get(space)?.isDetached === true
+      || [...syncLinks.values()].some((peer) => lacksRight(peer.freshRefusalOf(space)));
+  }
+
   /** Returns true if nothing is left to do, and false if it is too early to tell. */
-  *#bring({ space, move }: MoveNote): Task<boolean> {
-    const { machine, named, copy } = this.#parts;
+  *#bring({ place, space, move }: MoveNote): Task<boolean> {
+    const { machine, copies, named, copy } = this.#parts;
     const open = machine.spaces.get(space);
     if (open === undefined || !machine.spaces.has(move.from)) return false;
     // The verdict on the update may have arrived before its rows in this space.
     const csn = yield* call<number | undefined>((done) => machine.reads.ask(open, (answer) =>
       done({ ok: true, value: answer?.kind === 'barrier-at' ? answer.csn : undefined })));
-    if (csn === undefined || open.right.value === 'r') {
-      throw new OxbowError('files-unavailable', `This device cannot add files to '${space}' now.`);
+    if (open.right.value === 'r' || (csn === undefined && this.#isRefused(space))) {
+      throw new OxbowError('forbidden', `This user may not add files to '${space}'.`);
     }
+    if (csn === undefined) throw unavailable('no answer');
     if (open.replica.csn < csn) return false;
     const isNamed = named.inRows(open.replica, 'committed')?.has(move.id);
     if (isNamed === undefined) return false;
-    if (!isNamed) return !named.isPending(move.id);
+    if (!isNamed) {
+      if (this.#urgent.delete(place)) this.#premature.add(place);
+      return !named.isPending(move.id);
+    }
     if (!this.#has(space, move.id)) yield* copy(move, space);
+    // If the row is about to move on, its first space may be out of reach by then.
+    for (const next of named.isPending(move.id) ? [...copies.moves.values()] : []) {
+      const { id, from } = next.move;
+      if (next.place === place || id !== move.id || from !== move.from) continue;
+      copies.change(next.place, { move: { ...next.move, from: space } });
+    }
     return true;
   }
 
