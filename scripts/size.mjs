@@ -24,38 +24,34 @@ function starter() {
   return [...new Set(imported), ...parts].join('\n');
 }
 
-/**
- * The last number in each line is the limit in KiB. The check fails if the size exceeds it by more
- * than `SLACK`.
- */
+/** In KiB, by the names below. Tests check the two further limits in that file. */
+const LIMITS = JSON.parse(readFileSync(`${root}scripts/size-limits.json`, 'utf8'));
 const CASES = [
-  ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 84.7],
-  ['whole entry', from('*', ''), 110.8],
-  ['all that the starter needs of the SDK to show data', starter(), 154.3],
-  ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', ''), 9.5],
-  ['model', from('*', '/model'), 21.4],
-  ['protocol', from('*', '/protocol'), 28.9],
-  ['connections to other devices', from('*', '/peers'), 55.8],
-  ['a group without a server, with peers', from('*', '/group'), 80.4],
-  ['files, without the part that openReplica loads', from('*', '/files'), 2.5],
-  ['what an app with jobs gives its page', from('{ coordination, enqueue, report }', '/backend'), 2.6],
-  ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page'), 137.5],
-  ['watch', from('*', '/watch'), 3.1],
-  ['ranked search', from('*', '/search'), 6.1],
-  ['order', from('*', '/order'), 10.3],
-  ['spaces for offline use, with what openReplica loads anyway', from('*', '/offline'), 11.9],
-  ['named queries, with what openReplica loads anyway', from('*', '/queries'), 15.1],
-  ['what an app with queries gives its page to define them', from('{ query }', '/queries'), 0.5],
-  ['an undo stack', from('*', '/undo'), 1.7],
-  ['shared text, without an editor', from('*', '/text'), 22.2],
-  ['its binding for CodeMirror', from('*', '/text/codemirror'), 1.7],
-  ['its binding for ProseMirror', from('*', '/text/prosemirror'), 15.3],
-  ['React hooks', from('*', '/react'), 3.2],
-  ['TanStack DB collections', from('*', '/tanstack'), 4.6],
-  ['inspector', from('*', '/inspector'), 19.1],
+  ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', '')],
+  ['whole entry', from('*', '')],
+  ['all that the starter needs of the SDK to show data', starter()],
+  ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', '')],
+  ['model', from('*', '/model')],
+  ['protocol', from('*', '/protocol')],
+  ['connections to other devices', from('*', '/peers')],
+  ['a group without a server, with peers', from('*', '/group')],
+  ['files, without the part that openReplica loads', from('*', '/files')],
+  ['what an app with jobs gives its page', from('{ coordination, enqueue, report }', '/backend')],
+  ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page')],
+  ['watch', from('*', '/watch')],
+  ['ranked search', from('*', '/search')],
+  ['order', from('*', '/order')],
+  ['spaces for offline use, with what openReplica loads anyway', from('*', '/offline')],
+  ['named queries, with what openReplica loads anyway', from('*', '/queries')],
+  ['what an app with queries gives its page to define them', from('{ query }', '/queries')],
+  ['an undo stack', from('*', '/undo')],
+  ['shared text, without an editor', from('*', '/text')],
+  ['its binding for CodeMirror', from('*', '/text/codemirror')],
+  ['its binding for ProseMirror', from('*', '/text/prosemirror')],
+  ['React hooks', from('*', '/react')],
+  ['TanStack DB collections', from('*', '/tanstack')],
+  ['inspector', from('*', '/inspector')],
 ];
-/** This margin allows a change to add a few bytes without first saving them elsewhere. */
-const SLACK = 0.02;
 /** Leaves out the code that a page loads later, with `import()`. */
 const later = {
   name: 'later',
@@ -75,11 +71,12 @@ async function kib(contents, plugins) {
 }
 
 let isTooLarge = false;
-for (const [what, contents, limitKib] of CASES) {
+for (const [what, contents] of CASES) {
+  const limitKib = LIMITS[what] ?? 0;
   const startKib = await kib(contents, [later]);
   const moreKib = (await kib(contents, [])) - startKib;
   const more = moreKib > 0.05 ? `, ${moreKib.toFixed(1)} more when needed` : '';
-  console.log(`${what}: ${startKib.toFixed(1)} KiB gzip (limit ${limitKib})${more}`);
-  isTooLarge ||= startKib > limitKib * (1 + SLACK);
+  console.log(`${what}: ${startKib.toFixed(2)} KiB gzip (${startKib > limitKib ? 'ABOVE the ' : ''}limit ${limitKib})${more}`);
+  isTooLarge ||= startKib > limitKib;
 }
 if (isTooLarge) process.exit(1);

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
+import limits from '../../scripts/size-limits.json' with { type: 'json' };
 import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
@@ -273,7 +274,7 @@ async function mustBeLight(browser: Browser, signedIn: Page): Promise<void> {
   const report = `The starter loads ${kib.toFixed(1)} KiB gzip: ${files.map((file) => `${file.path} ${file.kib.toFixed(1)}`).join(', ')}`;
   process.stdout.write(`${report}\n`);
   expect(files.length, report).toBeLessThanOrEqual(6);
-  expect(kib, report).toBeLessThan(272);
+  expect(kib, report).toBeLessThanOrEqual(limits['all that the starter loads']);
 }
 
 async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): Promise<void> {
