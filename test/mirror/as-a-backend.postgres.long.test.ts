@@ -38,6 +38,95 @@ describe.concurrent('the copy', () => {
     await expect.poll(() => sql('select from orders where product > 1'), PATIENT).toHaveLength(2);
   });
 
+  test("lets the team's foreign keys follow a swap in a nullable column", async (context) => {
+    const { sql, start, shop } = await prepare(context, `alter table orders add seat text unique;
+      create table tickets (id text, seat text references orders (seat) on update cascade);`, onlyWrite);
+    const seat = async (a: string, b: string) => {
+      shop.mutate.edit({ put: [order('a', 1, { seat: a }), order('b', 1, { seat: b })] });
+      await context.expect.poll(() => sql('select seat from orders order by id'), PATIENT).toEqual([{ seat: a }, { seat: b }]);
+    };
+    start();
+    await seat('1', '2');
+    await sql('insert into tickets select id, seat from orders');
+    await seat('2', '1');
+    context.expect(await sql('select seat from tickets order by id')).toEqual([{ seat: '2' }, { seat: '1' }]);
+  });
+
+  test('lets a trigger skip an edit or redirect a row, but not drop one', async (context) => {
+    const { sql, start, shop, status } = await prepare(context, `create table heirs () inherits (orders);
+      create function divert() returns trigger language plpgsql as $$ begin
+        if new.product = 1 then insert into heirs values (new.*); end if; return null; end $$;
+      create trigger divert before insert on orders for each row execute function divert();
+      create trigger divert before update on heirs for each row execute function divert();`, onlyWrite);
+    const has = (count: number) => context.expect.poll(() => sql('select from orders where product = 1'), PATIENT).toHaveLength(count);
+    start();
+    shop.mutate.edit({ put: [order('a')] });
+    await has(1);
+    shop.mutate.edit({ put: [order('a', 2), order('b')] });
+    await has(2);
+    shop.mutate.edit({ put: [order('c'), order('d', 2)] });
+    await context.expect.poll(status, PATIENT).toMatchObject({ failures: [{ key: 'd' }] });
+  });
+
+  test.for(['the right is back', 'the operator confirms'])('keeps a row that has moved to a hidden space until %s', async (end, context) => {
+    const { expect } = context;
+    const { sql, start, shop, name, pool, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);
+    const stored = () => sql('select space, own from orders');
+    const [admin, other] = [await site.connect('admin', { '*': 'all' }), `${name}/2`];
+    const narrow = await site.connect('backend', { [shop.id]: 'rw', [`feeds/mirror-${name}`]: 'all' });
+    let stop = start({}, pool, narrow);
+    shop.mutate.edit({ put: [order('a')] });
+    await expect.poll(stored, PATIENT).toHaveLength(1);
+    await sql("update orders set own = 'ours'");
+    await admin.transact([shop.id, other], { id: name, timeoutMs: PATIENT.timeout }, (tx) => {
+      tx.in(shop.id).order.delete('a');
+      tx.in(other).order.put(order('a'));
+    });
+    const reported = () => expect.poll(status, PATIENT).toMatchObject({ failures: [{ space: shop.id, code: 'mirror-rows-kept' }] });
+    await reported();
+    if (end === 'the right is back') {
+      await stop();
+      await sql(`update mirror_${name}.state set requests = requests + 1; delete from mirror_${name}.failure where direction = 'moved'`);
+      stop = start({}, pool, narrow);
+      await reported();
+      await stop();
+      start();
+    } else await sql(/run: (.*)\.$/.exec((await status()).failures[0]?.message ?? '')?.[1] ?? '');
+    await expect.poll(stored, PATIENT).toEqual(end === 'the right is back' ? [{ space: other, own: 'ours' }] : []);
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0, oldestCommitMs: 0 });
+  });
+
+  test('goes on beside a row that is kept for a lost space, and moves it back when the loss is confirmed', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, name, said, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);
+    const has = (rows: string) => expect.poll(
+      () => sql("select string_agg(concat(id, right(space, 1), own), ' ' order by id) as rows from orders"), PATIENT).toEqual([{ rows }]);
+    const stop = start();
+    shop.mutate.edit({ put: [order('a')] });
+    await has('a1');
+    await stop();
+    // This is what the database has after a restore of the server has undone a move.
+    await sql(`update orders set space = '${name}/3', own = 'ours'; insert into orders values ('z', 1, 1, '${name}/3');
+      update mirror_${name}.state set basis = 'unknown', requests = requests + 1 where direction = 'write'`);
+    start();
+    shop.mutate.edit({ put: [order('b')] });
+    await has('a3ours b1 z3');
+    await expect.poll(() => said('mirror-row-refused'), PATIENT).toMatch(/row "a" .* confirm the failure/);
+    await sql(/run: (.*)\.$/m.exec(said('mirror-rows-kept'))?.[1] ?? '');
+    await has('a1ours b1');
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
+  });
+
+  test('names the cure for rows of two spaces that refer to each other', async (context) => {
+    const { sql, start, shop, name, device, said } = await prepare(context, 'alter table orders add next text references orders;', onlyWrite);
+    start();
+    shop.mutate.edit({ put: [order('a', 1, { next: 'b' })] });
+    (await device.open(`${name}/2`)).mutate.edit({ put: [order('b', 1, { next: 'a' })] });
+    await context.expect.poll(() => said('feed-failed'), PATIENT).toMatch(/clear one reference/);
+    shop.mutate.edit({ put: [order('a')] });
+    await context.expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(2);
+  });
+
   test('reports at its start that a table is missing, or that its key is not unique', async (context) => {
     const { start, said } = await prepare(context, 'drop table items; alter table orders drop constraint orders_pkey;', onlyWrite);
     start();

@@ -64,6 +64,9 @@ export interface FeedControl {
   askDue(done: (heads: ReadonlyMap<string, number> | undefined) => void): void;
   /** Whether the handler has nothing more to get of the space, up to this commit. */
   isPast(space: string, csn: number): boolean;
+  isListed(space: string): boolean;
+  /** The same as in `Backlog`. */
+  unlisted(): readonly string[];
   /** Whether an earlier round or change may have given the rows of the space already. */
   isRepeated(space: string): boolean;
   /** Asks for a change of this kind, even if the space has no new commit. */
@@ -184,9 +187,13 @@ export class Delivery {
       this.#errors.delete(space);
     }
     if (!this.#lease.isHeld) return;
-    const unlisted = !this.#isRoundPresent ? [] : this.#unlisted
-      .filter((space) => this.#cursors.of(space) > 0 && !this.#isListed(space));
+    const unlisted = this.#stillUnlisted();
     this.#parts.observer?.waits({ ageMs: this.#ageMs(), errors: this.#errors, unlisted });
+  }
+
+  #stillUnlisted(): string[] {
+    return !this.#isRoundPresent ? [] : this.#unlisted
+      .filter((space) => this.#cursors.of(space) > 0 && !this.#isListed(space));
   }
 
   #isListed(space: string): boolean {
@@ -233,6 +240,8 @@ export class Delivery {
       askDue: (done) => this.#askDue(done),
       isPast: (space, csn) =>
         this.#isFollowing && (this.#cursors.of(space) >= csn || !this.#isDue(idOf(space))),
+      isListed: (space) => this.#isListed(space),
+      unlisted: () => this.#stillUnlisted(),
       isRepeated: (space) => this.#cursors.round?.number !== 1 || this.#cursors.of(space) > 0,
       deliver: (space, kind) => {
         if (this.#busy.has(idOf(space))) return;

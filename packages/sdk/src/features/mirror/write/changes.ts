@@ -2,7 +2,7 @@
 import { keyText, type Key } from '../../../model/index.js';
 import type { Row } from '../../../protocol/index.js';
 import type { AnyWrite } from '../../backend/feed/change.js';
-import { causeOf, cureOfTable, isAboutTable } from '../base/database.js';
+import { causeOf, cureOfTable, isAboutTable, isReference } from '../base/database.js';
 import { columnsOf, type WriteTable } from '../base/options.js';
 
 export const REFUSED = 'mirror-row-refused';
@@ -64,8 +64,12 @@ export class Refusal extends Error {
   }
 }
 
-const cureOf = (key: unknown, cause: unknown): string => (isAboutTable(cause) || key === undefined
-  ? cureOfTable(cause) : 'Correct or delete the row on a device, or change the database or `row` so that it fits');
+function cureOf(key: unknown, cause: unknown): string {
+  const cure = isAboutTable(cause) || key === undefined
+    ? cureOfTable(cause) : 'Correct or delete the row on a device, or change the database or `row` so that it fits';
+  return isReference(cause)
+    ? `${cure}. If rows of two spaces refer to each other, clear one reference until both are copied` : cure;
+}
 
 export const keyColumnsOf = ({ key, spaceColumn }: WriteTable): string[] =>
   columnsOf(key).filter((column) => column !== spaceColumn);

@@ -24,7 +24,7 @@ import { sleep, type Run } from '../base/run.js';
 import { noteFailures } from '../base/status.js';
 import { describe, flawOf } from './target-columns.js';
 import { isConflict } from './target.js';
-import type { LastWrite, Tombstones } from './tombstones.js';
+import { ANYWHERE, type LastWrite, type Tombstones } from './tombstones.js';
 import { Turns } from './turns.js';
 import { Whereabouts, type SpacesWith } from './whereabouts.js';
 import { blaming, Writing } from './writing.js';
@@ -37,6 +37,9 @@ const RIPENING = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
 const PASSING = { afterMoveMs: 10_000, attemptsMax: 6 };
 /** So many deletions are remembered, for the few changes that were read before them. */
 const DELETED_MAX = 100_000;
+
+/** The commits whose updates have also written to other spaces, each with these destinations. */
+export type Shared = ReadonlyMap<number, readonly string[]>;
 
 /** A change on its way to the database. */
 interface Job {
@@ -55,13 +58,17 @@ export class Copy {
   readonly #deleted = new Set<string>();
   /** How often in a row each space was put off. */
   readonly #putOff = new Map<string, number>();
+  /** The unlisted spaces whose deletion is confirmed, and how many rows the last attempt spared. */
+  readonly #lost = new Map<string, { readonly job: Job; spared: number }>();
+  #emptying: Promise<void> = Promise.resolve();
   #leftovers: Promise<Leftovers> | undefined;
   #movedAt = -Infinity;
 
   constructor(run: Run, feed: FeedControl, spacesWith: SpacesWith) {
     this.#run = run;
     this.#feed = feed;
-    this.#spacesWith = spacesWith;
+    this.#spacesWith = (spaces, table, keys) =>
+      spacesWith(spaces.filter((space) => !this.#lost.has(space)), table, keys);
     this.#tables = new Map(entriesOf(run.options.write));
   }
 
@@ -71,6 +78,8 @@ export class Copy {
   async beginRound(round: NewRound, listed: readonly string[], call: FeedCall): Promise<void> {
     const run = this.#run;
     const { history } = round;
+    this.#lost.clear();
+    await Promise.allSettled([this.#emptying]);
     const leftovers = new Leftovers(run, this.#feed);
     this.#leftovers = Promise.resolve(leftovers);
     await assumeOrigin(run, round);
@@ -81,27 +90,55 @@ export class Copy {
     for (const space of await this.#givingWay(call, () => checkSpaces(run, origin, listed))) {
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       const job = { change, writes: [], leftovers, call };
-      // An error here would stop all spaces. The next round tries this one again.
-      await this.#commit(job, []).catch(async (error: unknown) => {
-        if (!(error instanceof Refusal)) throw error;
-        run.home.report(await this.#noted(space, error));
+      await this.#reportingRefusal(space, async () => {
+        await this.#buryMissingRows(job);
+        this.#lost.set(space, { job, spared: leftovers.tombstones.of(space).length });
       });
     }
+    await leftovers.loadDestinations();
   }
 
   /** Call this regularly. Returns for how long the oldest deletion has waited. */
   async step(): Promise<number> {
-    return this.#feed.isFollowing() ? (await this.#takeOver()).step() : 0;
+    if (!this.#feed.isFollowing()) return 0;
+    const waitedMs = await (await this.#takeOver()).step();
+    await (this.#emptying = this.#emptyLostSpaces());
+    return waitedMs;
   }
 
-  /** `shared` has the commits whose updates have also written to other spaces. */
-  async write(change: AnyChange, shared: ReadonlySet<number>, call: FeedCall): Promise<void> {
+  /** The feed never gives these spaces, and a restore may have put their rows back into others. */
+  async #emptyLostSpaces(): Promise<void> {
+    for (const [space, lost] of this.#lost) {
+      const { tombstones } = lost.job.leftovers;
+      const waiting = tombstones.of(space).filter(({ isRipe }) => !isRipe);
+      if (waiting.length > 0 && waiting.length === lost.spared) continue;
+      await this.#reportingRefusal(space, () => this.#commit(lost.job, waiting));
+      lost.spared = waiting.length;
+      if (waiting.length > 0) continue;
+      tombstones.drop(tombstones.of(space));
+      this.#lost.delete(space);
+    }
+  }
+
+  /** An error would stop all spaces. The next round tries this one again. */
+  async #reportingRefusal(space: string, write: () => Promise<void>): Promise<void> {
+    await write().catch(async (error: unknown) => {
+      if (!(error instanceof Refusal)) throw error;
+      this.#run.home.report(await this.#noted(space, error));
+    });
+  }
+
+  async write(change: AnyChange, shared: Shared, call: FeedCall): Promise<void> {
     const [{ clock }, { space }] = [this.#run.home, change];
+    if (this.#lost.delete(space)) await Promise.allSettled([this.#emptying]);
     const leftovers = await this.#takeOver();
     const { tombstones } = leftovers;
     const job = { change, leftovers, call, writes: this.#lastWrites(change, shared) };
     throwIfAborted(call.signal);
     tombstones.see(change, job.writes, clock.now());
+    for (const { id, csn } of job.writes.filter(({ kind }) => kind === 'departure')) {
+      for (const destination of shared.get(csn) ?? []) tombstones.expect(destination, [id]);
+    }
     try {
       if (change.kind === 'rows') await this.#buryMissingRows(job);
       if (shared.size > 0 || !tombstones.isEmpty) this.#movedAt = clock.now();
@@ -155,7 +192,7 @@ export class Copy {
       });
   }
 
-  #lastWrites(change: AnyChange, shared: ReadonlySet<number>): Job['writes'] {
+  #lastWrites(change: AnyChange, shared: Shared): Job['writes'] {
     const last = new Map<string, LastWrite & AnyWrite>();
     const commits = change.kind === 'rows' ? [{ csn: change.csn, writes: change.rows }] : change.commits;
     for (const { csn, writes } of commits) {
@@ -172,7 +209,8 @@ export class Copy {
   }
 
   /** Any row that a space lacks may have moved. */
-  async #buryMissingRows({ change, writes, leftovers: { tombstones }, call }: Job): Promise<void> {
+  async #buryMissingRows({ change, writes, leftovers, call }: Job): Promise<void> {
+    const { tombstones, confirmed } = leftovers;
     const works = this.#worksOf(change, writes).filter(({ table }) => canMove(table));
     const missing = await this.#transact(change, [], call, async (db, writing, isDoubted) => {
       const names: RowName[][] = [];
@@ -188,6 +226,7 @@ export class Copy {
     const texts = new Set(missing.map(textOf));
     tombstones.drop(tombstones.of(change.space).filter((one) => !texts.has(textOf(one))));
     for (const name of missing) tombstones.add(change.space, name, this.#run.home.clock.now());
+    if (!confirmed.has(change.space)) tombstones.expect(ANYWHERE, missing.map(({ id }) => id));
   }
 
   async #letRipen(tombstones: Tombstones, space: string, { signal }: FeedCall): Promise<void> {
@@ -225,9 +264,10 @@ export class Copy {
         if (others.length > 0) keeping.push(work.table.table);
       }
       // Only all rows of the space can end a doubt, or use up a confirmation.
+      const isSettled = keeping.length === 0 && !(this.#lost.has(space) && waiting.length > 0);
       await db.query(`
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
-          and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && keeping.length === 0, CONFIRMED]);
+          and ($2 or direction = 'write' and code <> $3)`, [space, kind === 'rows' && isSettled, CONFIRMED]);
       await leftovers.store(db, space, { waiting, left, written: kind === 'rows' ? undefined : job.writes });
       const kept = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
       this.#remember(writes.filter(({ row }) => row === null));

@@ -4,13 +4,16 @@
  */
 import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
 import type { AnyChange } from '../../backend/feed/change.js';
-import type { Backlog, FeedControl, FeedObserver, NewRound } from '../../backend/feed/delivery.js';
+import {
+  FEEDS, type Backlog, type FeedControl, type FeedObserver, type NewRound,
+} from '../../backend/feed/delivery.js';
 import type { FeedCall } from '../../backend/feed/feed.js';
 import { REFUSED } from './changes.js';
-import { Copy } from './copy.js';
+import { Copy, type Shared } from './copy.js';
 import { entriesOf, isInPattern } from '../base/options.js';
 import { requestSql, type Run } from '../base/run.js';
 import { HEARTBEAT_MS, noteFailures } from '../base/status.js';
+import { ANYWHERE } from './tombstones.js';
 import type { SpacesWith } from './whereabouts.js';
 
 /** The key of the feed's rows in `failure`. */
@@ -25,7 +28,7 @@ export class FeedWatch implements FeedObserver {
   /** The spaces that may have been replaced. True: a comparison has been requested for it. */
   readonly #replaced = new Map<string, boolean>();
   /** For the next change of each space: the commits whose updates have written to others, too. */
-  readonly #shared = new Map<string, ReadonlySet<number>>();
+  readonly #shared = new Map<string, Shared>();
   #round: NewRound = { history: '', isFamiliar: false };
   /** Each lease has its own. A mirror without `write` has none. */
   #copy: Copy | undefined;
@@ -57,10 +60,11 @@ export class FeedWatch implements FeedObserver {
 
   delivers(space: string, entries: readonly CommitEntry[]): void {
     const isOther = (name: string): boolean =>
-      name !== space && isInPattern(this.#run.options.spaces, name);
-    const shared = entries
-      .filter(({ of, parts = {} }) => of !== undefined || Object.keys(parts).some(isOther));
-    this.#shared.set(space, new Set(shared.map(({ csn }) => csn)));
+      name !== space && !name.startsWith(FEEDS) && isInPattern(this.#run.options.spaces, name);
+    // Only the commit in an update's own space names all the others.
+    const shared = entries.map(({ csn, of, parts = {} }) => [csn, of === undefined
+      ? Object.keys(parts).filter(isOther) : [...[of.space].filter(isOther), ANYWHERE]] as const);
+    this.#shared.set(space, new Map(shared.filter(([, others]) => others.length > 0)));
   }
 
   waits(backlog: Backlog): void {
@@ -82,7 +86,7 @@ export class FeedWatch implements FeedObserver {
    */
   async write(change: AnyChange, call: FeedCall): Promise<void> {
     const [{ database }, { space }, copy] = [this.#run, change, this.#copy];
-    const shared = this.#shared.get(space) ?? new Set();
+    const shared = this.#shared.get(space) ?? new Map<number, string[]>();
     this.#shared.delete(space);
     const wasRequested = this.#replaced.get(space);
     if (wasRequested === false) {

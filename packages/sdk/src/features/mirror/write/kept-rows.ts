@@ -16,7 +16,7 @@ import { scanInRanges } from '../base/ranges.js';
 import { requestSql, type Run } from '../base/run.js';
 import { noteFailures, UNCHECKED } from '../base/status.js';
 
-const KEPT = 'mirror-rows-kept';
+export const KEPT = 'mirror-rows-kept';
 /** The operator gives a failure this code to have the rows deleted. */
 export const CONFIRMED = 'confirmed';
 
@@ -99,7 +99,7 @@ async function adopt(
       and (direction = 'doubt' or code in ($3, $4) or space not in (select unnest($2::text[])))`,
   [spaces, listed, KEPT, CONFIRMED]);
   if (state?.basis === origin) return;
-  await db.query(`delete from ${schema}.failure where direction = 'doubt' or code = $1`, [CONFIRMED]);
+  await db.query(`delete from ${schema}.failure where direction in ('doubt', 'bound') or code = $1`, [CONFIRMED]);
   await db.query(`
     insert into ${schema}.failure (direction, space, tab, key, code, message)
     select 'doubt', unnest($1::text[]), '', '', $2, ''`, [spaces, UNCHECKED]);
@@ -138,6 +138,6 @@ export async function keepRows(
   return error;
 }
 
-const rowsKept = (schema: string, space: string, why: string): OxbowError => new OxbowError(
+export const rowsKept = (schema: string, space: string, why: string): OxbowError => new OxbowError(
   'mirror-rows-kept',
   `The database keeps its rows of '${space}', although ${why}. Correct that. Or, to have these rows deleted, run: update ${schema}.failure set code = '${CONFIRMED}' where code = '${KEPT}' and space = '${space.replaceAll("'", "''")}'; update ${schema}.state set requests = requests + 1.`);

@@ -3,7 +3,8 @@
  * The feed's cursor moves on, so they are stored in the change's transaction, as rows of `failure`:
  *
  * - `gone` has all tombstones of a space, as JSON in its message.
- * - `moved` tells the operator of a row whose new space is refused.
+ * - `bound` has their destinations. It outlasts a round, which could not find them again.
+ * - `moved` tells the operator of a row whose new space is refused or hidden.
  * - `repair` is a row that was left out.
  */
 import { keyText, keyValue } from '../../../model/index.js';
@@ -11,14 +12,17 @@ import { OxbowError, type KeyText } from '../../../protocol/index.js';
 import type { FeedControl } from '../../backend/feed/delivery.js';
 import { Refusal, REFUSED, rowNameOf, type RowName } from './changes.js';
 import { rowsOf, type Queries } from '../base/database.js';
-import type { Run } from '../base/run.js';
+import { CONFIRMED, KEPT, rowsKept } from './kept-rows.js';
+import { requestSql, type Run } from '../base/run.js';
 import { noteFailures, UNCHECKED } from '../base/status.js';
-import { Tombstones, type Tombstone } from './tombstones.js';
+import { ANYWHERE, Tombstones, type Tombstone } from './tombstones.js';
 
 /** A repair reads the whole space, so its pauses grow far beyond those of the feed. */
 const REPAIR_PAUSE_MS = { min: 1_000, factor: 4, max: 3_600_000 };
 /** Of the rows that one repair leaves out, so many are reported. The status has all. */
 const REPORTS_MAX = 10;
+/** A new space may be listed a little after the commit that has created it. */
+const LISTING_MS = 5_000;
 const CURE = 'It stays in its old space until that one is copied, so look at the other failures';
 
 interface Outcome {
@@ -34,6 +38,10 @@ export class Leftovers {
   readonly tombstones: Tombstones;
   /** The spaces whose last change was refused. */
   readonly refused = new Set<string>();
+  /** The spaces whose deletions the operator has confirmed, until they are written. */
+  readonly confirmed = new Set<string>();
+  /** The spaces in the tables that the same server no longer listed when the round began. */
+  readonly #unlisted: string[] = [];
   readonly #run: Run;
   readonly #feed: FeedControl;
   /** The spaces with rows that were left out. */
@@ -44,7 +52,9 @@ export class Leftovers {
   constructor(run: Run, feed: FeedControl) {
     this.#run = run;
     this.#feed = feed;
-    this.tombstones = new Tombstones(feed);
+    this.tombstones = new Tombstones(feed, (destination) =>
+      (destination === ANYWHERE ? [...feed.unlisted(), ...this.#unlisted] : [destination])
+        .find((space) => !feed.isListed(space)));
   }
 
   /** Takes over from the last holder of the lock. */
@@ -63,26 +73,53 @@ export class Leftovers {
         this.tombstones.add(space, rowNameOf({ name, table, space }, keyValue(key)), clock.now());
       }
     }
+    await this.loadDestinations();
+    // Only a round deletes the rows of a space that is not listed, and the last one was cut short.
+    const confirmed = await rowsOf<{ space: string }>(
+      database, `select space from ${database.schema}.failure where direction = 'write' and code = $1`, [CONFIRMED]);
+    if (confirmed.some(({ space }) => !this.#feed.isListed(space))) await database.query(requestSql(database, 'write'));
     return this;
+  }
+
+  async loadDestinations(): Promise<void> {
+    const { database, database: { schema } } = this.#run;
+    const found = await rowsOf<{ space: string; json: string | null }>(database, `
+      select space, case direction when 'bound' then message end as json from ${schema}.failure
+      where direction = 'bound' or direction = 'write' and code = $1
+        and space not in (select space from ${schema}.failure where direction = 'doubt')`, [KEPT]);
+    for (const { space, json } of found) {
+      if (json === null) this.#unlisted.push(space);
+      // reason: `store` has written this.
+      const destinations = JSON.parse(json ?? '[]') as [string, string[]][];
+      for (const [destination, ids] of destinations) this.tombstones.expect(destination, ids);
+    }
   }
 
   /** A round gives all rows of each space, which shows again what is gone. */
   async clear(db: Queries): Promise<void> {
-    await db.query(`delete from ${this.#run.database.schema}.failure where direction in ('gone', 'moved')`);
+    const { schema } = this.#run.database;
+    const found = await rowsOf<{ space: string }>(db, `
+      with confirmed as (select space from ${schema}.failure where code = $1), cleared as (
+        delete from ${schema}.failure
+        where direction in ('gone', 'moved') or direction = 'bound' and space in (table confirmed)
+      ) table confirmed`, [CONFIRMED]);
+    for (const { space } of found) this.confirmed.add(space);
   }
 
   async store(db: Queries, space: string, { waiting, written, left }: Outcome): Promise<void> {
     const { schema } = this.#run.database;
     const names = this.#repairs.has(space) ? written ?? [] : [];
     await db.query(`
-      delete from ${schema}.failure where direction in ('gone', 'repair') and space = $1
-        and (direction = 'gone' or $2 or (tab, key) in (select * from unnest($3::text[], $4::text[])))`,
+      delete from ${schema}.failure where direction in ('gone', 'bound', 'repair') and space = $1
+        and (direction <> 'repair' or $2 or (tab, key) in (select * from unnest($3::text[], $4::text[])))`,
     [space, written === undefined, names.map(({ table }) => table), names.map(({ key }) => String(key).replaceAll('\0', '\\0'))]);
     const keys = JSON.stringify(waiting.map(({ table, key }) => [table, keyText(key)]));
+    const lists = { gone: keys, bound: JSON.stringify(this.tombstones.destinationsOf(waiting)) };
     // At first, a row may only be waiting for another space of the same round.
     const code = this.#repairs.has(space) ? REFUSED : UNCHECKED;
     await noteFailures(db, schema, [
-      ...(waiting.length === 0 ? [] : [{ direction: 'gone', space, table: '', key: '', code: UNCHECKED, message: keys }]),
+      ...(waiting.length === 0 ? [] : Object.entries(lists))
+        .map(([direction, message]) => ({ direction, space, table: '', key: '', code: UNCHECKED, message })),
       ...left.map(({ table, key, message }) => ({ direction: 'repair', space, table, key, code, message })),
     ]);
   }
@@ -90,6 +127,7 @@ export class Leftovers {
   /** Call this when all rows of the space are written, except for those in `left`. */
   repaired(space: string, left: readonly Refusal[]): void {
     const { home } = this.#run;
+    this.confirmed.delete(space);
     const count = this.#repairs.get(space)?.count ?? 0;
     if (left.length === 0) return void this.#repairs.delete(space);
     this.#repairs.set(space, { count: count + 1, at: home.clock.now() });
@@ -116,22 +154,31 @@ export class Leftovers {
 
   /** Names one such row for each space. */
   async #tellMoved(tombstones: readonly Tombstone[]): Promise<void> {
-    const { database, options } = this.#run;
-    const refusals = new Map<string, Refusal>();
+    const { database, options, home } = this.#run;
+    const [refusals, kept] = [new Map<string, Refusal>(), new Map<string, OxbowError>()];
+    const hidden = this.tombstones.hidden();
     for (const tombstone of tombstones) {
-      const { space, table: name, key } = tombstone;
+      const { space, table: name, key, id, since } = tombstone;
+      if (hidden.has(id) && !kept.has(space) && home.clock.now() - since >= LISTING_MS) {
+        kept.set(space, rowsKept(
+          database.schema, space, `some have left it. They may have moved to '${hidden.get(id)}', to which the backend's token lacks the right`));
+      }
       const [to = '', table] = [this.tombstones.claimantOf(tombstone), options.write?.[name]];
       if (!this.refused.has(to) || refusals.has(space) || table === undefined) continue;
       refusals.set(space, new Refusal({ name, table, space }, key, `it has moved to '${to}'`, CURE));
     }
-    const told = [...refusals.values()].map(({ message }) => message).join();
+    const told = [...refusals.values(), ...kept.values()].map(({ message }) => message).join();
     if (told === this.#told) return;
     await database.transaction('own', async (db) => {
       await db.query(`delete from ${database.schema}.failure where direction = 'moved'`);
       const failures = [...refusals].map(([space, { table, key, message }]) =>
         ({ direction: 'moved', space, table, key, code: REFUSED, message }));
+      for (const [space, { code, message }] of kept) {
+        failures.push({ direction: 'moved', space, table: '', key: '', code, message });
+      }
       await noteFailures(db, database.schema, failures);
     });
+    for (const error of [...kept.values()].slice(0, REPORTS_MAX)) home.report(error);
     this.#told = told;
   }
 }

@@ -11,6 +11,8 @@ export interface Column {
   readonly isNumber: boolean;
   /** It is a string type or JSON. */
   readonly isText: boolean;
+  /** A foreign key refers to it. */
+  readonly isReferenced: boolean;
   /** The names of the unique and exclusion indexes that use it, also those of partitions. */
   readonly indexes: readonly string[];
   /**
@@ -93,6 +95,7 @@ const COLUMNS = `
       'hasConstantDefault', pg_get_expr(adbin, adrelid) ~ '^(''.*''(::[^()]+)?|[0-9.]+|true|false)$',
       'isNumber', typcategory = 'N',
       'isText', typcategory = 'S' or array[atttypid, typbasetype] && array['json'::regtype, 'jsonb'::regtype]::oid[],
+      'isReferenced', exists (select from pg_constraint where confrelid = attrelid and attnum = any (confkey)),
       'indexes', array(select name from indexes where attname = any (columns)),
       'sequence', (
         select array[seqmin, seqmax]::text[] from pg_sequence
@@ -109,9 +112,12 @@ const COLUMNS = `
  * SQL for values that no other row has in this column, to be tried in order. PostgreSQL refuses
  * those that do not fit the column's type or constraints. `at` is another number for each row.
  */
-export function parkingValues({ name, type }: Column, table: string, at: string): string[] {
+export function parkingValues(column: Column, table: string, at: string): string[] {
+  const { name, type, isReferenced } = column;
   const [most, least] = ['max', 'min'].map((end) => `(select ${end}(${quoted(name)}) from ${table})`);
   const random = `md5(random()::text || ${at})`;
-  return ['null', `${most} + ${at}::int`, `${least} - ${at}::int`, `${most} + ${at} * interval '1 second'`, random, "'empty'"]
+  // A row that follows to null by `on update cascade` refers to nothing, so it would stay there.
+  const none = isReferenced ? [] : ['null'];
+  return [...none, `${most} + ${at}::int`, `${least} - ${at}::int`, `${most} + ${at} * interval '1 second'`, random, "'empty'"]
     .map((value) => `(${value})::${type}`);
 }

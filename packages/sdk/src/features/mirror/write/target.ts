@@ -27,8 +27,9 @@ export interface TargetParts extends Description {
   readonly hasMixedKeys: boolean;
   readonly whereabouts: Whereabouts;
   readonly wasDeleted: (key: Key) => boolean;
-  /** Whether Oxbow's word that this other space lacks a row is enough to take the row over. */
-  readonly isTrusted: (space: string) => Promise<boolean>;
+  readonly isMirrored: (space: string) => boolean;
+  /** If so, Oxbow's word that this other space lacks a row is not enough to take the row over. */
+  readonly isInDoubt: (space: string) => Promise<boolean>;
 }
 
 /** An `insert`, `update` or `delete`. */
@@ -36,7 +37,7 @@ export interface Statement {
   /** `parameter` returns the SQL that stands for a value. */
   sql(parameter: (value: unknown) => string): string;
   /** Gets the number of rows that it has written. */
-  check?(count: number): void;
+  check?(count: number): Promise<void>;
 }
 
 /** What the table has under the key of an entry. */
@@ -74,7 +75,7 @@ export async function runTogether(db: Queries, statements: readonly Statement[])
     `${nameOf(at)} as (${statement.sql((value) => `$${values.push(value)}`)} returning 1)`);
   const [counts] = await rowsOf<Record<string, string>>(db, `
     with ${parts.join()} select ${parts.map((_, at) => `(select count(*)::text from ${nameOf(at)}) as "${at}"`).join()}`, values);
-  statements.forEach((statement, at) => statement.check?.(Number(counts?.[at])));
+  for (const [at, one] of statements.entries()) await one.check?.(Number(counts?.[at]));
 }
 
 export class Target {
@@ -120,6 +121,28 @@ export class Target {
       if (!isParked) throw new Refusal(this.work, entry.key, error);
       parked.add(index);
     }
+  }
+
+  /** Returns the rows whose keys the table keeps for another space that is in doubt. */
+  async keptElsewhere(): Promise<Map<Entry, Refusal>> {
+    const { db, work, isMirrored, isInDoubt } = this.#parts;
+    const kept = new Map<Entry, Refusal>();
+    // A key that fails here also fails the write, which reports it.
+    await bisect(db, work.kept, async (entries) => {
+      const found = await this.#find(bareEntries(work, entries));
+      for (const [at, entry] of entries.entries()) {
+        const space = found[at]?.space ?? work.space;
+        const isKept = space !== work.space && isMirrored(space) && await isInDoubt(space);
+        if (isKept) kept.set(entry, this.#refusalOfKept(entry, space));
+      }
+    }, () => undefined);
+    return kept;
+  }
+
+  #refusalOfKept({ key }: Entry, space: string): Refusal {
+    return new Refusal(
+      this.work, key, `a row of ${space} has this key, and is kept because the server is restored or another one`,
+      `If it is the same row, confirm the failure mirror-rows-kept of '${space}', and the row moves here with your own columns. Otherwise, give it another key on a device`);
   }
 
   /** Returns the rows that the database refuses, with the reasons. */
@@ -213,9 +236,15 @@ export class Target {
     const columns = this.#columns;
     const updated = columns.filter((name) => name === spaceColumn || !this.#keys.includes(name));
     const writing = (some: readonly Entry[], sql: Statement['sql']): Statement[] => {
-      const check = (count: number): void => {
+      const check = async (count: number): Promise<void> => {
         if (count >= some.length) return;
-        throw new Refusal(this.work, some[0]?.key, 'a trigger has skipped this row or a later one, or another program has just changed it');
+        // A trigger may skip an edit or redirect an insert, as long as the row is in its space.
+        const found = await this.#find(some);
+        const absent = some[found.findIndex(({ space }) => space !== this.work.space)];
+        if (absent === undefined) return;
+        throw new Refusal(
+          this.work, absent.key, 'a trigger has skipped this row, or another program has just removed it',
+          'Let the trigger accept the row, or delete the row on a device');
       };
       return some.length === 0 ? [] : [{ sql, check }];
     };
@@ -344,7 +373,7 @@ export class Target {
    * give the spaces of a moving row in any order, so Oxbow decides about a row of another space.
    */
   async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
-    const { work, whereabouts, isTrusted, wasDeleted } = this.#parts;
+    const { work, whereabouts, isMirrored, isInDoubt, wasDeleted } = this.#parts;
     const [added, edited] = [new Array<Entry>(), new Array<Entry>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
@@ -368,7 +397,8 @@ export class Target {
       if (isOtherKey || this.#hasTwin(entry)) throw refusal(SAME_KEY);
       if (isHeld && space !== work.space) {
         const taken = `a row of ${space ?? 'another program'} has this key`;
-        if (space === null || !await isTrusted(space)) throw refusal(taken);
+        if (space === null || !isMirrored(space)) throw refusal(taken);
+        if (await isInDoubt(space)) throw this.#refusalOfKept(entry, space);
         if (work.transient?.has(keyText(entry.key)) === true) continue;
         const owners = whereabouts.of([work.space, space], work.name, [...spellings.keys()]);
         if (owners.includes(space) && owners.includes(work.space)) throw refusal(taken);

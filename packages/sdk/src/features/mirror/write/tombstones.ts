@@ -9,6 +9,8 @@
  * 3. Any write of the key takes a tombstone out of the check, because the row may have moved on.
  * 4. When all those spaces have been seen, the rest are *ripe*, and their rows are deleted. That
  *    names the old space, so it does nothing to a row that another space has taken over.
+ * 5. The feed never sees a space that is *hidden* from the mirror's token. So a tombstone does not
+ *    ripen while one of the *destinations* of its row is hidden.
  */
 import { keyText } from '../../../model/index.js';
 import type { AnyChange } from '../../backend/feed/change.js';
@@ -40,7 +42,16 @@ interface Check {
 /** Beyond this, a space that fails counts as unseen, so all tombstones wait for it. */
 const CLAIMS_MAX = 1_000_000;
 
+/** The destination of a row that may have moved to any space. */
+export const ANYWHERE = '';
+
+/** Returns the hidden space that a destination stands for, if there is one. */
+type HiddenAt = (destination: string) => string | undefined;
+
 export class Tombstones {
+  readonly #hiddenAt: HiddenAt;
+  /** The IDs of the rows that may have moved to each destination. */
+  readonly #expected = new Map<string, Set<string>>();
   readonly #feed: Pick<FeedControl, 'askDue' | 'isPast'>;
   /** By space, and then by the ID of their row. */
   readonly #all = new Map<string, Map<string, Tombstone[]>>();
@@ -50,7 +61,8 @@ export class Tombstones {
   readonly #claims = new Map<string, string[]>();
   #check: Check | undefined;
 
-  constructor(feed: Pick<FeedControl, 'askDue' | 'isPast'>) {
+  constructor(feed: Pick<FeedControl, 'askDue' | 'isPast'>, hiddenAt: HiddenAt) {
+    this.#hiddenAt = hiddenAt;
     this.#feed = feed;
   }
 
@@ -73,6 +85,29 @@ export class Tombstones {
 
   claimantOf({ id }: RowName): string | undefined {
     return this.#claims.get(id)?.[0];
+  }
+
+  expect(destination: string, ids: readonly string[]): void {
+    const expected = this.#expected.get(destination) ?? new Set();
+    for (const id of ids) this.#expected.set(destination, expected.add(id));
+  }
+
+  /** Returns the destinations of these rows, as arguments for `expect`. */
+  destinationsOf(rows: readonly RowName[]): [string, string[]][] {
+    const ids = new Set(rows.map(({ id }) => id));
+    return (ids.size === 0 ? [] : [...this.#expected]).flatMap(([destination, expected]) => {
+      const common = [...ids.size < expected.size ? ids : expected]
+        .filter((id) => ids.has(id) && expected.has(id));
+      return common.length === 0 ? [] : [[destination, common]];
+    });
+  }
+
+  /** Returns the IDs of the rows that may be in a hidden space, each with such a space. */
+  hidden(): Map<string, string> {
+    return new Map([...this.#expected].flatMap(([destination, ids]) => {
+      const space = this.#hiddenAt(destination);
+      return space === undefined ? [] : [...ids].map((id) => [id, space] as const);
+    }));
   }
 
   /** Call this before each attempt to write a change. */
@@ -122,6 +157,8 @@ export class Tombstones {
 
   /** Ends the present check if it can, and begins the next one. */
   advance(): void {
+    const hidden = this.hidden();
+    for (const id of hidden.keys()) this.#check?.tombstones.delete(id);
     if (this.#check !== undefined) {
       const { awaited, tombstones, isSpoiled } = this.#check;
       if (awaited === undefined) return;
@@ -131,18 +168,29 @@ export class Tombstones {
       }
       for (const tombstone of [...tombstones.values()].flat()) tombstone.isRipe = !isSpoiled;
       this.#check = undefined;
+      this.#forgetDestinations(hidden);
     }
     const check: Check = { tombstones: new Map(), isSpoiled: false };
     for (const one of this.all()) {
-      if (one.isRipe || this.#claims.has(one.id)) continue;
+      if (one.isRipe || this.#claims.has(one.id) || hidden.has(one.id)) continue;
       check.tombstones.set(one.id, [...check.tombstones.get(one.id) ?? [], one]);
     }
     if (check.tombstones.size === 0) return;
     this.#check = check;
     this.#feed.askDue((heads) => {
+      for (const id of this.hidden().keys()) check.tombstones.delete(id);
       check.awaited = new Map(heads);
       check.isSpoiled ||= heads === undefined;
     });
+  }
+
+  /** A hidden row keeps its destinations, because a round may not have found it missing yet. */
+  #forgetDestinations(hidden: ReadonlyMap<string, string>): void {
+    const waiting = new Set(this.all().filter(({ isRipe }) => !isRipe).map(({ id }) => id));
+    for (const [destination, ids] of this.#expected) {
+      for (const id of ids) if (!waiting.has(id) && !hidden.has(id)) ids.delete(id);
+      if (ids.size === 0) this.#expected.delete(destination);
+    }
   }
 
   #remove(space: string, id: string, isRemoved: (tombstone: Tombstone) => boolean): void {

@@ -86,6 +86,11 @@ export class Writing {
     const refusal = await without(new Map());
     if (refusal === undefined) return [];
     const targets = await this.#targetsOf(works);
+    for (const target of isAboutTable(refusal.cause) ? [] : targets) {
+      const kept = await blaming(target.work, () => target.keptElsewhere());
+      if (kept.size === 0) continue;
+      return [...kept.values(), ...await this.repair(works.map((work) => leavingOut(work, kept)))];
+    }
     const { refused, hopeless } = await this.#sift(targets).catch((error: unknown) => {
       throw error instanceof Refusal && error.key === '' ? refusal : error;
     });
@@ -197,15 +202,16 @@ export class Writing {
       ...description, db, work, whereabouts, owned: known(`column ${name} `),
       hasMixedKeys: new Set([...known(`key ${name} `), ...formsOf(work.deleted)]).size > 1,
       wasDeleted: (key) => this.#parts.deleted.has(rowNameOf(work, key).id),
-      isTrusted: (space) => this.#isTrusted(space),
+      isMirrored: (space) => isInPattern(this.#parts.run.options.spaces, space),
+      isInDoubt: (space) => this.#isInDoubt(space),
     });
   }
 
-  async #isTrusted(space: string): Promise<boolean> {
-    const { db, origin, run: { options, database: { schema } } } = this.#parts;
+  async #isInDoubt(space: string): Promise<boolean> {
+    const { db, origin, run: { database: { schema } } } = this.#parts;
     const isDoubted = this.#doubts.get(space) ?? await isInDoubt(db, schema, origin, space);
     this.#doubts.set(space, isDoubted);
-    return !isDoubted && isInPattern(options.spaces, space);
+    return isDoubted;
   }
 }
 
