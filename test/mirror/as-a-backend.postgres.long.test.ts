@@ -96,9 +96,9 @@ describe.concurrent('the copy', () => {
     await expect.poll(status, PATIENT).toMatchObject({ failed: 0, oldestCommitMs: 0 });
   });
 
-  test('goes on beside a row that is kept for a lost space, and moves it back when the loss is confirmed', async (context) => {
+  test.for(['is lost', 'begins anew'])('goes on beside a kept row whose space %s, and moves it back on confirmation', async (fate, context) => {
     const { expect } = context;
-    const { sql, start, shop, name, said, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);
+    const { sql, start, shop, name, device, said, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);
     const has = (rows: string) => expect.poll(
       () => sql("select string_agg(concat(id, right(space, 1), own), ' ' order by id) as rows from orders"), PATIENT).toEqual([{ rows }]);
     const stop = start();
@@ -112,8 +112,13 @@ describe.concurrent('the copy', () => {
     shop.mutate.edit({ put: [order('b')] });
     await has('a3ours b1 z3');
     await expect.poll(() => said('mirror-row-refused'), PATIENT).toMatch(/row "a" .* confirm the failure/);
-    await sql(/run: (.*)\.$/m.exec(said('mirror-rows-kept'))?.[1] ?? '');
-    await has('a1ours b1');
+    await sql(`update mirror_${name}.failure set code = 'confirmed' where code = 'mirror-rows-kept'`);
+    if (fate === 'begins anew') {
+      (await device.open(`${name}/3`)).mutate.edit({ put: [order('c')] });
+      await has('a3ours b1 c3 z3');
+    }
+    await sql(`update mirror_${name}.state set requests = requests + 1`);
+    await has(fate === 'is lost' ? 'a1ours b1' : 'a1ours b1 c3');
     await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
   });
 

@@ -88,6 +88,7 @@ export class Copy {
     await this.#givingWay(call, () => this.#checkTables());
     const origin = originOf(run, history);
     for (const space of await this.#givingWay(call, () => checkSpaces(run, origin, listed))) {
+      leftovers.confirmed.add(space);
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       const job = { change, writes: [], leftovers, call };
       await this.#reportingRefusal(space, async () => {
@@ -209,10 +210,10 @@ export class Copy {
   }
 
   /** Any row that a space lacks may have moved. */
-  async #buryMissingRows({ change, writes, leftovers, call }: Job): Promise<void> {
-    const { tombstones, confirmed } = leftovers;
+  async #buryMissingRows(job: Job): Promise<void> {
+    const { change, writes, leftovers: { tombstones, confirmed } } = job;
     const works = this.#worksOf(change, writes).filter(({ table }) => canMove(table));
-    const missing = await this.#transact(change, [], call, async (db, writing, isDoubted) => {
+    const missing = await this.#transact(job, [], async (db, writing, isDoubted) => {
       const names: RowName[][] = [];
       for (const work of isDoubted ? [] : works) {
         // A key that fails here also fails the write, which can tell which row it is.
@@ -253,7 +254,7 @@ export class Copy {
     if (works.length + job.writes.length === 0) return tombstones.wrote(space, ripe);
 
     const ids = writes.map(({ id }) => id);
-    const written = await this.#transact(change, ids, call, async (db, writing, isDoubted) => {
+    const written = await this.#transact(job, ids, async (db, writing, isDoubted) => {
       await db.query('set constraints all deferred');
       let left: Refusal[] = [];
       if (kind === 'rows' && this.#feed.isRepeated(space)) left = await writing.repair(works);
@@ -271,13 +272,14 @@ export class Copy {
       await leftovers.store(db, space, { waiting, left, written: kind === 'rows' ? undefined : job.writes });
       const kept = keeping.length > 0 ? await keepRows(db, schema, space, keeping) : undefined;
       this.#remember(writes.filter(({ row }) => row === null));
-      return { left, kept };
+      return { left, kept, isSettled };
     });
     // After a timeout, a later call has the space.
     throwIfAborted(call.signal);
     tombstones.wrote(space, ripe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
     if (kind === 'rows') leftovers.repaired(space, written.left);
+    if (kind === 'rows' && written.isSettled) leftovers.confirmed.delete(space);
     if (written.kept !== undefined) home.report(written.kept);
   }
 
@@ -320,15 +322,18 @@ export class Copy {
 
   /** `ids` are those of the rows that `use` writes. */
   #transact<R>(
-    { space, kind, history }: AnyChange, ids: readonly string[], call: FeedCall,
+    { change: { space, kind, history }, leftovers: { confirmed }, call }: Job,
+    ids: readonly string[],
     use: (db: Queries, writing: Writing, isDoubted: boolean) => Promise<R>,
   ): Promise<R> {
     const [run, origin] = [this.#run, originOf(this.#run, history)];
     const once = (whereabouts: Whereabouts) => run.database.transaction('write', async (db) => {
       await this.#fence(db);
-      const isDoubted = kind === 'rows' && await isInDoubt(db, run.database.schema, origin, space);
+      const doubts = (name: string) =>
+        isInDoubt(db, run.database.schema, name, { origin, confirmed });
+      const isDoubted = kind === 'rows' && await doubts(space);
       const writing = new Writing(
-        { run, db, origin, whereabouts, isDoubted, deleted: this.#deleted });
+        { run, db, whereabouts, isDoubted, isInDoubt: doubts, deleted: this.#deleted });
       const result = await use(db, writing, isDoubted);
       throwIfAborted(call.signal);
       return result;

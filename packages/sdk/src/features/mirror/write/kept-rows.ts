@@ -110,15 +110,18 @@ async function adopt(
 
 /**
  * Whether the server's word that a space lacks a row is not enough to delete or replace the row.
+ * Only what was `confirmed` when the round began counts, because all other spaces must get the
+ * chance to take their rows back.
  */
 export async function isInDoubt(
-  db: Queries, schema: string, origin: string, space: string,
+  db: Queries, schema: string, space: string,
+  { origin, confirmed }: { readonly origin: string; readonly confirmed: ReadonlySet<string> },
 ): Promise<boolean> {
   const found = await rowsOf(db, `
-    select where not exists (select from ${schema}.failure where direction in ('doubt', 'write') and space = $2 and code = $3)
+    select where not exists (select from ${schema}.failure where direction in ('doubt', 'write') and space = $2 and code = $3 and $4)
       and (exists (select from ${schema}.failure where direction = 'doubt' and space = $2)
         or not exists (select from ${schema}.state where direction = 'write' and basis = $1))`,
-  [origin, space, CONFIRMED]);
+  [origin, space, CONFIRMED, confirmed.has(space)]);
   return found.length > 0;
 }
 

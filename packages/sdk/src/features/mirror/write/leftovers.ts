@@ -38,7 +38,7 @@ export class Leftovers {
   readonly tombstones: Tombstones;
   /** The spaces whose last change was refused. */
   readonly refused = new Set<string>();
-  /** The spaces whose deletions the operator has confirmed, until they are written. */
+  /** The spaces whose deletions were confirmed when the round began, until they are written. */
   readonly confirmed = new Set<string>();
   /** The spaces in the tables that the same server no longer listed when the round began. */
   readonly #unlisted: string[] = [];
@@ -74,10 +74,9 @@ export class Leftovers {
       }
     }
     await this.loadDestinations();
-    // Only a round deletes the rows of a space that is not listed, and the last one was cut short.
-    const confirmed = await rowsOf<{ space: string }>(
-      database, `select space from ${database.schema}.failure where direction = 'write' and code = $1`, [CONFIRMED]);
-    if (confirmed.some(({ space }) => !this.#feed.isListed(space))) await database.query(requestSql(database, 'write'));
+    // A confirmation takes effect when a round begins, and the last one was cut short.
+    await database.query(`${requestSql(database, 'write')}
+      and exists (select from ${database.schema}.failure where code = $1)`, [CONFIRMED]);
     return this;
   }
 
@@ -127,7 +126,6 @@ export class Leftovers {
   /** Call this when all rows of the space are written, except for those in `left`. */
   repaired(space: string, left: readonly Refusal[]): void {
     const { home } = this.#run;
-    this.confirmed.delete(space);
     const count = this.#repairs.get(space)?.count ?? 0;
     if (left.length === 0) return void this.#repairs.delete(space);
     this.#repairs.set(space, { count: count + 1, at: home.clock.now() });

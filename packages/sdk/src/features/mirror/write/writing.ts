@@ -15,7 +15,6 @@ import { formsOf, leavingOut, Refusal, rowNameOf, type Entry, type Work } from '
 import {
   attempt, isAboutRow, isAboutTable, isReference, rowsOf, sqlStateOf, type Queries,
 } from '../base/database.js';
-import { isInDoubt } from './kept-rows.js';
 import { entriesOf, isInPattern } from '../base/options.js';
 import type { Run } from '../base/run.js';
 import { describe, type Description } from './target-columns.js';
@@ -30,7 +29,7 @@ const FEW_COMMITS = 200;
 export interface WritingParts {
   readonly run: Run;
   readonly db: Queries;
-  readonly origin: string;
+  readonly isInDoubt: (space: string) => Promise<boolean>;
   readonly whereabouts: Whereabouts;
   /** The IDs of the rows that the copy has deleted lately. */
   readonly deleted: ReadonlySet<string>;
@@ -208,8 +207,7 @@ export class Writing {
   }
 
   async #isInDoubt(space: string): Promise<boolean> {
-    const { db, origin, run: { database: { schema } } } = this.#parts;
-    const isDoubted = this.#doubts.get(space) ?? await isInDoubt(db, schema, origin, space);
+    const isDoubted = this.#doubts.get(space) ?? await this.#parts.isInDoubt(space);
     this.#doubts.set(space, isDoubted);
     return isDoubted;
   }
