@@ -9,7 +9,7 @@ import { useEffect, useRef } from 'react';
  * TypeScript does not know it yet.
  */
 interface Closing {
-  onclose: (() => void) | null;
+  onclose: ((event: Event) => void) | null;
   destroy(): void;
 }
 interface Platform {
