@@ -32,7 +32,7 @@ export function printLeftOut({ isQuick, files, absent }) {
   if (isQuick) {
     console.log(`This was the quick check. It left out the slower tests, which these commands run:
   npm test -- --gate       all simulated seeds, the data of released versions, and every kind of server
-  npm test -- --extended   planted bugs, the examples in browsers, and other people's tools`);
+  npm test -- --extended   planted bugs, long trials of clusters and browsers, and other people's tools`);
   }
   if (absent.length > 0) {
     console.log(`This machine lacks ${list.format(absent)}, so some tests were left out. See "Run the tests" in CONTRIBUTING.md.`);

@@ -25,7 +25,8 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
 // The tests of these projects only compute, and no delay changes their results. So they run beside
 // everything else, with a lower priority.
-// Node 24 needs a third less time for them. It also runs the tests in browsers, with their servers.
+// Node 24 needs a third less time for them. It also runs the tests that share processes, and those in
+// browsers. The others run on the present Node, which in CI is the oldest that Oxbow supports.
 const node24 = findNode24();
 const behind = args.length > 0
   ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 })];
@@ -40,11 +41,10 @@ if (absent.length > 0 && process.env.CI) {
   console.log('0 passed, 1 failed');
   process.exit(1);
 }
-// One vitest would start the browsers only after the other projects, since they have fewer workers.
 const runs = await Promise.all(args.length > 0
   ? [vitest('test', args)]
-  : [vitest('test', projects('node', 'shared')), vitest('browsers', projects('browsers'), { isQuiet: true, node: node24 })]);
-if (isAtLength && args.length === 0) runs.push(await vitest('last', projects('last')));
+  : [vitest('test', projects('node')), vitest('browsers', projects('shared', 'browsers'), { isQuiet: true, node: node24 })]);
+if (isAtLength && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
 runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
 

@@ -1,26 +1,23 @@
 /**
- * Says which command runs which test files. The extended set is listed here, and every other file
- * belongs to the gate, which runs on each commit. The quick tests are a part of the gate.
+ * Says which command runs which test files. The gate runs on each commit, and has all short tests
+ * and the long ones that are listed here. The other long tests are the extended set. The quick
+ * tests are a part of the gate.
  */
 import { fileURLToPath } from 'node:url';
 import { globSync } from 'tinyglobby';
 
-/** These test the simulation instead of the product, or spend their time in others' tools. */
-export const EXTENDED: readonly string[] = [
-  'test/sim/planted.long.test.ts',
-  // Package managers. The gate installs the packages once, in creating.postgres.long.test.ts.
-  'test/install/{creating,demo,installing,tutorial}.long.test.ts',
-  // The examples in browsers. The gate has the calendar's main path, in calendar.long.test.ts.
-  'test/e2e/calendar-*.long.test.ts',
-  'test/e2e/{by-hand,cluster,cluster.postgres,inspections,inspector,network-away.netns,partitions}.long.test.ts',
-  // Frameworks, bundlers and the generators of the manual.
-  'test/docs/{api-pages,frameworks}.long.test.ts',
-  'test/e2e/{dev-loop,recipes,site}.long.test.ts',
-  'test/phones/{hermes,libraries}.long.test.ts',
-  // The tools of operators.
-  'test/deploy/servers.containers.long.test.ts',
-  'test/monitoring/servers.prometheus.long.test.ts',
-  'test/postgres/failover.patroni.long.test.ts',
+/** On two slow cores, these and the short tests take most of the time that CI allows. */
+export const LONG_IN_GATE: readonly string[] = [
+  // Every seed. The planted bugs test the simulation, and not the product.
+  'test/sim/**/!(planted).long.test.ts',
+  // Released data, except where whole clusters of processes must start for each release.
+  'test/released/{files,group,import,office,peers,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
+  // Every kind of server.
+  'test/ways/*.long.test.ts',
+  'test/mirror/twin.postgres.long.test.ts',
+  // The calendar's main path in a browser, and one installation of the packages.
+  'test/e2e/calendar.long.test.ts',
+  'test/install/creating.postgres.long.test.ts',
 ];
 
 /** `npm test` runs these briefly, except for long tests. They touch each part of the product. */
@@ -45,10 +42,11 @@ const find = (patterns: readonly string[], ignore: readonly string[] = []): stri
 
 export function filesOf(set: TestSet): string[] {
   const everyTest = ['{packages,test}/**/*.test.ts'];
+  const long = ['{packages,test}/**/*.long.test.ts'];
   switch (set) {
-    case 'quick': return find(QUICK, ['**/*.long.test.ts']);
-    case 'gate': return find(everyTest, EXTENDED);
-    case 'extended': return find(EXTENDED);
+    case 'quick': return find(QUICK, long);
+    case 'gate': return [...find(everyTest, long), ...find(LONG_IN_GATE)];
+    case 'extended': return find(long, LONG_IN_GATE);
     case 'all': return find(everyTest);
   }
 }

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
-import { EXTENDED, filesOf, QUICK } from '../sets.js';
+import { filesOf, LONG_IN_GATE, QUICK } from '../sets.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -21,13 +21,13 @@ test('every test file runs exactly once, in the gate or in the extended set', as
   expect(gate).toEqual(expect.arrayContaining(filesOf('quick')));
 });
 
-test('the gate has all short tests, every seed, the released data and every kind of server', () => {
-  const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(sim\/(?!planted)|released|ways)/;
+test('the gate has all short tests, every seed and every kind of server', () => {
+  const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(sim\/(?!planted)|ways)/;
   expect(filesOf('extended').filter((file) => belongsToGate.test(file))).toEqual([]);
 });
 
 test('each name in the lists is that of a file', () => {
-  const patterns = [...EXTENDED, ...QUICK].flatMap((pattern) => {
+  const patterns = [...LONG_IN_GATE, ...QUICK].flatMap((pattern) => {
     const [before, names = '', after = ''] = pattern.split(/[{}]/);
     return names.split(',').map((name) => `${before}${name}${after}`);
   });
