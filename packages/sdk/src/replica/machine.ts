@@ -819,6 +819,8 @@ implements SessionOwner, SyncLinkOwner {
   #dropUnusedSessions(): void {
     const used = [...this.spaces.values()].map((open) => open.replica.profile);
     this.sessions.keepOnly(new Set([this.identity.replica, ...used]));
+    // After a lost store, no space may have used the new id yet, but watches need a connection too.
+    if (this.sessions.all.length === 0) this.sessions.ensure(this.identity.replica, this.#nowMs);
     this.onHealth();
   }
 
