@@ -37,7 +37,8 @@ const STEP_MS = 30_000;
 /** The apps stay open at least this long after the export. */
 const OPEN_MS = 3_000;
 const LOADED_MS = 5_000;
-const LINES_PER_ORDER = 5;
+/** One order is one commit, which must fit into the small log entries of the simulation. */
+const LINES_PER_ORDER = 3;
 
 export class Move {
   readonly #parts: MoveParts;
