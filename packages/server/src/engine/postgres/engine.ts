@@ -56,6 +56,8 @@ const TROUBLE_LOG_MS = 10_000;
 const RETRY_MS = 250;
 /** How long an order waits for a space that has no owner. */
 const OWNER_AWAITED_MS = 8_000;
+/** How long a node remembers that another one has taken over from it. */
+const TAKEN_OVER_KEPT_MS = 300_000;
 
 export class PostgresEngine implements ServingEngine {
   readonly access = 'routed';
@@ -74,6 +76,7 @@ export class PostgresEngine implements ServingEngine {
   #trouble: { readonly error: OxbowError; readonly loggedMs: number } | undefined;
   #fullMs = -Infinity;
   #renewedAtMs: number | undefined;
+  #takenOverAtMs: readonly number[] = [];
   #isStopping = false;
 
   constructor(parts: PostgresParts, host: EngineHost) {
@@ -156,6 +159,7 @@ export class PostgresEngine implements ServingEngine {
         meter?.count('take-over');
         logger.log('warn', 'taking-over', { node, term: dead });
       },
+      timesTakenOver: () => this.#recentTakeOvers().length,
       looked: () => this.#follow(),
       changed: () => {
         for (const node of new Set(this.#leaders.values())) this.#peers.sayOwnersChanged(node);
@@ -171,8 +175,16 @@ export class PostgresEngine implements ServingEngine {
   #ended(why: TermEnd): void {
     const term = this.#term;
     this.#parts.logger.log('warn', 'term-ended', { term: term?.id, why });
+    if (why === 'taken-over') {
+      this.#takenOverAtMs = [...this.#recentTakeOvers(), this.#parts.monotonicMs()];
+    }
     this.#abandon();
     if (!this.#isStopping) this.#join(false, why === 'commits-lost' ? term?.history : undefined);
+  }
+
+  #recentTakeOvers(): readonly number[] {
+    const sinceMs = this.#parts.monotonicMs() - TAKEN_OVER_KEPT_MS;
+    return this.#takenOverAtMs.filter((atMs) => atMs > sinceMs);
   }
 
   #abandon(): void {

@@ -26,6 +26,8 @@ export interface OwnersParts {
   /** The first step is done. */
   readonly settled: () => void;
   readonly takesOver: (dead: KnownMember) => void;
+  /** How often others have lately taken over from this node, although it was alive. */
+  readonly timesTakenOver: () => number;
 }
 
 export type KnownMember = Look['members'][number] & {
@@ -144,7 +146,7 @@ export class Owners {
   }
 
   #step(then: () => void): void {
-    const { term: own, takesOver } = this.#parts;
+    const { term: own, takesOver, timesTakenOver } = this.#parts;
     const terms = new Set(this.#members.map(({ term }) => term));
     // This term was taken over. Its next batch ends it.
     if (!terms.has(own)) return then();
@@ -153,7 +155,10 @@ export class Owners {
       this.#isAsked = true;
       then();
     };
-    const dead = this.#members.find(({ term, silentMs }) => term !== own && silentMs >= DEAD_MS);
+    // Two nodes that hand a slow update back and forth are never awake together, so they cannot
+    // make the link that their pulses need. Waiting longer each time lets one of them finish.
+    const deadMs = DEAD_MS * Math.max(1, timesTakenOver() - 1);
+    const dead = this.#members.find(({ term, silentMs }) => term !== own && silentMs >= deadMs);
     if (dead !== undefined) {
       takesOver(dead);
       return this.close(dead.term, dead.batch, changed);

@@ -20,7 +20,8 @@ import { Tidying } from './tidying.js';
 
 export interface TermParts extends
   Pick<BatchesParts, 'history' | 'written' | 'loanLost' | 'ended'>,
-  Pick<OwnersParts, 'looked' | 'changed' | 'takesOver'>, Pick<OtherGroups, 'sayToSpace'> {
+  Pick<OwnersParts, 'looked' | 'changed' | 'takesOver' | 'timesTakenOver'>,
+  Pick<OtherGroups, 'sayToSpace'> {
   readonly database: Database;
   readonly host: EngineHost;
   readonly clock: HostClock;
