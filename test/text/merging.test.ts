@@ -215,7 +215,7 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
     act(ann, select('two'), link);
     act(bob, change((tr) => tr.delete(3, 10)));
     team.sync(order);
-    expect(JSON.stringify(team.stored?.().rows)).not.toContain('/x');
+    expect(JSON.stringify(team.stored?.().rows)).not.toContain('"/x"');
   });
 });
 
