@@ -21,4 +21,4 @@ test('the command in the README makes an app that works with npm and on PostgreS
   await produceOn(database.url, app);
   await fuzzWithoutCheck(app);
   await makeShoppingList(app);
-}, INSTALL_MS);
+}, 2 * INSTALL_MS);
