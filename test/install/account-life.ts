@@ -167,7 +167,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await choose(phone, PRIVATE.workspace);
   await job(phone, PRIVATE.job).waitFor();
   await add(phone, 'Never sent');
-  expect(await phone.getByRole('button', { name: 'Delete this workspace' }).isDisabled()).toBe(true);
+  expect(await phone.getByRole('button', { name: 'Delete this workspace' }).isDisabled()).toBe(false);
   await expect.poll(() => pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain('1 unsent change');
   await pressAndAnswer(phone, 'Sign out', 'accept');
   for (const page of [phone, phonesTab]) await mustHaveHeading(page, 'Sign in');
