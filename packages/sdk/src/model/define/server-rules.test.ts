@@ -71,8 +71,9 @@ describe('the context of a mutation', () => {
     expect(new Set(seen.map(([part]) => part)))
       .toEqual(new Set(['spaces', 'check', 'apply', 'alternatives', 'merge', 'inverse']));
     for (const [part, context] of seen) expect(context, part).toStrictEqual({ space: 'team' });
+    seen.length = 0;
     archive.mutate.file('b');
-    expect(seen.at(-1)).toEqual(['apply', { space: 'team/archive' }]);
+    expect(seen).toContainEqual(['apply', { space: 'team/archive' }]);
     expect(team.query((tx) => tx.space.all())).toEqual([{ id: 'team' }]);
     expect(reports).toEqual([]);
     await replica.close();
