@@ -19,7 +19,7 @@ const versionsOf = (name: string): string[] => [...page.matchAll(/```ts\n([\s\S]
 
 /** The arguments that the page gives to a program. */
 function argsOf(program: string): string[] {
-  const [, args] = new RegExp(`^node_modules/.bin/${program} (.*?) *(#.*)?$`, 'm').exec(page) ?? [];
+  const [, args] = new RegExp(`^node_modules/.bin/${program} (.*)$`, 'm').exec(page) ?? [];
   if (args === undefined) throw new Error(`The page does not run ${program}.`);
   return args.split(' ');
 }

@@ -98,6 +98,28 @@ test('every npm command of the docs exists', () => {
   expect(unknown).toEqual([]);
 });
 
+/** Returns the lines of a page's shell examples, with `''` in place of whatever is in quotes. */
+const commandsOf = (page: string): string[] =>
+  [...read(page).matchAll(/^ *```(?:sh|bash|shell|zsh)\n([\s\S]*?)^ *```/gm)]
+    .flatMap(([, block = '']) => block.replace(/'[^']*'|"[^"]*"/g, "''").split('\n'));
+
+test.each([
+  ['a comment, which an interactive zsh takes for arguments', /(^|\s)#/],
+  ['a variable without quotes, which bash splits into words and zsh does not', /\$[{\w]/],
+  ['a ? or [ without quotes, which zsh refuses unless it matches a file', /\S[?[]/],
+])('no shell command of the docs has %s', (_what, pattern) => {
+  expect(pages.flatMap((page) =>
+    commandsOf(page).filter((line) => pattern.test(line)).map((line) => `${page}: ${line}`))).toEqual([]);
+});
+
+test.each(['README.md', 'docs/quick-start.md', 'docs/installing.md'])(
+  'the commands of %s use no syntax that Windows PowerShell lacks',
+  (page) => {
+    expect(commandsOf(page)).not.toEqual([]);
+    expect(commandsOf(page).filter((line) => /&&|\|\||[<>]|\\$| -- |^(export |\w+=)/.test(line))).toEqual([]);
+  },
+);
+
 test('every metric that the docs name is in their reference', () => {
   const known: readonly string[] = read('docs/metrics.md').match(/(?<=`)oxbow_\w+/g) ?? [];
   const unknown = pages.flatMap((page) => (read(page).match(/(?<=`(\w+\()?)oxbow_\w+(?=[`){])/g) ?? [])
