@@ -68,3 +68,13 @@ export const isDroppedHistory = (history: string): boolean => history.startsWith
 /** The history without the mark of a space whose rows were dropped. */
 export const realHistory = (history: string): string =>
   (isDroppedHistory(history) ? history.slice(DROPPED.length) : history);
+
+const RECOVERING = '-recover';
+
+/**
+ * Marks a new history as the result of an accident, so that devices send their lost updates again.
+ * The mark is part of the id, because then every store and message already has a place for it.
+ */
+export const recoveringHistory = (id: string): string => id + RECOVERING;
+
+export const isRecoveringHistory = (history: string): boolean => history.endsWith(RECOVERING);
