@@ -56,7 +56,7 @@ describe.concurrent('the mirror destroys no data', () => {
     expect(await sql('select id from orders join items on order_id = id')).toEqual([{ id: 'a' }]);
 
     start();
-    await expect.poll(status).toMatchObject({ failed: 0 });
+    await expect.poll(status).toMatchObject({ failed: 0, uncomparedSpaces: 0 });
     await shop.mutate.cancel('a').until('committed');
     await equal();
   });

@@ -37,7 +37,7 @@ export interface MirrorStatus {
   readonly failures: readonly MirrorFailure[];
   /** When the last comparison ended, in ms since 1970. Null before the first one. */
   readonly comparedAt: number | null;
-  /** How many spaces the running comparison still has to check. */
+  /** How many spaces are still to be compared, after a restore also those with `write` tables. */
   readonly uncomparedSpaces: number;
 }
 
@@ -78,7 +78,8 @@ export async function mirrorStatus(pool: Pick<Pool, 'query'>, name: string): Pro
         from failure order by since, space, tab, key limit 100) f),
       'comparedAt', (select round(extract(epoch from compared) * 1000) from ${schema}.state
         where direction = 'read'),
-      'uncomparedSpaces', (select count(distinct space) from ${schema}.uncompared)
+      'uncomparedSpaces', (select count(*) from (select space from ${schema}.uncompared union (
+        select space from ${schema}.failure where direction = 'doubt' except select space from failure)) spaces)
     )::text as status from ${schema}.note`).catch((error: unknown) => {
     throw isAboutTable(error) ? notInstalled(schema, causeOf(error)) : error;
   });
