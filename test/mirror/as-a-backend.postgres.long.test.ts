@@ -96,6 +96,38 @@ describe.concurrent('the copy', () => {
     await expect.poll(status, PATIENT).toMatchObject({ failed: 0, oldestCommitMs: 0 });
   });
 
+  test('keeps a row that a comparison misses, if it may be in a space that the token has never shown', async (context) => {
+    const { expect } = context;
+    const { sql, start, shop, name, pool, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);
+    const has = (rows: string) => expect.poll(
+      () => sql("select string_agg(concat(id, right(space, 1), own), ' ' order by id) as rows from orders"), PATIENT).toEqual([{ rows }]);
+    const [admin, shown, hidden] = [await site.connect('admin', { '*': 'all' }), `${name}/2`, `${name}/3`];
+    const narrow = await site.connect('backend', { [shop.id]: 'rw', [shown]: 'rw', [`feeds/mirror-${name}`]: 'all' });
+    const move = (id: string, to: string) => admin.transact([to, shop.id], { id: name + id, timeoutMs: PATIENT.timeout }, (tx) => {
+      tx.in(shop.id).order.delete(id);
+      tx.in(to).order.put(order(id));
+    });
+    let stop = start({}, pool, narrow);
+    shop.mutate.edit({ put: [order('a'), order('b')] });
+    await has('a1 b1');
+    await sql("update orders set own = 'ours'");
+    await move('b', shown);
+    await has('a1ours b2ours');
+    await shop.mutate.edit({ put: [order('c')] }).until('committed');
+    await has('a1ours b2ours c1');
+    await expect.poll(() => sql(`select direction from mirror_${name}.failure`), PATIENT).toEqual([]);
+    await stop();
+
+    await move('a', hidden);
+    await sql(`update mirror_${name}.state set requests = requests + 1`);
+    stop = start({}, pool, narrow);
+    await expect.poll(status, PATIENT).toMatchObject({ failures: [{ space: shop.id, code: 'mirror-rows-kept' }] });
+    await stop();
+    start();
+    await has('a3ours b2ours c1');
+    await expect.poll(status, PATIENT).toMatchObject({ failed: 0, oldestCommitMs: 0 });
+  });
+
   test.for(['is lost', 'begins anew'])('goes on beside a kept row whose space %s, and moves it back on confirmation', async (fate, context) => {
     const { expect } = context;
     const { sql, start, shop, name, device, said, status } = await prepare(context, 'alter table orders add own text;', onlyWrite);

@@ -4,8 +4,10 @@
  * space that the user must not know.
  */
 import { limits, type ListAnswer, type ListQuestion, type SpaceId } from '@oxbow/sdk/protocol';
+import { includesRead } from '../space/running/right.js';
 import type { NameRange } from '../space/store/state-store.js';
 import type { Claims, Search, Searched } from './outputs.js';
+import { rightTo } from './rights.js';
 
 const RANGES_MAX = 64;
 const PLACES_MAX = 16;
@@ -52,17 +54,19 @@ export class Listing {
 
 /**
  * Where a watch of heads must look. The ranges may have more names than the token lets the user
- * read. `asks`: the app's `access` decides on some of them.
+ * read. `asks` and `isPartial` are those of `HeadsNews`.
  */
 export function watchedRanges(
   claims: Claims, pattern: string,
-): { readonly ranges: readonly NameRange[]; readonly asks: boolean } {
+): { readonly ranges: readonly NameRange[]; readonly asks: boolean; readonly isPartial: boolean } {
   const all = within(rangesWith(claims, (right) => right !== 'w'), pattern);
   const [lastKept, last] = [all[RANGES_MAX - 1], all.at(-1)];
   const rest = lastKept && last ? [{ from: lastKept.from, to: last.to }] : [];
   return {
     ranges: [...all.slice(0, RANGES_MAX - 1), ...rest],
     asks: within(rangesWith(claims, (right) => right === 'ask'), pattern).length > 0,
+    // reason: a pattern is a valid name, and an entry that matches it matches all its spaces.
+    isPartial: !includesRead(rightTo(pattern as SpaceId, claims)),
   };
 }
 

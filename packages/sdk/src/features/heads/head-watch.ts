@@ -57,6 +57,8 @@ export class HeadWatch {
   history = '';
   /** True once `heads` has all spaces of `history`. */
   isListed = false;
+  /** True if the server has said that the pattern may have spaces which the user cannot read. */
+  isPartial = false;
   /** True if the server has said that it keeps no past for reports. */
   lacksPast = false;
   /** Why no heads arrive now, as a code. `server-outdated` lasts until the server is updated. */
@@ -166,6 +168,7 @@ export class HeadWatch {
     const reached = mark?.serial === this.#marks[0]?.serial ? this.#marks.shift() : undefined;
     this.#turn += 1;
     this.#asks = answer.asks;
+    this.isPartial = answer.isPartial === true;
     this.lacksPast = answer.lacksPast === true;
     this.obstacle = answer.isListed ? undefined : 'not-listed';
     this.#ask();

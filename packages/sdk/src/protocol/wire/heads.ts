@@ -16,6 +16,7 @@
  * | | `heads` | pairs of a space and a csn of `history`. A later one may be lower |
  * | | `isListed` | every space has been named once |
  * | | `asks` | the app's `access` decides on some spaces, so the list may go out of date |
+ * | | `isPartial` | the token does not let the user read every space that the pattern may have |
  * | | `lacksPast` | the app has reports, but the server keeps no past for them |
  * | | `mark` | is reached, but for the spaces in `held`. Or `code`: it cannot be reached |
  * | | `code` | instead of all: the watch has ended, and why |
@@ -58,6 +59,7 @@ export interface HeadsNews {
   readonly heads: readonly SpaceAndCsn[];
   readonly isListed: boolean;
   readonly asks: boolean;
+  readonly isPartial?: boolean | undefined;
   readonly lacksPast?: boolean | undefined;
   readonly mark?: MarkAnswer | undefined;
 }
@@ -99,6 +101,7 @@ export const decodeHeadsAnswer = (frame: string): readonly [id: number, HeadsAns
       turn: integer(turn, 'turn'), history: history(fields['history'], 'history'),
       heads: list(heads, 'heads', HEADS_PER_ANSWER_MAX, readHead),
       isListed: isListed === true, asks: asks === true,
+      ...(fields['isPartial'] === true && { isPartial: true }),
       ...(fields['lacksPast'] === true && { lacksPast: true }),
       mark: mark === undefined ? undefined : readMarkAnswer(mark),
     }];

@@ -57,11 +57,13 @@ export class HeadWatches {
       highestId = Math.max(highestId, id);
       if (!isNew) return void send(id, { code: 'watch-ended' });
       if (!this.#makeRoomFor(claims.user, yields)) return void send(id, { code: 'server-busy' });
-      const { ranges, asks } = watchedRanges(claims, pattern);
+      const { ranges, asks, isPartial } = watchedRanges(claims, pattern);
+      const { lacksPast } = this.#parts;
+      const caveats = { ...(isPartial && { isPartial }), ...(lacksPast && { lacksPast }) };
       const watch: HeadWatch = new HeadWatch(parts, {
         claims, ranges, asks: asks && this.#parts.hasRule,
         name: `${this.#parts.name} ${++this.#begun}`,
-        send: (answer) => send(id, this.#parts.lacksPast ? { ...answer, lacksPast: true } : answer),
+        send: (answer) => send(id, 'code' in answer ? answer : { ...answer, ...caveats }),
         ended: () => {
           own.delete(id);
           this.#all.delete(watch);

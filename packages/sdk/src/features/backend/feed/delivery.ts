@@ -65,6 +65,8 @@ export interface FeedControl {
   /** Whether the handler has nothing more to get of the space, up to this commit. */
   isPast(space: string, csn: number): boolean;
   isListed(space: string): boolean;
+  /** Whether the token lacks the right to a part of the pattern. */
+  isPartial(): boolean;
   /** The same as in `Backlog`. */
   unlisted(): readonly string[];
   /** Whether an earlier round or change may have given the rows of the space already. */
@@ -241,6 +243,7 @@ export class Delivery {
       isPast: (space, csn) =>
         this.#isFollowing && (this.#cursors.of(space) >= csn || !this.#isDue(idOf(space))),
       isListed: (space) => this.#isListed(space),
+      isPartial: () => this.#watch.isPartial,
       unlisted: () => this.#stillUnlisted(),
       isRepeated: (space) => this.#cursors.round?.number !== 1 || this.#cursors.of(space) > 0,
       deliver: (space, kind) => {

@@ -225,7 +225,7 @@ export class Copy {
       return names.flat();
     });
     const texts = new Set(missing.map(textOf));
-    tombstones.drop(tombstones.of(change.space).filter((one) => !texts.has(textOf(one))));
+    tombstones.dropArrived(tombstones.of(change.space).filter((one) => !texts.has(textOf(one))));
     for (const name of missing) tombstones.add(change.space, name, this.#run.home.clock.now());
     if (!confirmed.has(change.space)) tombstones.expect(ANYWHERE, missing.map(({ id }) => id));
   }

@@ -46,15 +46,23 @@ export class Leftovers {
   readonly #feed: FeedControl;
   /** The spaces with rows that were left out. */
   readonly #repairs = new Map<string, { readonly count: number; readonly at: number }>();
+  /** When all rows of each space were last written. */
+  readonly #comparedAt = new Map<string, number>();
   /** The messages of the rows `moved`. */
   #told = '';
 
   constructor(run: Run, feed: FeedControl) {
     this.#run = run;
     this.#feed = feed;
-    this.tombstones = new Tombstones(feed, (destination) =>
-      (destination === ANYWHERE ? [...feed.unlisted(), ...this.#unlisted] : [destination])
-        .find((space) => !feed.isListed(space)));
+    this.tombstones = new Tombstones(feed, (destination) => this.#hiddenAt(destination));
+  }
+
+  /** With a narrow token, there may be spaces that the mirror has never heard of. */
+  #hiddenAt(destination: string): string | undefined {
+    const feed = this.#feed;
+    if (destination !== ANYWHERE) return feed.isListed(destination) ? undefined : destination;
+    return [...feed.unlisted(), ...this.#unlisted].find((space) => !feed.isListed(space))
+      ?? (feed.isPartial() ? this.#run.options.spaces : undefined);
   }
 
   /** Takes over from the last holder of the lock. */
@@ -127,6 +135,7 @@ export class Leftovers {
   repaired(space: string, left: readonly Refusal[]): void {
     const { home } = this.#run;
     const count = this.#repairs.get(space)?.count ?? 0;
+    this.#comparedAt.set(space, home.clock.now());
     if (left.length === 0) return void this.#repairs.delete(space);
     this.#repairs.set(space, { count: count + 1, at: home.clock.now() });
     for (const { message, cause } of count === 0 ? [] : left.slice(0, REPORTS_MAX)) {
@@ -146,15 +155,31 @@ export class Leftovers {
     const all = this.tombstones.all();
     const ripe = new Set(all.filter(({ isRipe }) => isRipe).map(({ space }) => space));
     for (const space of ripe) this.#feed.deliver(space, 'commits');
-    await this.#tellMoved(all);
+    const hidden = this.tombstones.hidden();
+    this.#lookAgainAt(all.filter(({ id }) => hidden.has(id)), now);
+    await this.#tellMoved(all, hidden);
     return all.reduce((ageMs, { since }) => Math.max(ageMs, now - since), 0);
   }
 
+  /**
+   * A row that may be hidden may just as well have arrived in a space that the mirror copies. Its
+   * tombstone never ripens, but all rows of the old space show that the row has been taken over.
+   */
+  #lookAgainAt(tombstones: readonly Tombstone[], now: number): void {
+    const { min, max } = REPAIR_PAUSE_MS;
+    const due = tombstones.filter(({ space, since }) => {
+      const lookedAt = Math.max(since, this.#comparedAt.get(space) ?? since);
+      return Math.abs(now - lookedAt) >= Math.min(max, min + lookedAt - since);
+    });
+    for (const space of new Set(due.map((one) => one.space))) this.#feed.deliver(space, 'rows');
+  }
+
   /** Names one such row for each space. */
-  async #tellMoved(tombstones: readonly Tombstone[]): Promise<void> {
+  async #tellMoved(
+    tombstones: readonly Tombstone[], hidden: ReadonlyMap<string, string>,
+  ): Promise<void> {
     const { database, options, home } = this.#run;
     const [refusals, kept] = [new Map<string, Refusal>(), new Map<string, OxbowError>()];
-    const hidden = this.tombstones.hidden();
     for (const tombstone of tombstones) {
       const { space, table: name, key, id, since } = tombstone;
       if (hidden.has(id) && !kept.has(space) && home.clock.now() - since >= LISTING_MS) {

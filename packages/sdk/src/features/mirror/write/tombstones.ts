@@ -151,6 +151,17 @@ export class Tombstones {
     for (const one of tombstones) this.#remove(one.space, one.id, (other) => other === one);
   }
 
+  /** The database no longer has these rows in their old spaces, so their moves are over. */
+  dropArrived(tombstones: readonly Tombstone[]): void {
+    if (tombstones.length === 0) return;
+    this.drop(tombstones);
+    const waiting = new Set(this.all().map(({ id }) => id));
+    const arrived = tombstones.filter(({ id }) => !waiting.has(id));
+    for (const [destination, ids] of this.destinationsOf(arrived)) {
+      for (const id of ids) this.#expected.get(destination)?.delete(id);
+    }
+  }
+
   failed(space: string): void {
     if (this.#claims.size > CLAIMS_MAX) this.#forget(space);
   }
