@@ -102,6 +102,13 @@ groups:
             Clients cannot open {{ $value }} spaces, and backups fail or are not whole. Keep your older backups.
             A server without other nodes will refuse its next start.
 
+      - alert: OxbowDataSetBack
+        expr: oxbow_spaces_set_back > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} seems to run on older or empty data. Run `oxbow cluster doctor`.'
+          description: Devices have commits that the server lacks. They wait until you bring back the right data or run `oxbow accept`.
+
       - alert: OxbowCommitDamaged
         expr: oxbow_spaces_with_damaged_commits > 0
         labels: { severity: warning }

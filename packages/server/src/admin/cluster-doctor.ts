@@ -26,8 +26,6 @@ import type { Finding } from './finding.js';
 
 /** Measurements of the server on which the command runs. */
 export interface Checkup extends EngineCheckup {
-  /** A space of which a client has lately had more commits than this server. */
-  readonly aheadIn?: string | undefined;
   /** When the server's certificate expires. Undefined if the servers use a secret instead. */
   readonly certificateEndsAtMs?: number | undefined;
   /** How full the fullest open space is. At 1 it accepts no more updates. */
@@ -63,7 +61,6 @@ export function diagnose(status: ServerStatus, checkup: Checkup): readonly Findi
     ...diagnoseDamage(checkup.damage ?? [], running, isOnDatabase(status)),
     ...versionsOf(status),
     ...appVersionsOf(status),
-    ...setBackOf(checkup),
     ...diskOf(checkup),
     ...roomOf(checkup),
     ...setAsideOf(checkup),
@@ -375,13 +372,6 @@ function appVersionsOf(status: ServerStatus): Finding[] {
   const list = told.map(({ name, appVersion = 0 }) => `${name} ${appVersion}`).join(', ');
   const message = `The nodes run different versions of the app: ${list}. ${effect} Finish the update, or go back.`;
   return [{ level: 'warning', code: 'app-versions-differ', message }];
-}
-
-function setBackOf({ aheadIn }: Checkup): Finding[] {
-  if (aheadIn === undefined) return [];
-  const message = `A client has more commits of '${aheadIn}' than this server. So the data was set back, as by an older disk ` +
-    'image, and such clients wait. Begin a new history: on a database with `oxbow engine new-history`, otherwise with a backup and a restore.';
-  return [{ level: 'error', code: 'data-set-back', message }];
 }
 
 function versionsOf({ nodes }: ServerStatus): Finding[] {

@@ -26,6 +26,13 @@ export function diagnoseDamage(
         `Check the disk and the memory of ${isOnDatabase ? 'the database' : 'this machine'}, and make a backup.`;
       findings.push({ level: 'error', code: 'commit-damaged', message });
     }
+    const setBack = namesOf(found, 'set-back');
+    if (setBack !== undefined) {
+      const message = `Devices have commits of ${setBack} that '${node}' lacks, so the server seems to run on older or empty data, ` +
+        'as after a disk snapshot or with a missing volume. These devices keep their rows and wait. Either bring back the right data, ' +
+        `or accept the present data with \`oxbow accept --recover ${isOnDatabase ? '--engine URL' : '--data FOLDER'}\`. See docs/recovery.md.`;
+      findings.push({ level: 'error', code: 'data-set-back', message });
+    }
     return findings;
   });
 }

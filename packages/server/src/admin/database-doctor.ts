@@ -137,7 +137,7 @@ const isOfNetwork = (code = 'peer-unreachable'): boolean => code === 'peer-unrea
 function lineageOf({ database: { lineage, isSynchronous } }: DatabaseStatus): Finding[] {
   if (lineage === undefined || lineage.timeline !== undefined || isSynchronous) return [];
   const message = 'This database does not tell its timeline, so the nodes may miss a failover that loses commits. If its ' +
-    'failovers lose none, give --engine-synchronous. Otherwise run `oxbow engine new-history` after each one.';
+    'failovers lose none, give --engine-synchronous. Otherwise run `oxbow accept` after each one.';
   return [warning('timeline-unknown', message)];
 }
 

@@ -18,6 +18,7 @@ import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { slotCount } from '../cluster/placement/partition-map.js';
 import type { StateStore, StoredSpace, StorePlace } from '../space/store/state-store.js';
 import type { StateExport, StateImport } from '../snapshots/state-transfer.js';
+import { acceptedIn, switchToAccepted } from '../drivers/disk/accepted-state.js';
 import { belongToNobody } from '../drivers/disk/app-note.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { belongToNoCluster } from '../drivers/disk/member-note.js';
@@ -288,6 +289,8 @@ export interface StoppedStore {
   readonly store: Pick<StateStore, 'load'>;
   /** True if the server was stopped properly. Its state then has everything that its log has. */
   readonly isWhole: boolean;
+  /** How many partitions of the cluster this node has no copies of. */
+  partitionsElsewhere(): Promise<number>;
   /** Takes a snapshot of the whole state, or of its past. */
   snapshot(past?: PastWanted): Promise<StateExport>;
 }
@@ -309,6 +312,7 @@ export async function withStoppedStore<T>(
     try {
       return await read({
         isWhole,
+        partitionsElsewhere: () => countElsewhere(store, partitions.newest),
         store: newestIn([...partitions.stores, store]),
         snapshot: async (past) => (await partitions.withAll(store, past)).snapshot,
       });
@@ -346,7 +350,9 @@ export async function restoreData(
 ): Promise<BackupReport> {
   const backup = await BackupReader.open(from, progress);
   try {
-    for (const part of ['state', 'log', 'partitions', 'processes']) mustBeMissing(data, part);
+    for (const part of ['state', 'log', 'partitions', 'processes', 'accepted']) {
+      mustBeMissing(data, part);
+    }
     const owner = ownerOf(data);
     const lock = await lockData(data);
     // While the state is incomplete, its folder has a name that no server looks for.
@@ -357,7 +363,7 @@ export async function restoreData(
       // Remove what a killed restore left behind.
       clear();
       mustHaveRoom(data, backup.fileBytes ?? 0);
-      const report = await fill(folder, backup);
+      const report = await fill(folder, backup, randomUUID());
       // Remove the notes about the app and the cluster of the earlier data, which the operator has
       // moved away.
       belongToNobody(data);
@@ -377,6 +383,66 @@ export async function restoreData(
   }
 }
 
+export interface Accepting {
+  readonly history: string;
+  readonly progress?: Progress;
+  /** Called with the files that the rows name, before the folders of other processes go. */
+  keepFiles(files: BackupReport['files']): Promise<void>;
+}
+
+/**
+ * Backs up the data of a stopped server and restores it in the same place, without a file in
+ * between. If an earlier call was interrupted after it had made the new state, this finishes its
+ * work. Errors: `config-invalid`, `data-in-use`, `store-damaged`, `backup-incomplete`,
+ * `backup-failed`.
+ */
+export async function acceptData(data: string, accepting: Accepting): Promise<void> {
+  if (!fs.existsSync(acceptedIn(data))) {
+    await withStoppedStore(data, (stopped) => writeAccepted(data, stopped, accepting));
+  }
+  const lock = await lockData(data);
+  try {
+    // Another run of the command may have taken the lock first.
+    if (fs.existsSync(acceptedIn(data))) switchToAccepted(data);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function writeAccepted(
+  data: string, stopped: StoppedStore, { history, progress, keepFiles }: Accepting,
+): Promise<void> {
+  if (!stopped.isWhole) {
+    throw notAccepted(`${UNCLEAN} Start all nodes, stop them once they are ready, and try again.`);
+  }
+  const missing = await stopped.partitionsElsewhere();
+  if (missing > 0) {
+    throw notAccepted(`${elsewhere(missing)} Start the nodes, take a backup with --url, and restore that.`);
+  }
+  const folder = join(data, 'restoring');
+  const clear = (): void => fs.rmSync(folder, { recursive: true, force: true });
+  const bytes = backupBytes(await stopped.snapshot(), { takenAt: new Date().toISOString() });
+  const backup = await BackupReader.open({ name: data, bytes }, progress);
+  try {
+    clear();
+    await keepFiles((await fill(folder, backup, history)).files);
+    const parts = fs.readdirSync(folder).map((name) => join(folder, name));
+    give(ownerOf(data), [join(data, 'lock'), folder, ...parts]);
+    renameOver(folder, acceptedIn(data));
+    syncFolder(data);
+  } catch (cause) {
+    if (isDamaged(cause)) throw cause;
+    const message = `Nothing was accepted, because a second copy of the state cannot be written in '${data}'. Make room, and try again.`;
+    throw new OxbowError('backup-failed', message, { cause });
+  } finally {
+    clear();
+    await backup.close();
+  }
+}
+
+const notAccepted = (why: string): OxbowError =>
+  new OxbowError('backup-incomplete', `Nothing was accepted. ${why}`);
+
 /** The owner of `path`, or of the nearest folder above it that exists. */
 export const ownerOf = (path: string): fs.Stats =>
   fs.statSync(path, { throwIfNoEntry: false }) ?? ownerOf(dirname(resolve(path)));
@@ -387,14 +453,14 @@ export function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
   for (const path of paths) fs.lchownSync(path, uid, gid);
 }
 
-async function fill(folder: string, backup: BackupReader): Promise<BackupReport> {
+async function fill(folder: string, backup: BackupReader, history: string): Promise<BackupReport> {
   const store = openLmdbStore({ path: folder });
   try {
     await opened(store);
     // The slot of a state is the number of the last log entry in it, and 0 for an empty node. If
     // the restored state had slot 0, too, empty nodes would not load it before they take part.
     const slot = Math.max(1, backup.head.slot);
-    const head = { slot, cluster: randomUUID(), base: undefined, isBound: false };
+    const head = { slot, cluster: history, base: undefined, isBound: false };
     const taking = await new Promise<StateImport>((resolve, reject) => {
       store.importState(head, (found, error) =>
         (found === undefined ? reject(error ?? new Error('no import')) : resolve(found)));

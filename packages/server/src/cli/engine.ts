@@ -31,7 +31,7 @@ export function engineCommand(): Command {
       .option('--apply', 'runs the SQL in the database instead of printing it')
       .option('--drop-first', 'drops the views first, with their grants; needed when columns have changed')
       .action((flags: ViewsFlags) => views(flags)))
-    .addCommand(part('new-history', 'Makes all clients load their spaces again, after the database was set back unnoticed.')
+    .addCommand(part('new-history', 'The same as `oxbow accept --engine`, without --recover.')
       .option('--yes', 'confirms it')
       .action((flags: DatabaseFlags & { readonly yes?: boolean }) =>
         newHistory(urlOf(flags), flags.yes)));

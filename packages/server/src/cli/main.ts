@@ -6,6 +6,7 @@ import { Command, CommanderError } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
+import { acceptCommand } from './accept.js';
 import { backupCommand, restoreCommand } from './backup.js';
 import { clusterCommand } from './cluster.js';
 import type { DevFlags } from './dev.js';
@@ -24,7 +25,7 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .description('The server that Oxbow replicas sync to.')
   .version(SERVER_VERSION)
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
-  .addCommand(backupCommand()).addCommand(restoreCommand())
+  .addCommand(backupCommand()).addCommand(restoreCommand()).addCommand(acceptCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
   .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand())
   .addCommand(mirrorCommand()));

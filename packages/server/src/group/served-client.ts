@@ -33,6 +33,9 @@ import { ClientPresence } from './presence.js';
 import { ClientQueries } from './queries/client-queries.js';
 import { RightWatch } from './rights/right-watches.js';
 import { SpaceFeed } from './space-feed.js';
+import {
+  HISTORY_AHEAD, isAhead, isOutsiderAhead, mayHaveOnlyCopy, type Claim,
+} from './spaces/set-back.js';
 import { WaitingUpdates } from './waiting-updates.js';
 import type { WaitingMessage } from './waiting-updates.js';
 
@@ -72,6 +75,9 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #watches = new Map<SpaceId, RightWatch>();
   /** The spaces that were refused for lack of a right. The client hears if the right comes. */
   #denied: Set<SpaceId> | undefined;
+  /** The spaces in which the client seems to be ahead, while the leader makes sure of that. */
+  #doubted: Map<SpaceId, object> | undefined;
+  #wasAhead = false;
   /** Undefined until the client first uses presence. */
   #presence: ClientPresence | undefined;
   /** Undefined unless the client makes calls without a replica. */
@@ -305,6 +311,11 @@ export class ServedClient implements ClientHandler, PastReader {
     if (message.kind === 'leave' && !this.#exchanges.has(message.space)) {
       this.#leave(message.space);
     }
+    const actor = this.#feeds.get(message.space)?.actor;
+    const isClaim = message.kind === 'open' || message.kind === 'opened';
+    if (isClaim && actor !== undefined && this.#isAhead(actor, message)) {
+      return this.#askAgain(message.space, 0);
+    }
     this.#toExchanges(message, chars);
   }
 
@@ -332,16 +343,6 @@ export class ServedClient implements ClientHandler, PastReader {
 
   #toExchanges(message: SpaceMessage, chars: number): void {
     this.#exchanges.onMessage(message, chars, this.#node.turn.elapsedMs);
-    this.#refuseIfAhead(message.space);
-  }
-
-  #refuseIfAhead(space: SpaceId): void {
-    if (this.#feeds.get(space)?.isClientAhead !== true) return;
-    this.#leave(space);
-    const { budgets, config: { history }, turn } = this.#node;
-    budgets.ahead = { space, history, atMs: turn.now };
-    this.#node.outputs.log('error', 'history-ahead', { ...this.#connection.who, space });
-    this.#exchanges.refuse(space, 'history-ahead', AHEAD);
   }
 
   // Updates that wait.
@@ -424,7 +425,13 @@ export class ServedClient implements ClientHandler, PastReader {
 
   spaceReady(actor: SpaceActor): void {
     if (this.#connection.isEnded) return;
+    if (this.#isAhead(actor)) this.#doubt(actor.space);
+    else this.#serve(actor);
+  }
+
+  #serve(actor: SpaceActor): void {
     const { space } = actor;
+    if (!this.#mayRead(space)) return this.#deny(space);
     const holder = new SpaceFeed(actor, this.#group, this.#node, {
       author: () => this.#author(space), awaited: this.#awaited,
       takesRowsFirst: this.#takesRowsFirst,
@@ -439,11 +446,12 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#connection.guarded(() => {
       this.#sendCertificate(space);
       this.#exchanges.open(space, { holder, wants: 'updates', peer: this.#replica });
-      this.#refuseIfAhead(space);
     });
   }
 
   spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void {
+    // A space that cannot be read must not keep a former member's rows on their device.
+    if (!isPassing && this.#spaces.has(space) && !this.#mayRead(space)) return this.#deny(space);
     this.#leave(space);
     const { retryMs, noLeaderRetryMs } = this.#node.config.limits;
     // A loan was taken back. The client has waited for it, and the space is back within one load.
@@ -461,12 +469,70 @@ export class ServedClient implements ClientHandler, PastReader {
     if (feed !== undefined) this.#calls?.close(feed.actor);
     this.#spaces.delete(space);
     this.#feeds.delete(space);
+    this.#doubted?.delete(space);
     this.#certified?.leave(space);
     this.#presence?.leave(space);
     this.#group.spaces.leave(space, this);
   }
 
+  // A client that has commits which the server lacks (spaces/set-back.ts).
+
+  #isAhead(
+    actor: SpaceActor, claim: Claim | undefined = this.#exchanges.asked(actor.space),
+  ): boolean {
+    if (claim === undefined) return false;
+    return this.#mayRead(actor.space)
+      ? isAhead(claim, actor, this.#node) : isOutsiderAhead(claim, actor, this.#node, this.user);
+  }
+
+  /** A leader that was replaced without knowing it lacks commits, too. A barrier rules that out. */
+  #doubt(space: SpaceId): void {
+    if (this.#barriersWaiting >= protocolLimits.barriersPerLinkMax) return this.#askAgain(space);
+    const doubted = this.#doubted ??= new Map();
+    const end = (actor: SpaceActor | undefined): void => {
+      this.#barriersWaiting -= 1;
+      if (doubted.get(space) !== reader || this.#connection.isEnded) return;
+      doubted.delete(space);
+      if (actor === undefined) this.#askAgain(space);
+      else if (this.#isAhead(actor)) this.#refuseAhead(space);
+      else this.#serve(actor);
+    };
+    const reader = {
+      barrierReached: () => end(this.#group.spaces.actor(space)),
+      barrierFailed: () => end(undefined),
+    };
+    doubted.set(space, reader);
+    this.#barriersWaiting += 1;
+    this.#group.barriers.ask({ guest: this, reader, space, id: 0 });
+  }
+
+  #askAgain(space: SpaceId, pauseMs = this.#node.config.limits.noLeaderRetryMs): void {
+    this.#leave(space);
+    const message = 'The server has to make sure that it has all commits of this device. It is asked again.';
+    this.#exchanges.refuse(space, 'server-busy', message, pauseMs);
+  }
+
+  #refuseAhead(space: SpaceId): void {
+    const { budgets, config, outputs, turn } = this.#node;
+    const { history, csn } = this.#exchanges.asked(space)?.summary ?? {};
+    budgets.setBack.add({ kind: 'set-back', space }, turn.now);
+    // The client asks again and again, and perhaps for thousands of spaces.
+    if (!this.#wasAhead) {
+      outputs.log('error', 'history-ahead', {
+        ...this.#connection.who, space, csn, history, serverHistory: config.history,
+        message: HISTORY_AHEAD.message,
+      });
+    }
+    this.#wasAhead = true;
+    this.#leave(space);
+    this.#exchanges.refuseWith({ space, ...HISTORY_AHEAD });
+  }
+
   // Rights.
+
+  #mayRead(space: SpaceId): boolean {
+    return includesRead(this.#rightInEffect(space));
+  }
 
   /** Without `ask`, returns what the token alone gives. */
   #rightTo(space: SpaceId, ask?: Ask): Right {
@@ -499,7 +565,11 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   #onRightChanged(space: SpaceId): void {
-    if (!includesRead(this.#rightInEffect(space))) return this.#deny(space);
+    if (!this.#mayRead(space)) {
+      // The client deletes its rows when it is denied, so `spaceReady` first compares the commits.
+      const claim = this.#exchanges.asked(space);
+      if (claim === undefined || !mayHaveOnlyCopy(claim, this.#node)) return this.#deny(space);
+    }
     if (this.#denied?.has(space) === true) {
       // A client that is refused without a pause opens the space again at once.
       this.#unwatch(space);
@@ -676,7 +746,8 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#barriersWaiting -= 1;
     const form = this.#feeds.get(space)?.formRow;
     const head = { kind: 'barrier-at', space, id, csn: 0 } as const;
-    this.#connection.send(encodePastPage(head, { ...found, form }));
+    const { history } = this.#node.config;
+    this.#connection.send(encodePastPage(head, { ...found, form, history }));
   }
 
   pastFailed(space: SpaceId, id: number, code: string, since?: number): void {
@@ -750,8 +821,6 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 }
 
-const AHEAD =
-  'You hold commits of this history that the server does not: it was set back to an older state. Its operator must give the state a new history.';
 const NONE: readonly Update[] = [];
 /** Signing so many commits takes about as long as executing a few updates. */
 const SIGNED_AT_ONCE = 64;

@@ -96,7 +96,6 @@ export class SpaceFeed implements Holder {
    */
   #owedAtCsn = 0;
   #leftOver: readonly Update[] = NONE;
-  #isClientAhead = false;
 
   constructor(actor: SpaceActor, group: Group, node: GroupContext, client: FeedClient) {
     this.#actor = actor;
@@ -107,14 +106,6 @@ export class SpaceFeed implements Holder {
     const { user, replica: own } = client.author();
     this.#reader = { user, replica: own };
     this.#addressee = { user, owns: (replica) => actor.admission.hasWritten(replica, user) };
-  }
-
-  /**
-   * True if the client has more commits of this history than the server. The server was then reset
-   * to older data.
-   */
-  get isClientAhead(): boolean {
-    return this.#isClientAhead;
   }
 
   /** The row that says how the present rows were migrated. Undefined if they never were. */
@@ -353,10 +344,6 @@ export class SpaceFeed implements Holder {
   learned({ summary: { history, csn, vector } }: Told): void {
     this.#held = byReplica(vector).map(([replica]) => replica);
     if (history !== this.#history && history !== '') return;
-    if (csn > this.#actor.chosenCsn) {
-      this.#isClientAhead = true;
-      return;
-    }
     const settled = byReplica(vector).flatMap(([replica, seq]) =>
       (seq <= this.#actor.chosenSeq(replica) ? replica : []));
     if (settled.length > 0 && this.#wouldMiss(settled, csn)) this.#tellSettled();

@@ -156,8 +156,6 @@ const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxb
  * disk must be broken.
  */
 const NEW_STARTS_MAX = 3;
-/** For so long `doctor` tells that a client had more commits than the server. */
-const AHEAD_TOLD_MS = 3_600_000;
 
 interface NodeOptions extends ServerOptions {
   readonly logger: Logger;
@@ -431,6 +429,7 @@ export class NodeServer implements OxbowServer {
       olderApps: this.#options.migrateAtOnce === true ? undefined : () =>
         olderApps(this.#engine.status(this.#figures()), app.version, performance.now() - startedMs),
       app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
+      resetsDevices: this.#options.resetsDevices ?? dev,
       verifier: this.#verifier,
       certifier: this.#certifier,
       files: this.#files, keep: keep && ((node) => new NodeKeep(node, keep)),
@@ -563,10 +562,7 @@ export class NodeServer implements OxbowServer {
 
   async #doctor(): Promise<unknown> {
     const replicator = this.#node?.files?.replicator;
-    const { ahead } = this.#node?.budgets ?? {};
-    const isRecent = systemClock.now() - (ahead?.atMs ?? 0) < AHEAD_TOLD_MS;
     const checkup = {
-      aheadIn: isRecent && ahead?.history === this.#cluster() ? ahead?.space : undefined,
       ...await this.#prepared?.checkup(),
       files: replicator && await new Promise<readonly NodeCopies[]>((done) =>
         replicator.statusOfAll(done)),

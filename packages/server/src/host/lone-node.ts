@@ -1,7 +1,7 @@
 /**
- * Deletes data of a single server while it is stopped, for the command line. For this, the server's
- * code runs for a moment without accepting connections. The deletion is written to the log like any
- * other change, so a crash leaves nothing half done.
+ * Changes the data of a single server while it is stopped, for the command line. For this, the
+ * server's code runs for a moment without accepting connections. A deletion is written to the log
+ * like any other change, so a crash leaves nothing half done.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { lockData } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { silentLogger } from '../drivers/process/log.js';
-import { hasState } from '../store/lmdb/lmdb-environment.js';
+import { endedCleanly, hasState } from '../store/lmdb/lmdb-environment.js';
 import { partitionsIn } from '../store/lmdb/state-file.js';
 import { nodeLimits } from '../clients/limits.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
@@ -37,15 +37,28 @@ export async function eraseOffline(data: string, order: SpaceOrder): Promise<voi
     throw new OxbowError('config-invalid', `Nothing was erased: the spaces in '${data}' are divided into partitions, ` +
       'which only a running server can change. Start it, and give --url in place of --data.');
   }
-  const lock = await lockData(data);
-  try {
-    await erase(data, order);
-  } finally {
-    await lock.release();
-  }
+  await whileLocked(data, () => run(data, order));
 }
 
-async function erase(data: string, order: SpaceOrder): Promise<void> {
+/**
+ * After a crash, and in a snapshot of a running server, the last commits may be only in the log.
+ * This writes them to the state. It does nothing for a node that cannot run by itself.
+ */
+export async function applyLog(data: string): Promise<void> {
+  const state = join(data, 'state');
+  if (!hasState(state) || endedCleanly(state) || existsSync(partitionsIn(data))) return;
+  const note = memberNotes(data).read();
+  const members = note?.kind === 'member' ? note.group ?? note.first : undefined;
+  if (members?.voters.length !== 1 || members.learners.length > 0) return;
+  await whileLocked(data, () => run(data));
+}
+
+async function whileLocked(data: string, work: () => Promise<void>): Promise<void> {
+  const lock = await lockData(data);
+  await work().finally(() => lock.release());
+}
+
+async function run(data: string, order?: SpaceOrder): Promise<void> {
   const cluster = resolveCluster(undefined, memberNotes(data).read());
   const parts = { limits: nodeLimits, logger: silentLogger };
   const { open } = await openParts({
@@ -68,6 +81,7 @@ async function erase(data: string, order: SpaceOrder): Promise<void> {
   try {
     node.start();
     await until(() => node.readiness().ready && system.isLeading);
+    if (order === undefined) return;
     const result = await new Promise<OrderResult>((done) => system.order(order, done));
     const { code, message, slot = 0 } = result;
     if (code !== 'done') throw new OxbowError(code, message);

@@ -39,7 +39,8 @@ import { SpaceSearch } from './questions/space-search.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts,
-  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp' | 'olderApps'
+  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp' | 'olderApps' |
+  'resetsDevices'
 > {
   readonly name: string;
   readonly limits: NodeLimits;
@@ -176,7 +177,8 @@ export class Node<E extends ServingEngine = Engine> {
   }
 
   get damage(): readonly Damage[] {
-    return this.budgets.damage.at(this.#parts.clock.now());
+    const now = this.#parts.clock.now();
+    return [...this.budgets.damage.at(now), ...this.budgets.setBack.at(now)];
   }
 
   /** Asks all nodes what damage they have found. */

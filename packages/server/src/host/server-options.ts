@@ -91,6 +91,11 @@ export interface ServerOptions {
    */
   readonly dev?: boolean;
   /**
+   * If true, deleting the server's data also empties the devices when they reconnect. If false, they
+   * keep their rows and stall with `history-ahead` until an operator decides. Default: `dev`.
+   */
+  readonly resetsDevices?: boolean;
+  /**
    * Migrates a space's rows even while other nodes still run an older app, which means that those
    * nodes cannot serve it. By default, such a space waits until all nodes have the new app.
    */

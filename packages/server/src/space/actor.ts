@@ -649,6 +649,13 @@ export class SpaceActor {
     return csn >= this.#chosenCsn ? [] : this.#recent.after(csn, maxEntries);
   }
 
+  /** False if the chosen commit with this number is known to have another time. */
+  mayHaveCommitted(csn: number, at: number): boolean {
+    const kept = this.#recent.after(Math.max(csn, this.#recent.firstCsn) - 1, 1);
+    const next = kept === 'trimmed' ? undefined : kept[0];
+    return next === undefined || (next.csn === csn ? at === next.at : at <= next.at);
+  }
+
   /** The replicas about which clients are told. */
   get writers(): Pick<Ledger, 'active' | 'listedTo'> {
     return this.#ledger;

@@ -86,7 +86,7 @@ export class Admission {
       return refused('update-newer', `'${update.name}' was written by a newer version of the app: update the server first. It waits.`);
     }
     if (context.csn > this.#parts.chosenCsn()) {
-      return refused('context-ahead', `The update's author knew ${context.csn} commits, here are ${this.#parts.chosenCsn()}: the server was set back. Give its state a new history.`);
+      return refused('context-ahead', `The update's author knew ${context.csn} commits, here are ${this.#parts.chosenCsn()}: the server was set back. Its operator must run \`oxbow accept\`.`);
     }
     for (const replica in context.vector) {
       if (!Object.hasOwn(context.vector, replica)) continue;

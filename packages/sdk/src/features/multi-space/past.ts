@@ -2,6 +2,7 @@
  * Reads several spaces as they were at one moment in the past (`replica.read` with `at`). The rows
  * come from the server, because a replica has only the present ones. The rows of a past moment
  * never change, so the spaces are asked one after the other, page by page, and still fit together.
+ * Only a restore or a failover can give a moment other rows, and then the read starts over.
  */
 import type { Clock } from '../../drivers/clock.js';
 import {
@@ -85,6 +86,9 @@ export class PastRead<A extends AppDefinition> {
   #isNow = false;
   readonly #events: PastEvents;
   readonly #rows = new Map<SpaceId, PastRows>();
+  /** The history of the pages that have arrived. */
+  #history: string | undefined;
+  #wasNow = false;
   #chars = 0;
   #isOver = false;
   #stopAsking = (): void => undefined;
@@ -100,7 +104,10 @@ export class PastRead<A extends AppDefinition> {
 
   /** `isNow`: the server chooses the moment. */
   begin(isNow = false): void {
-    this.#isNow = isNow;
+    this.#isNow = this.#wasNow = isNow;
+    this.#history = undefined;
+    this.#rows.clear();
+    this.#chars = 0;
     this.#next();
   }
 
@@ -136,6 +143,8 @@ export class PastRead<A extends AppDefinition> {
       // Otherwise the same question would be asked again if the page returns from the cache.
       this.#stopAsking();
       if (answer.kind === 'rows') {
+        this.#history ||= answer.history;
+        if (answer.history && answer.history !== this.#history) return this.begin(this.#wasNow);
         this.#isNow = false;
         this.#chars += answer.chars;
         if (this.#chars > limits.stagedCharsMax) return this.#fail(tooLarge());

@@ -102,6 +102,10 @@ export class ExchangeReceiver {
    * `beat`.
    */
   #isOverdue = false;
+  /** The last commit that we have named in a question, or that the peer has sent since. */
+  #knownCsn = 0;
+  /** Our last commit at the last `beat`, if other devices can give us commits. */
+  #beatCsn = 0;
 
   constructor(config: ReceiverConfig) {
     this.#config = config;
@@ -139,11 +143,14 @@ export class ExchangeReceiver {
     this.#isOverdue = false;
     const settledSeq = peer === undefined ? 0 : holder.settledSeq(peer);
     const newest = peer === undefined ? undefined : holder.newestOf?.(peer);
+    const last = holder.lastCommits?.();
+    this.#knownCsn = summary.csn;
     const open: Open = {
       kind: 'open', space, round: this.#round, wants, summary, settledSeq,
       ...(holder.keepsOrder === true && { keepsOrder: true }),
       ...(holder.right && { right: holder.right }),
       ...(begunCsn !== undefined && { begunCsn }),
+      ...(last && { last }),
     };
     out(newest === undefined ? open : { ...open, newest });
   }
@@ -181,6 +188,13 @@ export class ExchangeReceiver {
     if (this.#isOverdue) this.#beats += 1;
     else if (isWaiting) this.#beats += isBusy ? 1 / limits.busyPatience : 1;
     if (this.#beats > (this.#isOverdue ? this.#patience : 1)) this.ask();
+    // Another device has brought commits that the server does not send. If the server has lost
+    // them, it finds that out from a new question.
+    else if (this.#beatCsn > this.#knownCsn && this.feed === 'running' && !isWaiting && !isBusy) {
+      this.ask();
+    }
+    const { holder } = this.#config;
+    if (holder.contradicts) this.#beatCsn = holder.summary().csn;
   }
 
   /**
@@ -224,10 +238,13 @@ export class ExchangeReceiver {
     this.#awaitedCsn = 0;
     const { history, csn } = this.#config.holder.summary();
     if (history !== '' && history !== message.history) return this.#gap();
+    const { holder } = this.#config;
+    if (message.entries.some((entry) => holder.contradicts?.(entry))) return this.#gap();
+    this.#knownCsn = message.entries.at(-1)?.csn ?? 0;
     const { fresh, isGap } = freshEntries(message.entries, csn);
     if (fresh.length > 0) {
       this.#history = message.history;
-      const reception = this.#config.holder.receiveCommits(message.history, fresh);
+      const reception = holder.receiveCommits(message.history, fresh);
       if (!this.#accepted(reception)) return;
       // The pages of an interrupted transfer are no longer needed.
       this.#config.staging.clear();
@@ -276,6 +293,7 @@ export class ExchangeReceiver {
     if (base === undefined) return this.#gap();
     this.#transfer = undefined;
     this.#history = base.history;
+    this.#knownCsn = base.csn;
     if (!this.#accepted(this.#config.holder.receiveBase(base))) return;
     this.#config.staging.clear();
   }

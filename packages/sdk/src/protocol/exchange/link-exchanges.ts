@@ -87,6 +87,11 @@ export class LinkExchanges {
     return this.#exchanges.has(space);
   }
 
+  /** The peer's question for a space, until the owner answers it. */
+  asked(space: SpaceId): Open | undefined {
+    return this.#asked.get(space);
+  }
+
   /** True while all rows of the space are on their way to us. */
   isTransferring(space: SpaceId): boolean {
     return this.#exchanges.get(space)?.isTransferring === true;

@@ -11,7 +11,7 @@ import { OxbowError } from '../data/error.js';
 import type { Summary } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type {
-  BarrierMessage, BegunPage, Fail, Hello, Message, Open, Opened, Page, Welcome,
+  BarrierMessage, BegunPage, Fail, Hello, LastCommits, Message, Open, Opened, Page, Welcome,
 } from './message.js';
 import {
   encodeEntry, encodeRows, encodeUpdate, parsed, readEntry, readMark, readRows, readUpdate,
@@ -225,7 +225,13 @@ function readOpen(fields: Fields): Open {
     ...(fields.keepsOrder === true && { keepsOrder: true }),
     ...((fields.right === 'r' || fields.right === 'rw') && { right: fields.right }),
     ...(fields.begunCsn !== undefined && { begunCsn: integer(fields.begunCsn, 'begunCsn') }),
+    ...(fields.last !== undefined && { last: readLast(fields.last) }),
   };
+}
+
+function readLast(value: unknown): LastCommits {
+  const { at, seqs } = fieldsOf(value, 'last');
+  return { at: integer(at, 'last.at'), seqs: vector(seqs, 'last.seqs') };
 }
 
 function readOpened(fields: Fields): Opened {

@@ -5,7 +5,7 @@
  */
 import type { ReplicaId, SpaceId, Summary, UpdateId } from '../data/ids.js';
 import type { CommitEntry, LedgerLine, Mark, Update } from '../data/update.js';
-import type { PageRow } from './message.js';
+import type { LastCommits, PageRow } from './message.js';
 
 /**
  * All committed rows as they were at `csn`. They do not change any more, and are cut into pages by
@@ -137,6 +137,13 @@ export interface HolderSink {
   readonly keepsOrder?: boolean;
   /** See `Open.right`. Only a server has it. */
   readonly right?: 'r' | 'rw';
+  /** See `Open.last`. */
+  lastCommits?(): LastCommits | undefined;
+  /**
+   * True if we have another commit with the number of this one. Only a holder that also gets
+   * commits from other devices has this method.
+   */
+  contradicts?(entry: CommitEntry): boolean;
   /**
    * Takes updates in order: each is the next one of its replica, and everything that its author had
    * seen is here already. After `ok` the summary includes the updates.

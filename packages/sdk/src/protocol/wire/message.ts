@@ -5,7 +5,7 @@
  * longer keeps all the missing commits, it first sends all rows (a full transfer). If both sides
  * send `open`, they synchronize in both directions. Petersen et al., SOSP'97 §3-4.
  */
-import type { ReplicaId, SpaceId, Summary } from '../data/ids.js';
+import type { ReplicaId, SpaceId, Summary, VersionVector } from '../data/ids.js';
 import type { CommitEntry, KeyText, Mark, Row, Update } from '../data/update.js';
 
 /** A feature of `Hello`: large frames may come as binary ones, compressed with deflate. */
@@ -134,6 +134,15 @@ export interface Open {
    * if it still has them. Older programs ignore this field.
    */
   readonly begunCsn?: number;
+  /** From a client that has commits. Older programs leave it out, and ignore it. */
+  readonly last?: LastCommits;
+}
+/** Tells a client's commits from others with the same numbers, which a server on old data makes. */
+export interface LastCommits {
+  /** The time of the commit that the summary names. */
+  readonly at: number;
+  /** For a few replicas, the number of their last committed update. */
+  readonly seqs: VersionVector;
 }
 /**
  * The answer to `open`: what the sender holds, and how far the receiver's own updates are settled

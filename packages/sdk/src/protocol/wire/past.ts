@@ -3,7 +3,7 @@
  * at a moment in the past. Few pages do that, so `decodeMessage` does not check this field. The
  * receiver calls these functions.
  */
-import { BadField, fieldsOf, integer, text } from '../data/check.js';
+import { BadField, fieldsOf, integer, replicaId, text } from '../data/check.js';
 import { encodeMessage } from './codec.js';
 import { OxbowError } from '../data/error.js';
 import * as limits from '../data/limits.js';
@@ -32,6 +32,8 @@ export interface PastPage {
    * The row that records the present form of the space, if it has one (model/define/steps-run.ts).
    */
   readonly form?: Row | undefined;
+  /** The history to which the rows belong. Older servers leave it out. */
+  readonly history?: string | undefined;
 }
 
 /** Undefined: this is no valid question. */
@@ -47,10 +49,9 @@ export function readPastQuestion(value: unknown): PastQuestion | undefined {
 
 /** The text of the message that answers with a page. Errors: `message-too-large`. */
 export function encodePastPage(head: Omit<BarrierAt, 'past'>, page: PastPage): string {
-  const { rows, next, form } = page;
-  const place = next === undefined ? '' : `"next":${JSON.stringify(next)},`;
-  const present = form === undefined ? '' : `"form":${JSON.stringify(form)},`;
-  return `${encodeMessage(head).slice(0, -1)},"past":{${place}${present}"rows":${encodeEffects(rows)}}}`;
+  const { rows, next, form, history } = page;
+  const fields = JSON.stringify({ next, form, history }).slice(1, -1);
+  return `${encodeMessage(head).slice(0, -1)},"past":{${fields}${fields && ','}"rows":${encodeEffects(rows)}}}`;
 }
 
 /** Also returns the length of the rows as text. Undefined: this is no valid page. */
@@ -58,11 +59,12 @@ export function readPastPage(
   value: unknown,
 ): (PastPage & { readonly chars: number }) | undefined {
   try {
-    const { rows, next, form } = fieldsOf(value, 'past');
+    const { rows, next, form, history } = fieldsOf(value, 'past');
     const string = JSON.stringify(rows ?? null);
     return {
       rows: decodeEffects(string), next: placeIn(next), chars: string.length,
       form: form === undefined ? undefined : fieldsOf(form, 'form'),
+      history: history === undefined ? undefined : replicaId(history, 'history'),
     };
   } catch (error) {
     const isBad = error instanceof BadField ||

@@ -13,15 +13,16 @@ import {
 } from '../../protocol/index.js';
 import { calledAt } from '../../protocol/index.js';
 import type {
-  BaseSnapshot, CommitEntry, Delays, Effect, Holder, LedgerLine, Mark, Outcome, PageRow,
-  ReceivedBase, Reception, ReplicaId, Row, Sending, Summary, TentativeRun, Told, Update, UpdateId,
-  Value,
+  BaseSnapshot, CommitEntry, Delays, Effect, Holder, LastCommits, LedgerLine, Mark, Outcome,
+  PageRow, ReceivedBase, Reception, ReplicaId, Row, Sending, Summary, TentativeRun, Told, Update,
+  UpdateId, Value,
 } from '../../protocol/index.js';
 import { allBuiltOn, type Undone } from './built-on.js';
 import { PromisedPages } from './base-snapshot.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { newListeners } from '../primitives/listeners.js';
+import { lastCommitsOf } from './last-commits.js';
 import { LiveQueries, type LiveQuery, type View } from './live.js';
 import type { LogEntry } from '../log/log.js';
 import { runOnTop } from '../log/rebase.js';
@@ -512,6 +513,10 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   summary(): Summary {
     return this.#state.summary;
+  }
+
+  lastCommits(authors = 1): LastCommits | undefined {
+    return lastCommitsOf(this.#state, authors);
   }
 
   settledSeq(replica: string): number {

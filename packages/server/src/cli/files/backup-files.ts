@@ -12,9 +12,11 @@ import {
   type FilesCopied, type PieceSource,
 } from '../../backup/file-copying.js';
 import type { BackedUpFile } from '../../backup/backup-contents.js';
+import { dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import { folderKey, type ChunkStore } from '../../files/chunk-store.js';
 import { complain } from '../program/terminal.js';
+import { dataSources } from './sources.js';
 import { withProgress } from '../program/progress.js';
 import type { NamedFile } from './sources.js';
 
@@ -50,6 +52,15 @@ export async function restoreFiles(
   const { copied, kept, missing } = await copy(files, from ? [sourceOf(from)] : [], store)
     .finally(() => typeof to === 'string' && handOver(to));
   return `Files: ${copied} restored, ${kept} were there already${tellMissing(missing)}.`;
+}
+
+/** Copies the files of a server's other processes into the folder of the first one. */
+export async function gatherFiles(files: readonly BackedUpFile[], data: string): Promise<void> {
+  const hasFiles = (number: number): boolean => fs.existsSync(filesIn(dataOfProcess(data, number)));
+  if (!otherProcesses(data).some(hasFiles)) return;
+  const { missing } = await copy(files, dataSources(data), new FolderStore(filesIn(data)))
+    .finally(() => handOver(data));
+  tellMissing(missing);
 }
 
 /** The service runs as the owner of its data directory, also if root has restored it. */

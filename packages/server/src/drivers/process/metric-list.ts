@@ -176,6 +176,8 @@ const SPACES = {
     'Spaces that this node cannot read because of damage, as found in the last day', damaged('space')),
   spaces_with_damaged_commits: gauge(
     'Spaces in which this node has found a damaged commit in the last day. No row is lost', damaged('commit')),
+  spaces_set_back: gauge(
+    'Spaces in which a device had commits that this node lacks, as found in the last day', damaged('set-back')),
   spaces_loaded_total: counter('Spaces that were loaded into memory'),
   spaces_dropped_total: counter('Spaces that were dropped from memory'),
 };

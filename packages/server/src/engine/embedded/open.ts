@@ -1,12 +1,14 @@
 /** Gives the embedded engine its real parts: the data directory, the links and the clocks. */
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { v7 as datedId } from 'uuid';
 import { ensureSubfolder, renameOver } from '@oxbow/sdk/disk';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../../clients/limits.js';
 import { nodeChannels, oldChannels } from '../../cluster/node-links.js';
 import { splitAddress } from '../../cluster/node-list.js';
+import { mustNotBeHalfAccepted } from '../../drivers/disk/accepted-state.js';
 import { mustBelongTo } from '../../drivers/disk/app-note.js';
 import { ceilingFile } from '../../drivers/disk/ceiling-file.js';
 import { closeToOthers } from '../../drivers/disk/data-access.js';
@@ -31,6 +33,7 @@ import { SegmentLog, segmentLogLimits } from '../../log/wal/segment-log.js';
 import { groupOfRecord } from '../../paxos/codec/record-codec.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
 import { GroupCopies } from '../../resharding/group-copies.js';
+import { firstHistory } from '../../space/history-ids.js';
 import { pastBytesIn } from '../../store/lmdb/past-size.js';
 import { partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import { SYSTEM_GROUP, type EngineHost } from '../engine.js';
@@ -55,6 +58,7 @@ export async function prepareEmbedded(
   const lock = await lockData(data);
   let cluster: ResolvedCluster;
   try {
+    mustNotBeHalfAccepted(data);
     if (options.cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
     closeToOthers(data, context.logger);
     cluster = resolveCluster(options.cluster, memberNotes(data).read());
@@ -208,7 +212,7 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       nap: naps(monotonicMs),
       random: Math.random,
       randomText: () => randomBytes(8).toString('hex'),
-      randomCluster: () => randomUUID(),
+      randomCluster: (isEmpty) => (isEmpty ? firstHistory(datedId()) : datedId()),
       limits: { paxos: { ...paxosLimits, ...ticks, leaseReads: !cluster.quorumReads } },
     }, host);
     opened = engine;

@@ -36,8 +36,9 @@ export class NodeBudgets {
   /** The length of the commits that are executed and not chosen yet. */
   charsInFlight = 0;
   readonly presence = new PresenceRoom(presenceLimits.nodeCharsMax);
-  /** The last time that a client had more commits of a space than this server. */
-  ahead: { readonly space: string; readonly history: string; readonly atMs: number } | undefined;
+  /** Apart from `damage`, because any client can fill this list with false claims. */
+  setBack = new DamageList();
+  #history: string | undefined;
   #groups: readonly HeldSpaces[] = [];
   /** The last group that had no room for a space. */
   #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;
@@ -45,6 +46,12 @@ export class NodeBudgets {
   constructor(limits: NodeLimits) {
     this.quotas = new UserQuotas(limits);
     this.queries = new QueryRoom(limits.queriesBytesMax);
+  }
+
+  /** On a database, a new history can begin while the node runs. */
+  noteHistory(history: string): void {
+    if (history !== this.#history) this.setBack = new DamageList();
+    this.#history = history;
   }
 
   /** Call this once for each group. */

@@ -37,6 +37,8 @@ export interface GroupConfig {
    * True in development: rows are frozen, and mutations that are not deterministic are reported.
    */
   readonly dev: boolean;
+  /** See `ServerOptions.resetsDevices`. Default: false. */
+  readonly resetsDevices?: boolean | undefined;
   readonly utf8: Utf8;
   readonly limits: NodeLimits;
   /**

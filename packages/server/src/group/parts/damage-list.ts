@@ -5,8 +5,11 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 
 export interface Damage {
-  /** `space`: it cannot be read. `commit`: only a stored commit is damaged, so no row is lost. */
-  readonly kind: 'space' | 'commit';
+  /**
+   * `space`: it cannot be read. `commit`: only a stored commit is damaged, so no row is lost.
+   * `set-back`: a client has commits of the space that the server lacks.
+   */
+  readonly kind: 'space' | 'commit' | 'set-back';
   /** Undefined: it is not known which spaces are harmed. */
   readonly space?: SpaceId | undefined;
 }

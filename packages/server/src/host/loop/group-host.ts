@@ -47,6 +47,8 @@ export interface GroupHostParts {
    * True in development: rows are frozen, and mutations that are not deterministic are reported.
    */
   readonly dev: boolean;
+  /** See `ServerOptions.resetsDevices`. Default: false. */
+  readonly resetsDevices?: boolean | undefined;
   readonly limits?: NodeLimits;
   /** See `GroupConfig.asApp`. */
   readonly asApp?: GroupConfig['asApp'];
@@ -364,6 +366,7 @@ export class GroupHost {
     const { utf8 = { encode: encodeUtf8, decode: decodeUtf8 } } = this.#parts;
     const config = {
       app, history: cluster, appliedSlot, dev, limits, utf8, certifier,
+      resetsDevices: this.#parts.resetsDevices,
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
@@ -376,6 +379,7 @@ export class GroupHost {
       ...(hasSpace === undefined ? {} : { hasSpace }),
       ...(budgets === undefined ? {} : { budgets }),
     };
+    budgets?.noteHistory(cluster);
     this.#machine = new GroupMachine(config, this.#outputs());
     store.bind(cluster, (error) => {
       if (error !== undefined) this.#fail(error);

@@ -33,7 +33,7 @@ export function askPast(
   const open = spaces.get(space);
   if (open === undefined) fail('space-not-open');
   else {
-    reads.ask(open, (answer) => {
+    reads.ask(open, (answer, history) => {
       if (answer === undefined) return fail('not-connected');
       const { past } = answer;
       if (answer.kind === 'barrier-failed') {
@@ -44,7 +44,7 @@ export function askPast(
       if (past === undefined) return fail('history-off');
       const page = readPastPage(past);
       if (page === undefined) fail('bad-message');
-      else tell({ kind: 'rows', ...page });
+      else tell({ kind: 'rows', ...page, history: page.history ?? history });
     }, question);
   }
   return () => {

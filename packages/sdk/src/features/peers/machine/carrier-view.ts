@@ -12,10 +12,21 @@ export interface CarrierFacts {
   readonly hasProved: () => boolean;
 }
 
+/**
+ * One peer may bring commits that the server has lost, and another one the server's later commits.
+ * Then the last commit looks right, and only the authors before it show the loss.
+ */
+const AUTHORS_NAMED = 16;
+
 export const carrierView = (
   { replica }: OpenSpace, { signed, now, hasProved }: CarrierFacts,
 ): Holder => ({
   summary: () => replica.summary(),
+  lastCommits: () => replica.lastCommits(AUTHORS_NAMED),
+  contradicts: ({ csn, at }) => {
+    const ours = replica.entriesAfter(csn - 1, 1);
+    return ours !== 'trimmed' && ours.some((entry) => entry.at !== at);
+  },
   settledSeq: (of) => replica.settledSeq(of),
   newestOf: (of) => replica.newestOf(of),
   heldSeq: (of) => replica.heldSeq(of),

@@ -28,6 +28,8 @@ export class FetchedQuery implements OpenQuery {
   readonly #lines = new Map<SpaceId, ServerLine>();
   /** The spaces before this place in the list have a line or a result. */
   #next = 0;
+  /** The history of the results. */
+  #history = '';
   #isOver = false;
 
   constructor(call: FetchCall) {
@@ -60,7 +62,7 @@ export class FetchedQuery implements OpenQuery {
     for (; this.#lines.size < ASKED_MAX; this.#next++) {
       const space = spaces[this.#next];
       if (space === undefined) break;
-      if (this.#results.has(space)) continue;
+      if (this.#results.has(space) || this.#lines.has(space)) continue;
       this.#lines.set(space, new ServerLine(
         { space, name, args, at }, OpenQueries.of(turn.machine).newBackoff(),
         (answer) => this.#onAnswer(space, answer)));
@@ -73,6 +75,12 @@ export class FetchedQuery implements OpenQuery {
 
   #onAnswer(space: SpaceId, answer: QueryAnswer): void {
     if (!('code' in answer)) {
+      // After a restore or a failover, the earlier results may contain commits that are lost.
+      if (answer.history !== this.#history) {
+        this.#history = answer.history;
+        this.#results.clear();
+        this.#next = 0;
+      }
       this.#results.set(space, decodeQueryValue(answer.value));
       this.#lines.get(space)?.end();
       this.#lines.delete(space);

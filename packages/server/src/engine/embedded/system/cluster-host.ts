@@ -47,7 +47,7 @@ export interface ClusterHostParts {
   /** Returns 16 random characters from a to z and 0 to 9. */
   readonly randomText: () => string;
   /** Returns a random UUID, the id of a new cluster. */
-  readonly randomCluster: () => string;
+  readonly randomCluster: (isEmpty: boolean) => string;
   readonly logger: Logger;
   /** Called if this server belongs to a cluster but its log has disappeared. */
   readonly lost: (error: OxbowError) => void;
@@ -324,7 +324,8 @@ export class ClusterHost {
   #start(disk: Disk): void {
     const { links, randomCluster, arrange } = this.#parts;
     const config = {
-      ...this.#parts, disk, newCluster: randomCluster(), hasPartitions: arrange !== undefined,
+      ...this.#parts, disk, hasPartitions: arrange !== undefined,
+      newCluster: randomCluster(disk.kind === 'fresh' && disk.slot === 0),
       tellsTime: this.#parts.time !== undefined,
     };
     this.#machine = new ClusterMachine(config, this.#outputs());

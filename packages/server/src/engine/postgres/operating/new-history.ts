@@ -1,5 +1,5 @@
 /** Begins a new history after a loss of commits that the nodes cannot notice by themselves. */
-import { randomBytes } from 'node:crypto';
+import { v7 as datedId } from 'uuid';
 import type { Lineage, Meta } from '../database.js';
 import { ask } from '../laws/trial.js';
 import { Connection } from '../sql/connection.js';
@@ -8,11 +8,10 @@ import { SqlDatabase } from '../sql/sql-database.js';
 import type { DatabaseUrl } from '../sql/url.js';
 
 /** Returns the id of the history. Running nodes begin new terms. Errors: `database-…`. */
-export async function beginNewHistory(url: DatabaseUrl): Promise<string> {
+export async function beginNewHistory(url: DatabaseUrl, history = datedId()): Promise<string> {
   // Opening would create a misspelt schema, and the operator would believe that all is well.
   await Connection.using(url, (connection) => mustBeReady(connection, url.schema));
   const database = await SqlDatabase.open(url);
-  const history = randomBytes(16).toString('hex');
   try {
     // `endTerms` does nothing if a node has ended all terms in between.
     for (;;) {

@@ -61,7 +61,7 @@ async function describe(connection: Connection): Promise<Omit<DatabaseReport, 'v
   const warnings: string[] = [];
   if (!probes.hasTimelines) {
     warnings.push('The database does not tell its timeline, so a failover that loses commits may ' +
-      'go unnoticed. Run `oxbow engine new-history` after one.');
+      'go unnoticed. Run `oxbow accept` after one.');
   }
   if (found?.fsync === 'off') {
     warnings.push('fsync is off, so a power failure can destroy the database. Switch it on.');

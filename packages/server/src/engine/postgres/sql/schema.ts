@@ -2,8 +2,9 @@
  * The tables of the engine, and how the first node creates them. Rows and commits are text, because
  * jsonb refuses U+0000 and lone surrogates, reorders fields and rewrites numbers.
  */
-import { randomUUID } from 'node:crypto';
+import { v7 as datedId } from 'uuid';
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { firstHistory } from '../../../space/history-ids.js';
 import type { Lineage } from '../database.js';
 import type { Connection } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
@@ -167,7 +168,7 @@ export async function createTables(connection: Connection, schema: string): Prom
 
 /** Makes the schema ready, with a new history. */
 export async function finishSchema(
-  connection: Connection, schema: string, history: string = randomUUID(),
+  connection: Connection, schema: string, history: string = datedId(),
 ): Promise<void> {
   const s = quoted(schema);
   const lineage = await presentLineage(connection, schema, await probe(connection));
@@ -189,7 +190,7 @@ export async function ensureSchema(connection: Connection, schema: string): Prom
     try {
       await connection.transaction(async () => {
         await createTables(connection, schema);
-        await finishSchema(connection, schema);
+        await finishSchema(connection, schema, firstHistory(datedId()));
       });
     } catch (error) {
       if (!CREATED_BY_ANOTHER.includes(sqlStateOf(error) ?? '')) throw error;
