@@ -1,8 +1,9 @@
 /** The real server on a temporary folder and a free port, and devices that are signed in to it. */
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removePath } from '@oxbow/sdk/disk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { memory, openReplica, OxbowError, server, type Replica } from '@oxbow/sdk/node';
 import { createLogger } from '../drivers/process/log.js';
@@ -83,7 +84,7 @@ export async function testServer<A extends AppDefinition>(
       await Promise.all(replicas.map((replica) => replica.close()));
     } finally {
       await node.close();
-      rmSync(data, { recursive: true, force: true });
+      removePath(data);
     }
   }
 
@@ -104,7 +105,7 @@ async function listen(options: ServerOptions) {
     const node = createServer({ ...options, data, port: 0, dev: true });
     return { node, data, ...await node.listen() };
   } catch (error) {
-    rmSync(data, { recursive: true, force: true });
+    removePath(data);
     throw error;
   }
 }

@@ -11,7 +11,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
-import { renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { isMap, MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
@@ -357,7 +357,7 @@ export async function restoreData(
     const lock = await lockData(data);
     // While the state is incomplete, its folder has a name that no server looks for.
     const folder = join(data, 'restoring');
-    const clear = (): void => fs.rmSync(folder, { recursive: true, force: true });
+    const clear = (): void => removePath(folder);
     try {
       give(owner, [data, join(data, 'lock')]);
       // Remove what a killed restore left behind.

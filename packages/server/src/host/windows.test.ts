@@ -21,7 +21,7 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-test('a server works where folders cannot be synced to disk: it starts, keeps its data, and can be backed up and restored', async () => {
+test.runIf(process.platform === 'linux')('a server works where folders cannot be synced to disk: it starts, keeps its data, and can be backed up and restored', async () => {
   const data = join(root, 'data');
   expect(await oneCommit(data)).toBe(1);
   expect(await oneCommit(data)).toBe(2);

@@ -3,13 +3,14 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { renameOver, syncBusyFolder, syncFolder } from './disk-sync.js';
+import { syncBusyFolder, syncFolder } from './disk-sync.js';
+import { ensureFolder } from './folder.js';
 
-const { fsync, fsyncSync, renameSync } = fs;
+const { fsync, fsyncSync } = fs;
 let root = '';
 beforeEach(() => { root = fs.mkdtempSync(join(tmpdir(), 'oxbow-sync-')); });
 afterEach(() => {
-  Object.assign(fs, { fsync, fsyncSync, renameSync });
+  Object.assign(fs, { fsync, fsyncSync });
   syncBuiltinESMExports();
   fs.rmSync(root, { recursive: true });
 });
@@ -35,16 +36,11 @@ test('syncing a folder fails if the disk fails', async () => {
   await expect(syncBusyFolder(root)).rejects.toThrow('EIO');
 });
 
-test('on Windows a file that a virus scanner has open for a moment is replaced after that', () => {
-  const [from, to] = [join(root, 'new'), join(root, 'old')];
-  for (const path of [from, to]) fs.writeFileSync(path, path);
-  let refusals = 2;
-  fs.renameSync = (...args) => {
-    if (refusals-- > 0) throw systemError('EPERM');
-    renameSync(...args);
-  };
+test('the name of each new folder is synced, so that a power cut cannot take it away', () => {
+  const synced: number[] = [];
+  fs.fsyncSync = (descriptor) => void synced.push(fs.fstatSync(descriptor).ino);
   syncBuiltinESMExports();
-  expect(() => renameOver(from, to, 'linux')).toThrow('EPERM');
-  renameOver(from, to, 'win32');
-  expect(fs.readFileSync(to, 'utf8')).toBe(from);
+  ensureFolder(join(root, 'oxbow', 'data'));
+  ensureFolder(join(root, 'oxbow', 'data'));
+  expect(synced).toEqual([root, join(root, 'oxbow')].map((path) => fs.statSync(path).ino));
 });

@@ -1,7 +1,7 @@
 /**
- * Makes sure that files and their names are on disk (fsync), and replaces files. Most of these
- * functions block the event loop, because they are called rarely and the caller waits anyway. Those
- * for large files and busy folders do not.
+ * Makes sure that files and their names are on disk (fsync). Most of these functions block the
+ * event loop, because they are called rarely and the caller waits anyway. Those for large files and
+ * busy folders do not.
  */
 import * as fs from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
@@ -68,22 +68,3 @@ const NO_FOLDER_SYNC = new Set(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']);
 function hasNoFolderSync(error: unknown): boolean {
   return error instanceof Error && 'code' in error && NO_FOLDER_SYNC.has(String(error.code));
 }
-
-/**
- * Renames a file to the name of an existing one, which it replaces. On Windows this fails while a
- * virus scanner or an indexer has one of the two files open. This takes only a moment, so the
- * function tries again there for about a second.
- */
-export function renameOver(from: string, to: string, platform = process.platform): void {
-  for (let pauseMs = 10; ; pauseMs *= 2) {
-    try {
-      return fs.renameSync(from, to);
-    } catch (error) {
-      const isHeld = error instanceof Error && 'code' in error && HELD.has(String(error.code));
-      if (platform !== 'win32' || !isHeld || pauseMs > 640) throw error;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
-    }
-  }
-}
-
-const HELD = new Set(['EPERM', 'EACCES', 'EBUSY']);

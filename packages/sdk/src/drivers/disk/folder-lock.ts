@@ -24,6 +24,7 @@ import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ensureSubfolder } from './folder.js';
+import { removePath } from './held-files.js';
 
 export interface FolderLock {
   release(): Promise<void>;
@@ -138,9 +139,9 @@ function openFolder(path: string, platform: NodeJS.Platform): Folder {
       const gone = inode(String(number));
       const names = fs.readdirSync(path).filter((name) => name.startsWith('new-'));
       for (const name of names.filter((each) => gone !== undefined && inode(each) === gone)) {
-        fs.rmSync(socket(name), { force: true });
+        removePath(socket(name));
       }
-      fs.rmSync(socket(String(number)), { force: true });
+      removePath(socket(String(number)));
     },
     close,
   };
@@ -158,7 +159,7 @@ function shortWay(path: string, platform: NodeJS.Platform): { way: string; close
   const folder = fs.mkdtempSync(join(tmpdir(), 'oxbow-'));
   const way = join(folder, 'way');
   fs.symlinkSync(path, way);
-  return { way, close: () => fs.rmSync(folder, { recursive: true }) };
+  return { way, close: () => removePath(folder) };
 }
 
 /**
@@ -166,7 +167,8 @@ function shortWay(path: string, platform: NodeJS.Platform): { way: string; close
  * process, so they need no numbers.
  */
 async function listenOnPipe(folder: string): Promise<FolderLock | FolderInUse> {
-  const name = createHash('sha256').update(resolve(folder).toLowerCase()).digest('hex');
+  ensureSubfolder(folder);
+  const name = createHash('sha256').update(finalPath(folder).toLowerCase()).digest('hex');
   const path = `\\\\.\\pipe\\oxbow-${name}`;
   try {
     const server = await listen(path);
@@ -175,6 +177,16 @@ async function listenOnPipe(folder: string): Promise<FolderLock | FolderInUse> {
     const holder = await askHolder(path);
     if (holder === undefined) throw error;
     return { holder };
+  }
+}
+
+/** The same text for all names of a folder: junctions, `subst` drives and short names. */
+function finalPath(folder: string): string {
+  try {
+    return fs.realpathSync.native(folder);
+  } catch {
+    // The drivers of some RAM disks cannot tell it. Node can still follow the links by itself.
+    return fs.realpathSync(folder);
   }
 }
 

@@ -7,39 +7,53 @@
  */
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { syncFolder } from './disk-sync.js';
 
 const OWNER_ONLY = 0o700;
+
+interface FolderOptions {
+  /**
+   * By default, the parent of a new folder is synced, because a power cut could otherwise take the
+   * folder away with all that was synced in it. That blocks, so busy callers do it themselves.
+   */
+  readonly syncs?: boolean;
+}
 
 /**
  * Creates the folder, readable only by its owner. Missing parents get the mode that the umask
  * gives. Does nothing if the folder exists. Throws the system's error, such as EACCES or ENOTDIR.
  */
-export const ensureFolder = (path: string): void => ensure(path, () => OWNER_ONLY);
+export const ensureFolder = (path: string, options: FolderOptions = {}): void =>
+  ensure(path, () => OWNER_ONLY, options);
 
 /**
  * Like `ensureFolder`, for a folder inside one that this program has created. If the operator lets
  * a group read the outer folder, the group can read this one, too.
  */
-export const ensureSubfolder = (path: string): void =>
-  ensure(path, (parent) => OWNER_ONLY | (groupBits(parent) & 0o050));
+export const ensureSubfolder = (path: string, options: FolderOptions = {}): void =>
+  ensure(path, (parent) => OWNER_ONLY | (groupBits(parent) & 0o050), options);
 
 /** The mode for new files in a folder that this program has created. */
 export const fileModeIn = (folder: string): number => 0o600 | (groupBits(folder) & 0o040);
 
-function ensure(path: string, modeIn: (parent: string) => number): void {
+function ensure(path: string, modeIn: (parent: string) => number, options: FolderOptions): void {
   const full = resolve(path);
   if (isFolder(full)) return;
   const parent = dirname(full);
-  if (parent !== full) makeParents(parent);
+  if (parent !== full) ensure(parent, () => 0o777, options);
   try {
     fs.mkdirSync(full, { mode: modeIn(parent) });
   } catch (error) {
     // Another process may have created it in the meantime.
     if (!isFolder(full)) throw error;
   }
+  try {
+    if (options.syncs !== false) syncFolder(parent);
+  } catch (error) {
+    // Only a user who may list a folder can sync it.
+    if (Object(error).code !== 'EACCES') throw error;
+  }
 }
-
-const makeParents = (path: string): void => ensure(path, () => 0o777);
 
 const isFolder = (path: string): boolean =>
   fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

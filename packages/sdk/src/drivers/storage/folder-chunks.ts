@@ -3,11 +3,12 @@
  * file, updates would wait for chunks, and the disk would never get back the room of a video.
  */
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OxbowError } from '../../protocol/index.js';
-import { renameOver, syncBusyFolder, syncLargeFile } from '../disk/disk-sync.js';
+import { syncBusyFolder, syncLargeFile } from '../disk/disk-sync.js';
 import { ensureFolder } from '../disk/folder.js';
+import { removePathAsync, renameOverAsync } from '../disk/held-files.js';
 import type { ChunkStore, Done } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
 
@@ -32,7 +33,6 @@ export function folderChunks(
     await writeFile(path, content, { mode: 0o600 });
     if (isStrict) await syncLargeFile(path);
   };
-  const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true });
 
   return {
     notes: (done) => inTurn('', async () => {
@@ -41,7 +41,7 @@ export function folderChunks(
         await jobs.get(place);
         const note = await readFile(join(root, place, NOTE), 'utf8').catch(ifMissing);
         // The process has ended while it removed this place.
-        if (note === undefined) await remove(join(root, place));
+        if (note === undefined) await removePathAsync(join(root, place));
         else notes.push(note);
       }
       return notes;
@@ -50,9 +50,9 @@ export function folderChunks(
     note: (place, text, done) => inTurn(place, async (folder) => {
       const isNew = !existsSync(folder);
       ensureFolder(root);
-      ensureFolder(folder);
+      ensureFolder(folder, { syncs: false });
       await write(join(folder, 'next'), text);
-      renameOver(join(folder, 'next'), join(folder, NOTE));
+      await renameOverAsync(join(folder, 'next'), join(folder, NOTE));
       // This also makes the names of the pieces durable, which the note may count.
       if (isStrict) await syncBusyFolder(folder);
       if (isStrict && isNew) await syncBusyFolder(root);
@@ -65,8 +65,8 @@ export function folderChunks(
       write(join(folder, String(piece)), bytes), done),
 
     remove: (place, done) => inTurn(place, async (folder) => {
-      await rm(join(folder, NOTE), { force: true });
-      await remove(folder);
+      await removePathAsync(join(folder, NOTE));
+      await removePathAsync(folder);
     }, done),
   };
 }

@@ -3,11 +3,13 @@
  * atomic batches, no recovery after a crash. It is an optional dependency and is loaded when a
  * store is opened, so that browsers, and servers without such a store, do not need it.
  */
-import { chmodSync, existsSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type * as Lmdb from 'lmdb';
 import { OxbowError } from '../../protocol/index.js';
-import { ensureFolder, isDiskFull } from '../disk/index.js';
+import {
+  ensureFolder, isDiskFull, PageFile, removePath, syncFile, syncFolder,
+} from '../disk/index.js';
 import { folderChunks } from './folder-chunks.js';
 import { keyBytes, keyOfBytes } from './key-bytes.js';
 import { QueuedStore, type Pair } from './queued-store.js';
@@ -20,7 +22,7 @@ export interface FileOptions {
   /**
    * With `strict` (the default), an update counts as saved once it is on disk. With `relaxed`, it
    * counts as saved once the operating system has it, so it survives a crash of the process but not
-   * a power cut.
+   * a power cut. On Windows, updates are always saved as with `strict`.
    */
   readonly durability?: 'strict' | 'relaxed';
 }
@@ -41,8 +43,8 @@ const FORMAT = 1;
  * `lmdb`. Only one thread of one process can have the store open at a time, and the store is
  * released if that process dies.
  *
- * Errors when it is opened: `store-in-use`, `store-newer`, and `store-unavailable` if `lmdb` is not
- * installed or the folder is not writable.
+ * Errors when it is opened: `store-in-use`, `store-newer`, `store-damaged`, and
+ * `store-unavailable` if `lmdb` is not installed or the folder is not writable.
  *
  * @example
  * ```ts
@@ -81,10 +83,22 @@ class FileStorage implements Storage {
       queueMicrotask(() => done(succeeded(undefined)));
       return;
     }
-    this.#openStore().then(
-      (store) => store.destroy(done),
-      (cause: unknown) => done(failed(unavailable(this.#folder, cause))),
-    );
+    this.#destroy().then(done, (cause: unknown) => done(failed(unavailable(this.#folder, cause))));
+  }
+
+  async #destroy(): Promise<Result<void>> {
+    try {
+      // On some file systems, only the open store can tell whether another process is using it.
+      const store = await this.#openStore();
+      return await new Promise((done) => store.destroy(done));
+    } catch (error) {
+      if (!(error instanceof OxbowError && error.code === 'store-damaged')) throw error;
+      const path = databasePath(this.#folder);
+      const lock = await lockStore(path);
+      const result = removeStore(path);
+      await lock.release();
+      return result;
+    }
   }
 
   async #openStore(): Promise<FileStore> {
@@ -95,19 +109,30 @@ class FileStorage implements Storage {
     let database: Database | undefined;
     try {
       closeToOthers(path);
+      // With this, a write counts as done before it is on disk. On Windows, lmdb cannot tell a
+      // crash of the process from a power cut, and would undo such writes after either.
+      const overlappingSync = this.#options.durability === 'relaxed' && process.platform !== 'win32';
+      const head = PageFile.open(path, damagedError(path), overlappingSync);
+      head?.close();
+      if (head === undefined) removePath(path);
       database = open<string, Buffer>({
         ...RIGHTS,
         path,
         noSubdir: true,
         encoding: 'string',
         keyEncoding: 'binary',
-        // If this is on, a write counts as done before it is on disk.
-        overlappingSync: this.#options.durability === 'relaxed',
+        overlappingSync,
         // If this is on, lmdb creates promises that no code can handle. The one of a failed commit
         // would end the process.
         eventTurnBatching: false,
       });
+      await mustBeWhole(path, database);
       const fresh = isFresh(path, database);
+      if (fresh) {
+        // LMDB syncs neither the name of a new file, nor its meta pages before it writes others.
+        syncFile(path);
+        syncFolder(this.#folder);
+      }
       takeOwnership(path, database);
       if (fresh) await database.put(FORMAT_KEY, String(FORMAT));
       return new FileStore({ path, lock, database, fresh });
@@ -168,12 +193,7 @@ class FileStore extends QueuedStore {
   destroy(done: Done<void>): void {
     let result: Result<void> = succeeded(undefined);
     this.#beforeUnlock = () => {
-      try {
-        rmSync(filesPath(dirname(this.#path)), { recursive: true, force: true, maxRetries: 3 });
-        for (const suffix of ['', '-lock']) rmSync(this.#path + suffix, { force: true });
-      } catch (cause) {
-        result = failed(brokenError(this.#path, cause));
-      }
+      result = removeStore(this.#path);
     };
     this.close(() => done(result));
   }
@@ -203,6 +223,31 @@ class FileStore extends QueuedStore {
   #failed(error: OxbowError, settle: Done<void>): void {
     settle(failed(error));
     if (error.code !== 'store-full') this.lose(error);
+  }
+}
+
+/**
+ * Reads the whole file before LMDB reads a record, because a damaged page would end the process
+ * with a signal. LMDB must have opened the file, because only then has it dropped the writes that a
+ * power cut has left incomplete. Throws `store-damaged`.
+ */
+async function mustBeWhole(path: string, database: Database): Promise<void> {
+  // Where the lock does not work, another process may be writing (store-owner.ts).
+  const snapshot = database.useReadTransaction();
+  try {
+    const pages = PageFile.open(path, damagedError(path));
+    await pages?.check().finally(() => pages.close());
+  } finally {
+    snapshot.done();
+  }
+}
+
+function removeStore(path: string): Result<void> {
+  try {
+    for (const each of [filesPath(dirname(path)), path, `${path}-lock`]) removePath(each);
+    return succeeded(undefined);
+  } catch (cause) {
+    return failed(brokenError(path, cause));
   }
 }
 
@@ -246,6 +291,12 @@ function isFresh(path: string, database: Database): boolean {
       'Update @oxbow/sdk.',
   );
 }
+
+const damagedError = (path: string) => (what: string): OxbowError => new OxbowError(
+  'store-damaged',
+  `The store file '${path}' is damaged: ${what}. It was kept, because it may hold updates that were never sent. ` +
+    'Check the disk, move the folder away, and open the replica again, which downloads the committed data.',
+);
 
 function unavailable(folder: string, cause: unknown): OxbowError {
   if (cause instanceof OxbowError) return cause;

@@ -1,6 +1,7 @@
 /** `oxbow space export --files`: saves the files that the exported rows name, each in one piece. */
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
+import { removePathAsync, renameOverAsync } from '@oxbow/sdk/disk';
 import { IdsInTexts, parseJson } from '@oxbow/sdk/internal';
 import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
@@ -61,10 +62,10 @@ async function save(
   const partial = `${path}.partial`;
   try {
     await fs.writeFile(partial, readFile(file, sources), { mode: 0o600 });
-    await fs.rename(partial, path);
+    await renameOverAsync(partial, path);
     return 'copied';
   } catch (cause) {
-    await fs.rm(partial, { force: true });
+    await removePathAsync(partial);
     throw cause instanceof OxbowError ? cause
       : new OxbowError('backup-failed', `Cannot write '${path}': ${errorMessage(cause)}.`, { cause });
   }

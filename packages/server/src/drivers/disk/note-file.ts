@@ -1,7 +1,7 @@
 /** Stores a few fields in a small file. Writing blocks the process, so use it rarely. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { fileModeIn, renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { fileModeIn, removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { fieldsIn, parseJson } from '@oxbow/sdk/internal';
 import { dataError } from './data-error.js';
 
@@ -24,7 +24,7 @@ export function noteFile(folder: string, name: string): NoteFile {
       (fs.existsSync(path) ? fieldsIn(parseJson(fs.readFileSync(path, 'utf8'))) : undefined)),
     write: (fields) => guarded(path, () => replace(folder, path, `${JSON.stringify(fields, undefined, 2)}\n`)),
     remove: () => guarded(path, () => {
-      fs.rmSync(path, { force: true });
+      removePath(path);
       syncFolder(folder);
     }),
   };

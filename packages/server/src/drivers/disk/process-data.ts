@@ -2,9 +2,9 @@
  * Where `oxbow serve --processes` keeps its data. The first process uses the data directory that
  * the operator names. The others have folders in it.
  */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { renameOver } from '@oxbow/sdk/disk';
+import { removePath, renameOver } from '@oxbow/sdk/disk';
 
 const FOLDER = 'processes';
 
@@ -29,7 +29,7 @@ export function clearProcess(data: string, number: number, isEmpty: boolean): vo
   // Files do not move while the app has no `files`.
   const files = join(folder, 'files');
   const hasFiles = existsSync(files) && readdirSync(files).length > 0;
-  if (isEmpty && !hasFiles) return rmSync(folder, { recursive: true, force: true });
+  if (isEmpty && !hasFiles) return removePath(folder);
   for (let count = 1; ; count++) {
     const aside = join(data, `set-aside-${count}-process-${number}`);
     if (!existsSync(aside)) return renameOver(folder, aside);

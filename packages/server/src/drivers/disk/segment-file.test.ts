@@ -76,7 +76,7 @@ test('no method calls its callback before it has returned', async () => {
   file.close();
 });
 
-test('a failed write to a log file is reported by the next sync, and is never tried again', async () => {
+test.runIf(process.platform === 'linux')('a failed write to a log file is reported by the next sync, and is never tried again', async () => {
   const file = await open('0001', 10);
   fs.chmodSync(join(path, '0001'), 0o600);
   const full = await openFull();

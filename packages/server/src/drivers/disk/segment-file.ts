@@ -14,7 +14,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { promisify } from 'node:util';
-import { ensureSubfolder, fileModeIn, syncBusyFolder, syncFolder } from '@oxbow/sdk/disk';
+import {
+  ensureSubfolder, fileModeIn, removePath, removePathAsync, renameOverAsync, syncBusyFolder,
+  syncFolder,
+} from '@oxbow/sdk/disk';
 import { useNativeCrc32 } from '../../log/wal/crc32.js';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
@@ -45,7 +48,7 @@ export function openSegmentDirectory(options: SegmentDirectoryOptions): SegmentD
   try {
     ensureSubfolder(path);
     for (const name of fs.readdirSync(path)) {
-      if (name.endsWith(UNFINISHED)) fs.unlinkSync(join(path, name));
+      if (name.endsWith(UNFINISHED)) removePath(join(path, name));
     }
     syncFolder(path);
   } catch (error) {
@@ -89,24 +92,19 @@ class DiskSegmentDirectory implements SegmentDirectory {
   }
 
   rename(name: string, newName: string, done: (error?: Error) => void): void {
-    fs.rename(join(this.#path, name), join(this.#path, newName), (error) => {
-      this.#entryChanged(name, error, done);
-    });
+    const path = join(this.#path, name);
+    this.#syncAfter(renameOverAsync(path, join(this.#path, newName)), path, done);
   }
 
   remove(name: string, done: (error?: Error) => void): void {
-    fs.rm(join(this.#path, name), { force: true }, (error) =>
-      this.#entryChanged(name, error, done));
+    const path = join(this.#path, name);
+    this.#syncAfter(removePathAsync(path), path, done);
   }
 
-  #entryChanged(name: string, error: Error | null, done: (error?: Error) => void): void {
-    if (error) {
-      done(dataError(join(this.#path, name), error));
-      return;
-    }
-    syncBusyFolder(this.#path).then(
+  #syncAfter(change: Promise<void>, path: string, done: (error?: Error) => void): void {
+    change.then(() => syncBusyFolder(this.#path)).then(
       () => done(),
-      (failure: unknown) => done(dataError(this.#path, failure)),
+      (error: unknown) => done(dataError(path, error)),
     );
   }
 
@@ -134,7 +132,7 @@ class DiskSegmentDirectory implements SegmentDirectory {
     } finally {
       await file.close();
     }
-    await fs.promises.rename(path + UNFINISHED, path);
+    await renameOverAsync(path + UNFINISHED, path);
     // Sync the folder as well. Otherwise a power failure can remove the whole file.
     await syncBusyFolder(this.#path);
   }

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { removePathAsync } from '@oxbow/sdk/disk';
 
 const ROUNDS = 50;
 const WRITE = Buffer.alloc(4_096, 0x6f);
@@ -32,6 +33,6 @@ export async function testSync(folder: string): Promise<SyncTimes> {
   } finally {
     await file.close();
     // Another test in the same folder may have removed the file already.
-    await fs.rm(path, { force: true });
+    await removePathAsync(path);
   }
 }

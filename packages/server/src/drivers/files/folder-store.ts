@@ -7,7 +7,9 @@
  */
 import * as fs from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ensureSubfolder, fileModeIn, isDiskFull, syncBusyFolder } from '@oxbow/sdk/disk';
+import {
+  ensureSubfolder, fileModeIn, isDiskFull, removePathAsync, renameOverAsync, syncBusyFolder,
+} from '@oxbow/sdk/disk';
 import { errorMessage, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
 import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
@@ -49,9 +51,9 @@ export class FolderStore implements ChunkStore {
       const beside = join(path, `${piece}.new`);
       try {
         await fs.writeFile(beside, bytes, { flush: true, mode: fileModeIn(path) });
-        await fs.rename(beside, join(path, String(piece)));
+        await renameOverAsync(beside, join(path, String(piece)));
       } catch (error) {
-        await fs.rm(beside, { force: true });
+        await removePathAsync(beside);
         throw error;
       }
       await syncBusyFolder(path);
@@ -79,14 +81,14 @@ export class FolderStore implements ChunkStore {
   /** Keeps the bytes as `N.damaged`: a photo with one wrong bit is still worth something. */
   delete(folder: Folder, piece: Piece, done: Done): void {
     const path = join(this.#pathOf(folder), String(piece));
-    this.#change(() => unless('ENOENT', fs.rename(path, `${path}.damaged`)), done);
+    this.#change(() => unless('ENOENT', renameOverAsync(path, `${path}.damaged`)), done);
   }
 
   deleteFolder(folder: Folder, done: Done): void {
     this.#change(async () => {
       const path = this.#pathOf(folder);
       const ofSpace = dirname(path);
-      await fs.rm(path, { recursive: true, force: true });
+      await removePathAsync(path);
       await unless('ENOENT', syncBusyFolder(ofSpace));
       await unless('ENOENT ENOTEMPTY EEXIST', fs.rmdir(ofSpace).then(() => syncBusyFolder(this.#root)));
     }, done);
@@ -129,7 +131,7 @@ export class FolderStore implements ChunkStore {
     if (this.#synced.size >= SYNCED_FOLDERS_MAX) this.#synced.clear();
     this.#synced.delete(path);
     for (const level of [this.#root, dirname(path), path]) {
-      ensureSubfolder(level);
+      ensureSubfolder(level, { syncs: false });
       await syncBusyFolder(dirname(level));
     }
     this.#synced.add(path);

@@ -7,6 +7,7 @@
  * When a group's state is replaced, the new state gets a new store number. One record says which
  * store number the group uses.
  */
+import type { PageFile } from '@oxbow/sdk/disk';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { StorePlace } from '../../space/store/state-store.js';
 import { Pace } from '../records/pace.js';
@@ -19,7 +20,6 @@ import type { Former } from '../records/store-writes.js';
 import {
   mustBeSound, nameHash, placeIn, readMeta, type Database, type FileLayout, type KeyedRecord,
 } from './lmdb-environment.js';
-import type { PageFile } from './lmdb-walk.js';
 
 /** The store number of the only group in the file `state`. All others begin at 1. */
 export const NO_PREFIX = 0;

@@ -5,7 +5,7 @@
  *
  * The folder contains a file `running` while the store is open. If that file is there at the start,
  * the last process did not end cleanly. A damaged state file may have been the cause (see
- * lmdb-pages.ts), so the whole file is read and checked before LMDB may use it. Small files are
+ * `PageFile`), so the whole file is read and checked before LMDB may use it. Small files are
  * checked at every start, because that costs almost nothing.
  */
 import { randomUUID } from 'node:crypto';
@@ -14,14 +14,14 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { open, type RootDatabase } from 'lmdb';
 import {
-  ensureSubfolder, fileModeIn, isDiskFull, renameOver, syncFile, syncFolder, syncLargeFile,
+  ensureSubfolder, fileModeIn, isDiskFull, PageFile, removePath, renameOver, syncFile, syncFolder,
+  syncLargeFile, type PageRecord,
 } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StorePlace } from '../../space/store/state-store.js';
 import type { ImportHead } from '../../snapshots/state-transfer.js';
 import { dataError } from '../../drivers/disk/data-error.js';
 import { ByteReader } from './lmdb-bytes.js';
-import { PageFile, type PageRecord } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
 import { isMetaKey, metaKey, type MetaName } from '../records/store-keys.js';
 import { damaged, isSound, openRecord, sealBytes } from '../records/store-records.js';
@@ -96,8 +96,9 @@ export async function prepareFile(
 ): Promise<void> {
   try {
     ensureSubfolder(path);
-    fs.rmSync(join(path, INCOMING), { recursive: true, force: true });
-    const file = PageFile.open(path);
+    removePath(join(path, INCOMING));
+    const file = openPages(path);
+    if (file === undefined) removePath(join(path, STATE_FILE));
     try {
       const isLarge = file !== undefined && file.bytes > checkBytesMax;
       if (file !== undefined && !(isLarge && endedCleanly(path))) {
@@ -114,6 +115,10 @@ export async function prepareFile(
   }
 }
 
+/** Opens the folder's state file for reading without LMDB. See `PageFile.open`. */
+export const openPages = (path: string): PageFile | undefined =>
+  PageFile.open(join(path, STATE_FILE), damaged);
+
 export const hasState = (path: string): boolean => fs.existsSync(join(path, STATE_FILE));
 /** True if the last process closed the store without a failure. */
 export const endedCleanly = (path: string): boolean => !fs.existsSync(join(path, RUNNING));
@@ -125,6 +130,11 @@ export async function attachFile(path: string, layout: FileLayout): Promise<Data
     const isEmpty = isEmptyFile(path);
     if (isEmpty) mustHaveRoom(path);
     database = openDatabase(path);
+    if (isEmpty) {
+      // LMDB syncs neither the name of a new file, nor its meta pages before it writes others.
+      syncFile(join(path, STATE_FILE));
+      syncFolder(path);
+    }
     const version = database.get(layout.key);
     if (version !== undefined) layout.mustBeKnown(version);
     else if (isEmpty) await writeRecords(database, layout.firstRecords());
@@ -152,7 +162,7 @@ export const slotsLayoutRecord = (): KeyedRecord => metaRecord('layout', String(
 export async function closeFile(path: string, database: Database, isClean: boolean): Promise<void> {
   await database.close();
   if (!isClean) return;
-  fs.rmSync(join(path, RUNNING), { force: true });
+  removePath(join(path, RUNNING));
   syncFolder(path);
 }
 
@@ -248,7 +258,7 @@ export function emptyStateRecords(): KeyedRecord[] {
  * on can make any state look empty to it.
  */
 function isEmptyFile(path: string): boolean {
-  const file = PageFile.open(path);
+  const file = openPages(path);
   file?.close();
   return file === undefined || file.meta.main.entries === 0;
 }
@@ -305,7 +315,7 @@ export function writeRecords(database: Database, records: Iterable<KeyedRecord>)
  */
 export function incomingFolder(path: string): string {
   const folder = join(path, INCOMING);
-  fs.rmSync(folder, { recursive: true, force: true });
+  removePath(folder);
   ensureSubfolder(folder);
   mustHaveRoom(folder);
   return folder;
@@ -319,7 +329,7 @@ function mustHaveRoom(folder: string): void {
   try {
     fs.writeFileSync(path, Buffer.alloc(FIRST_BYTES), { mode: fileModeIn(folder) });
   } finally {
-    fs.rmSync(path, { force: true });
+    removePath(path);
   }
 }
 
@@ -339,7 +349,7 @@ export function replaceFile(path: string): void {
   syncFile(from);
   renameOver(from, join(path, STATE_FILE));
   syncFolder(path);
-  fs.rmSync(join(path, INCOMING), { recursive: true, force: true });
+  removePath(join(path, INCOMING));
 }
 
 function openError(path: string, cause: unknown): OxbowError {

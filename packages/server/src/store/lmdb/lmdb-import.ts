@@ -9,10 +9,9 @@ import { badSnapshot, decodeRecords, digestOf } from '../records/state-chunks.js
 import { givenUp } from '../records/store-refusals.js';
 import { NO_PREFIX } from './group-part.js';
 import {
-  incomingFolder, metaRecords, openDatabase, storeError, syncIncoming, writeRecords,
+  incomingFolder, metaRecords, openDatabase, openPages, storeError, syncIncoming, writeRecords,
   type KeyedRecord,
 } from './lmdb-environment.js';
-import { PageFile } from './lmdb-walk.js';
 
 export interface ImportTarget {
   /** The store number of the new state. */
@@ -35,7 +34,7 @@ export function newFileIn(path: string): ImportTarget {
     digest: async () => {
       await close();
       await syncIncoming(path);
-      const file = PageFile.open(folder);
+      const file = openPages(folder);
       if (file === undefined) throw badSnapshot('nothing was written');
       return digestOf((after) => file.records(Pace.brisk(), after)).finally(() => file.close());
     },

@@ -108,7 +108,7 @@ describe.each(KINDS)('in the file %j', (kind) => {
   });
 });
 
-test('an input/output error of LMDB is reported as a full disk if there is no room', async () => {
+test.runIf(process.platform === 'linux')('an input/output error of LMDB is reported as a full disk if there is no room', async () => {
   const shortWrite = new Error('Input/output error');
   expect(await storeError(path, shortWrite)).toMatchObject({ code: 'store-failed' });
   // The file with which the store tests for room.

@@ -6,17 +6,17 @@
  * that have changed since are copied, in rounds that get shorter. The last round and the change of
  * files happen while the store writes nothing. Until then the old file is in use.
  */
-import { rm } from 'node:fs/promises';
+import { removePathAsync, type PageFile } from '@oxbow/sdk/disk';
 import { invariant } from '@oxbow/sdk/protocol';
 import {
-  incomingFolder, openDatabase, syncIncoming, writeRecords, type Database, type RecordCheck,
+  incomingFolder, openDatabase, openPages, syncIncoming, writeRecords, type Database,
+  type RecordCheck,
 } from './lmdb-environment.js';
-import { PageFile } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
 import { damaged } from '../records/store-records.js';
 
 function recordsIn(folder: string): number | undefined {
-  const file = PageFile.open(folder);
+  const file = openPages(folder);
   file?.close();
   return file?.meta.main.entries;
 }
@@ -85,7 +85,7 @@ export class LmdbRewrite {
     this.#isOver = true;
     await this.#to.close();
     // The disk may be full of it. If this fails, the next attempt or the next start deletes it.
-    await rm(this.#folder, { recursive: true, force: true }).catch(() => undefined);
+    await removePathAsync(this.#folder).catch(() => undefined);
   }
 
   async #copyChanged(): Promise<void> {
@@ -104,7 +104,7 @@ export class LmdbRewrite {
 
   /** Reads and checks the whole new file, because the old one will be deleted. */
   async #mustBeWhole(): Promise<void> {
-    const file = PageFile.open(this.#folder);
+    const file = openPages(this.#folder);
     if (file === undefined) throw damaged('what was written anew is gone');
     try {
       await file.check(Pace.brisk(), this.#check);

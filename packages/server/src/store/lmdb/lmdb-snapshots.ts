@@ -3,8 +3,8 @@
  * transaction, so that LMDB does not overwrite its pages. All these transactions must end before
  * the database is closed, so `Snapshots` keeps a list of them.
  */
-import { READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
-import { PageFile } from './lmdb-walk.js';
+import type { PageFile } from '@oxbow/sdk/disk';
+import { openPages, READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
 import { Pace } from '../records/pace.js';
 import { damaged } from '../records/store-records.js';
 import { storeBusy, storeClosed } from '../records/store-refusals.js';
@@ -80,7 +80,7 @@ export class Snapshots {
   open(database: Database): Snapshot {
     const { release } = this.pin(database, FOR_FILES_MAX);
     try {
-      const file = PageFile.open(this.#path);
+      const file = openPages(this.#path);
       if (file === undefined) throw damaged('its file is gone');
       return {
         file,

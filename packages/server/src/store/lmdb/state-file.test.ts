@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -116,4 +116,18 @@ test('a closed file and a dropped group refuse calls, and leave nobody waiting',
   await expect(load(one, SPACE)).rejects.toMatchObject({ code: 'store-closed' });
   await closeAll(states);
   await expect(states.stored()).rejects.toMatchObject({ code: 'store-closed' });
+});
+
+test.each<[string, (first: Buffer) => Buffer]>([
+  ['only zeros', (first) => first.fill(0)],
+  ['only the start', (first) => first.subarray(0, 4_096)],
+  ['only the end', (first) => first.fill(0, 0, 4_096)],
+])('a state opens if a power cut has left %s of the first write to its file', async (_what, torn) => {
+  await openDatabase(path).close();
+  writeFileSync(join(path, 'data.mdb'), torn(readFileSync(join(path, 'data.mdb'))));
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
+  const store = states.store(1);
+  await apply(store, 1, row(1));
+  expect((await mustLoad(store, SPACE)).rows).toHaveLength(1);
+  await closeAll(states, store);
 });

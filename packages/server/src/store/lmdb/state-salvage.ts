@@ -6,6 +6,8 @@
  * The numbers of the saved spaces have gaps, so merge the states before they are imported
  * (backup/merged-state.ts).
  */
+import type { PageFile } from '@oxbow/sdk/disk';
+import { openPages } from './lmdb-environment.js';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import { Pace } from '../records/pace.js';
@@ -18,7 +20,6 @@ import {
   type SpaceRecord,
 } from '../records/store-records.js';
 import { groupsInPages, NO_PREFIX, recordsOfPart } from './group-part.js';
-import { PageFile } from './lmdb-walk.js';
 import type { StateFileOptions } from './state-file.js';
 
 export interface SalvagedGroup {
@@ -56,7 +57,7 @@ interface Found {
 export async function salvageFile(
   { path, kind }: Pick<StateFileOptions, 'path' | 'kind'>,
 ): Promise<SalvagedFile> {
-  const file = PageFile.open(path);
+  const file = openPages(path);
   if (file === undefined) throw damaged('its file is gone');
   try {
     const stores = kind === 'state' ? new Map([[0, NO_PREFIX]]) : await groupsInPages(file);

@@ -5,7 +5,7 @@
  */
 import { createHash, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { renameOver, syncFile } from '../../../drivers/disk/disk-sync.js';
+import { renameOver, syncFile } from '../../../drivers/disk/index.js';
 
 export interface FixedCertificate {
   /** The SHA-256 of the certificate as base64url. */

@@ -1,6 +1,6 @@
 /** The keys of a replica in a file that only its owner can read, for programs in Node. */
 import { readFile, writeFile } from 'node:fs/promises';
-import { renameOver, syncFile } from '../../../drivers/disk/disk-sync.js';
+import { renameOver, syncFile } from '../../../drivers/disk/index.js';
 import type { ReplicaId } from '../../../protocol/index.js';
 import { ED25519, type KeyStore, type ReplicaKey } from './replica-keys.js';
 

@@ -4,18 +4,23 @@
  * the process with a signal.
  *
  * All records come from one snapshot. While LMDB writes to the file, a read transaction must keep
- * the pages of this snapshot (lmdb-snapshots.ts). Neighbouring pages are read together.
+ * the pages of this snapshot. Neighbouring pages are read together.
  */
 import * as fs from 'node:fs';
-import { join } from 'node:path';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '../../protocol/index.js';
 import {
-  branchNodes, freeRuns, leafNodes, META_BYTES, mustBePage, mustHold, newerMeta, PAGE,
-  PAGE_HEAD_BYTES, pageBytesOf,
+  branchNodes, checkSyncedMeta, freeRuns, isUnwritten, leafNodes, META_BYTES, mustBePage, mustHold,
+  newerMeta, PAGE, PAGE_HEAD_BYTES, pageBytesOf, PageDamage,
   type BranchNode, type LeafNode, type Meta, type Tree,
 } from './lmdb-pages.js';
-import type { Pace } from '../records/pace.js';
-import { damaged } from '../records/store-records.js';
+
+/** Lets other work have its turn between two pages. */
+interface Pace {
+  maybeRest(): Promise<void>;
+}
+
+/** Makes the error `store-damaged`, with the cure that fits this kind of store. */
+type Damaged = (what: string) => OxbowError;
 
 export interface PageRecord {
   readonly key: Buffer;
@@ -35,34 +40,45 @@ interface Expected {
 /** The largest number of bytes that are read at once. */
 const RUN_BYTES_MAX = 1024 * 1024;
 const LEAVES_AHEAD = 64;
+/**
+ * A file without a transaction has two pages, which are larger on some ARM systems. On Windows it
+ * may be as long as its first map.
+ */
+const NEW_FILE_BYTES_MAX = (process.arch === 'x64' && process.platform !== 'win32' ? 8 : 128) * 1024;
 
 export class PageFile {
   readonly meta: Meta;
   readonly #descriptor: number;
+  readonly #damaged: Damaged;
   #walks = 0;
   #isClosing = false;
 
   /**
-   * Opens the file of the state store in this folder. Undefined: there is no such file yet. Errors:
+   * Opens the file and checks its meta pages. Returns undefined if there is no file yet, or only
+   * what a power cut has left of its creation, which must be deleted before LMDB sees it. Errors:
    * `store-damaged`.
    */
-  static open(folder: string): PageFile | undefined {
-    const path = join(folder, 'data.mdb');
+  static open(path: string, damaged: Damaged, overlappingSync = false): PageFile | undefined {
     const size = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (size === 0) return undefined;
     const descriptor = fs.openSync(path, 'r');
     try {
-      return new PageFile(descriptor);
+      const first = readSync(descriptor, 0);
+      const meta = newerMeta(first, readSync(descriptor, pageBytesOf(first)));
+      if (overlappingSync) checkSyncedMeta(first, readSync(descriptor, meta.pageBytes / 2));
+      return new PageFile(descriptor, meta, damaged);
     } catch (error) {
       fs.closeSync(descriptor);
-      throw error;
+      if (!isDamaged(error)) throw error;
+      if (size <= NEW_FILE_BYTES_MAX && isUnwritten(fs.readFileSync(path))) return undefined;
+      throw damaged(error.message);
     }
   }
 
-  private constructor(descriptor: number) {
+  private constructor(descriptor: number, meta: Meta, damaged: Damaged) {
     this.#descriptor = descriptor;
-    const first = readSync(descriptor, 0);
-    this.meta = newerMeta(first, readSync(descriptor, pageBytesOf(first)));
+    this.meta = meta;
+    this.#damaged = damaged;
   }
 
   get bytes(): number {
@@ -97,15 +113,22 @@ export class PageFile {
    * Checks everything that LMDB relies on: each page's place, order and count, and that no page is
    * both in use and free. `visit` gets the records to check them. Errors: `store-damaged`.
    */
-  async check(pace: Pace, visit: (records: readonly PageRecord[]) => void): Promise<void> {
+  async check(pace?: Pace, visit?: (records: readonly PageRecord[]) => void): Promise<void> {
+    for await (const records of this.#guarded(this.#checked(), pace)) {
+      if (records.length > 0) visit?.(records);
+    }
+  }
+
+  async *#checked(): AsyncGenerator<PageRecord[]> {
     const used = new PageSet(this.meta.lastPage);
     const main = new TreeWalk(this, this.meta.main, Buffer.compare, used);
-    for await (const records of this.#guarded(main.records(undefined), pace)) visit(records);
+    yield* main.records(undefined);
     main.mustBeWhole();
     const free = new TreeWalk(this, this.meta.free, compareNumbers, used);
     const runs: { page: number; pages: number }[] = [];
-    for await (const records of this.#guarded(free.records(undefined), pace)) {
-      for (const { value } of records) runs.push(...freeRuns(value));
+    for await (const records of free.records(undefined)) {
+      for (const { value } of records) for (const run of freeRuns(value)) runs.push(run);
+      yield [];
     }
     free.mustBeWhole();
     for (const { page, pages } of runs) {
@@ -143,8 +166,8 @@ export class PageFile {
     const bytes = Buffer.allocUnsafeSlow(count * pageBytes);
     return new Promise((resolve, reject) => {
       fs.read(this.#descriptor, bytes, 0, bytes.length, page * pageBytes, (error, read) => {
-        if (error !== null) reject(damaged(`page ${page} cannot be read (${error.message})`));
-        else if (read < bytes.length) reject(damaged('the end of the file is missing'));
+        if (error !== null) reject(new PageDamage(`page ${page} cannot be read (${error.message})`));
+        else if (read < bytes.length) reject(new PageDamage('the end of the file is missing'));
         else resolve(bytes);
       });
     });
@@ -152,7 +175,7 @@ export class PageFile {
 
   /** Keeps the file open until the walk ends, also after `close`. */
   async *#guarded(
-    walk: AsyncGenerator<PageRecord[]>, pace: Pace,
+    walk: AsyncGenerator<PageRecord[]>, pace: Pace | undefined,
   ): AsyncGenerator<PageRecord[]> {
     this.#walks += 1;
     try {
@@ -161,8 +184,10 @@ export class PageFile {
           throw new OxbowError('store-closed', 'The state was closed while it was read.');
         }
         yield records;
-        await pace.maybeRest();
+        await pace?.maybeRest();
       }
+    } catch (error) {
+      throw isDamaged(error) ? this.#damaged(error.message) : error;
     } finally {
       this.#walks -= 1;
       if (this.#isClosing && this.#walks === 0) fs.closeSync(this.#descriptor);
@@ -315,8 +340,7 @@ class TreeWalk {
   }
 }
 
-const isDamaged = (error: unknown): boolean =>
-  error instanceof OxbowError && error.code === 'store-damaged';
+const isDamaged = (error: unknown): error is PageDamage => error instanceof PageDamage;
 
 /** A set of page numbers, with one bit per page. */
 class PageSet {

@@ -10,7 +10,6 @@
  * header of 24 bytes, which contains the number of the transaction that wrote it. Offsets in a page
  * are counted from the end of this header. Lists of free pages contain runs (see `freeRuns`).
  */
-import { damaged } from '../records/store-records.js';
 
 export const PAGE_HEAD_BYTES = 24;
 const NODE_HEAD_BYTES = 8;
@@ -23,6 +22,11 @@ export const PAGE = { branch: 1, leaf: 2, overflow: 4, meta: 8 } as const;
 const NODE_IS_BIG = 1;
 /** The flags of the tree that lists the free pages. Its keys are numbers. */
 const FREE_FLAGS = 8;
+/** Among them, LMDB notes the options `noSubdir`, `overlappingSync` and `safeRestore`. */
+const OPTION_FLAGS = 0x4000 | 0x1000 | 0x800;
+const TRANSACTION_AT = PAGE_HEAD_BYTES + 128;
+/** A disk writes this many bytes completely or not at all. */
+const SECTOR_BYTES = 512;
 
 /** A B+tree. There are two: one contains the records, the other one lists the free pages. */
 export interface Tree {
@@ -63,8 +67,11 @@ export interface LeafNode {
   readonly overflow: { readonly page: number; readonly bytes: number; readonly pages: number };
 }
 
+/** Says what is wrong with a file. `PageFile` turns it into the error of the file's owner. */
+export class PageDamage extends Error {}
+
 export function mustHold(condition: boolean, what: string): asserts condition {
-  if (!condition) throw damaged(what);
+  if (!condition) throw new PageDamage(what);
 }
 
 /**
@@ -75,6 +82,27 @@ export function newerMeta(first: Buffer, second: Buffer): Meta {
   const [a, b] = [parseMeta(first, 0), parseMeta(second, 1)];
   mustHold(a.pageBytes === b.pageBytes, 'its meta pages disagree');
   return a.transaction >= b.transaction ? a : b;
+}
+
+/**
+ * With `overlappingSync`, the middle of the first page describes the last snapshot that has reached
+ * the disk, to which LMDB returns after a power cut. It lacks the first fields of a meta page.
+ */
+export function checkSyncedMeta(first: Buffer, synced: Buffer): void {
+  if (wide(synced, TRANSACTION_AT) === 0) return;
+  const at = PAGE_HEAD_BYTES + 16;
+  newerMeta(first, Buffer.concat([first.subarray(0, at), synced.subarray(at)]));
+}
+
+/** True if these bytes have nothing but zeros, and meta pages from before the first transaction. */
+export function isUnwritten(file: Buffer): boolean {
+  for (let at = 0; at < file.length; at += SECTOR_BYTES) {
+    const sector = file.subarray(at, at + SECTOR_BYTES);
+    const isMeta = sector.length >= META_BYTES && sector.readUInt32LE(PAGE_HEAD_BYTES) === MAGIC;
+    const zeros = isMeta ? sector.subarray(TRANSACTION_AT, TRANSACTION_AT + 8) : sector;
+    if (zeros.some((byte) => byte !== 0)) return false;
+  }
+  return true;
 }
 
 export function pageBytesOf(first: Buffer): number {
@@ -95,11 +123,11 @@ function parseMeta(page: Buffer, number: number): Meta {
     free: parseTree(page, at + 24),
     main: parseTree(page, at + 72),
     lastPage: wide(page, at + 120),
-    transaction: wide(page, at + 128),
+    transaction: wide(page, TRANSACTION_AT),
   };
   const mapBytes = wide(page, at + 16);
   mustHold(mapBytes < 2 ** 47 && mapBytes >= (meta.lastPage + 1) * pageBytes, 'impossible map size');
-  mustHold(meta.free.flags === FREE_FLAGS && meta.main.flags === 0, 'a tree has unknown flags');
+  mustHold((meta.free.flags & ~OPTION_FLAGS) === FREE_FLAGS && meta.main.flags === 0, 'a tree has unknown flags');
   return meta;
 }
 
@@ -142,7 +170,8 @@ export function leafNodes(page: Buffer, number: number): LeafNode[] {
       return { key, value: page.subarray(from, from + bytes), overflow: NO_OVERFLOW };
     }
     const overflow = { page: wide(page, from), bytes, pages: wide(page, from + 16) };
-    mustHold(overflow.pages === pagesFor(bytes, page.length), `a value's size in page ${number} is wrong`);
+    // A value keeps the pages of a longer one that it has replaced in the same transaction.
+    mustHold(overflow.pages >= pagesFor(bytes, page.length), `a value's size in page ${number} is wrong`);
     return { key, value: undefined, overflow };
   });
 }
