@@ -12,7 +12,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { crc32, createGzip } from 'node:zlib';
-import { ensureFolder, renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { ensureFolder, removePath } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import {
@@ -21,6 +21,7 @@ import {
 import { isSpaceKey } from '../store/records/store-keys.js';
 import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
 import { BackupContents, type BackedUpFile } from './backup-contents.js';
+import { abandonedFilesIn, throughPartialFile } from './partial-backup.js';
 
 /** What the first line of the file says about how the backup was made. */
 export interface BackupTaking {
@@ -126,18 +127,24 @@ export async function saveBackup(
     throw new OxbowError('backup-exists', message);
   }
   const { progress, isCompressed = extname(path).toLowerCase() === '.gz' } = options;
-  const partial = join(dirname(path), `.${basename(path)}.partial`);
   try {
-    const file = fs.createWriteStream(partial, { flush: true, mode: 0o600 });
-    await write(bytes, file, { isCompressed, progress });
-    const report = await verifyBackup(partial, progress);
-    renameOver(partial, path);
-    syncFolder(dirname(path));
-    return { path, report };
+    for (const left of abandonedFilesIn(dirname(path))) if (await isOurs(left)) removePath(left);
+    return await throughPartialFile(path, async (partial) => {
+      const file = fs.createWriteStream(partial, { flush: true, mode: 0o600 });
+      await write(bytes, file, { isCompressed, progress });
+      return { path, report: await verifyBackup(partial, progress) };
+    });
   } catch (error) {
-    fs.rmSync(partial, { force: true });
     throw unwritten(`Cannot write the backup '${path}'`, error);
   }
+}
+
+/** Other programs also call their files `.partial`. Ours has the default name or a first line. */
+async function isOurs(partial: string): Promise<boolean> {
+  if (/^\.oxbow-.*\.backup\b/u.test(basename(partial))) return true;
+  const backup = await BackupReader.open(partial).catch(() => undefined);
+  await backup?.close();
+  return backup !== undefined;
 }
 
 /**
