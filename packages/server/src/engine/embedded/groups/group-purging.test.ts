@@ -126,3 +126,26 @@ test('a node that has joined a group renews its log, which may have data that th
   purging.hurry();
   expect([done.slice(2), note.isDue()]).toEqual([['states', 'log'], false]);
 });
+
+test('the first erasure rewrites the states at once, and those that follow it closely share a rewrite', () => {
+  const timers = new Timers();
+  const begunAt: number[] = [];
+  const note = purgeNote(folder, 'partitions');
+  const purging = new GroupPurging({
+    note, clock: timers.clock, logger: silentLogger, isSystemAtWork: () => false, purgeLog: (done) => done(),
+    store: {
+      purge: (done) => {
+        begunAt.push(timers.clock.now());
+        timers.clock.after(2_000, done);
+      },
+    },
+  });
+  for (let slot = 1; slot <= 15; slot++) {
+    purging.of(1).foreseen(slot);
+    purging.of(1).applied(slot);
+    timers.pass(1_000);
+  }
+  expect([begunAt, purging.isDue, note.isDue()]).toEqual([[0, 10_000], true, true]);
+  for (let second = 0; second < 60; second++) timers.pass(1_000);
+  expect([begunAt, purging.isDue, note.isDue()]).toEqual([[0, 10_000, 20_000], false, false]);
+});

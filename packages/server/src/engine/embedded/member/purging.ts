@@ -22,6 +22,13 @@ export interface PurgingParts {
 
 /** How long to wait after a failed attempt, for example if the disk is full. */
 const RETRY_MS = 60_000;
+/**
+ * A rewrite copies the whole database, and in many apps any user can cause one. So the server rests
+ * for this many times as long as a rewrite took, and the deletions of that time share the next one.
+ */
+const REST_FACTOR = 4;
+const REST_MS_MIN = 1_000;
+const REST_MS_MAX = 5 * 60_000;
 
 export class Purging {
   readonly #parts: PurgingParts;
@@ -37,6 +44,8 @@ export class Purging {
   /** True while the server copies the data of another one. */
   #isReplacing = false;
   #isRunning = false;
+  /** Set while the server rests after a rewrite. */
+  #cancelRest: (() => void) | undefined;
   #isOver = false;
 
   constructor(parts: PurgingParts) {
@@ -93,12 +102,14 @@ export class Purging {
 
   stop(): void {
     this.#isOver = true;
+    this.#cancelRest?.();
   }
 
   #maybeRun(): void {
     const slot = this.#slot;
     if (slot === undefined || slot > this.#appliedSlot || this.#isRunning || this.#isOver) return;
-    const { store, purgeLog, logger } = this.#parts;
+    if (this.#cancelRest !== undefined && !this.#isStateNew) return;
+    const { purgeLog, logger } = this.#parts;
     this.#isRunning = true;
     logger.log('info', 'purge-begins', { slot });
     const thenLog = (error?: Error): void => {
@@ -106,7 +117,24 @@ export class Purging {
       else this.#ended(slot, error);
     };
     if (this.#isStateNew) thenLog();
-    else store.purge(thenLog);
+    else this.#rewrite(thenLog);
+  }
+
+  #rewrite(done: (error?: Error) => void): void {
+    const { store, clock } = this.#parts;
+    const startedAt = clock.now();
+    store.purge((error) => {
+      if (error === undefined && !this.#isOver) this.#rest(REST_FACTOR * (clock.now() - startedAt));
+      done(error);
+    });
+  }
+
+  #rest(wantedMs: number): void {
+    const restMs = Math.min(Math.max(wantedMs, REST_MS_MIN), REST_MS_MAX);
+    this.#cancelRest = this.#parts.clock.after(restMs, () => {
+      this.#cancelRest = undefined;
+      this.#maybeRun();
+    });
   }
 
   #ended(slot: number, error: Error | undefined): void {
