@@ -18,6 +18,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { createServer } from '../../host/create-server.js';
 import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
+import { finishDeletion, identityOfState } from './deleted-data.js';
 import { DevBackend } from './dev-backend.js';
 import { loadSource, type Alias } from './load-source.js';
 import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from './mistake.js';
@@ -66,6 +67,8 @@ export class DevServer {
   #url = '';
   readonly #backend: DevBackend | undefined;
   #servedApp: AppDefinition | undefined;
+  /** The identity of the state that the last server had open, until the next restart. */
+  #servedState: string | undefined;
   #mistake: Mistake | undefined;
   #rebuildAtMs = Infinity;
   /** Each connection that waits, with what it has sent. */
@@ -160,6 +163,10 @@ export class DevServer {
 
   async #restart(): Promise<void> {
     await Promise.all([this.#stop(), sleep(SETTLE_MS)]);
+    const { data } = this.#setting;
+    const served = this.#servedState;
+    this.#servedState = undefined;
+    if (served !== undefined && await finishDeletion(data, served)) hideFromGit(data);
     await this.#serve();
   }
 
@@ -194,8 +201,9 @@ export class DevServer {
     });
     this.#url = (await server.listen()).url;
     this.#server = server;
+    this.#servedState = identityOfState(data);
     files.add(owner);
-    if (isNew) writeFileSync(join(data, '.gitignore'), '*\n');
+    if (isNew) hideFromGit(data);
 
     terminal.info(`serves '${app.name}' version ${app.version}`);
     for (const name of this.#servedApp?.definitions.keys() ?? []) {
@@ -247,6 +255,11 @@ export class DevServer {
     if (server === undefined) client.destroy();
     else if (!server.write(bytes)) client.pause();
   }
+}
+
+function hideFromGit(data: string): void {
+  const path = join(data, '.gitignore');
+  if (existsSync(data) && !existsSync(path)) writeFileSync(path, '*\n');
 }
 
 /** The gate must see each byte before the server does, so the server does not get the socket. */

@@ -4,10 +4,11 @@
  * are loaded once.
  */
 import { existsSync } from 'node:fs';
-import { mkdtemp, realpath, rm } from 'node:fs/promises';
+import { mkdtemp, realpath } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { removePathAsync } from '@oxbow/sdk/disk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { build, type Plugin } from 'esbuild';
@@ -56,7 +57,7 @@ export async function loadModule(
     const why = isBuildFailure(cause) ? cause.errors[0]?.text : errorMessage(cause);
     throw new OxbowError('app-invalid', `Cannot load the ${what}: ${why}`, { cause });
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await removePathAsync(folder);
   }
 }
 
