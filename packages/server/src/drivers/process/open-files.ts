@@ -40,9 +40,21 @@ function readOpenFilesMax(): number {
     return line === null ? Infinity : Number(line[1]);
   }
   // reason: the report's type is `object`; the field is documented, and checked here.
-  const { userLimits } = process.report.getReport() as {
+  const { userLimits } = reportWithoutNetwork() as {
     userLimits?: { open_files?: { soft?: unknown } };
   };
   const soft = userLimits?.open_files?.soft;
   return typeof soft === 'number' ? soft : Infinity;
+}
+
+/** By default, Node looks up a host name for each open socket, and blocks until DNS answers. */
+function reportWithoutNetwork(): object {
+  const settings: { excludeNetwork: unknown } = Object(process.report);
+  const { excludeNetwork } = settings;
+  settings.excludeNetwork = true;
+  try {
+    return process.report.getReport();
+  } finally {
+    settings.excludeNetwork = excludeNetwork;
+  }
 }

@@ -10,6 +10,12 @@ export const MS_PER_TICK = 10;
 /** Finds the state, the user time and the system time after the name in a `stat` file of /proc. */
 export const STAT_FIELDS = /\) (\S) (?:\S+ ){10}(\d+) (\d+) [^)]*$/;
 
+/** How long this thread sleeps to see whether others are at work. */
+const NAP_MS = 40;
+
+/** Node has this since version 22.19. */
+const { threadCpuUsage }: { threadCpuUsage?: () => NodeJS.CpuUsage } = Object(process);
+
 export class ThreadTime {
   /** The open `stat` file of the thread that has made this object. Undefined: there is none. */
   readonly statFile = openStatFile();
@@ -23,10 +29,17 @@ export class ThreadTime {
     return this.#last.usedMs;
   }
 
+  /** True if `usedMs` is the time of the whole process, and other threads are adding to it. */
+  includesOthers(): boolean {
+    if (this.statFile !== undefined || threadCpuUsage !== undefined) return false;
+    const beforeMs = this.#measure();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, NAP_MS);
+    return this.#measure() - beforeMs > NAP_MS / 10;
+  }
+
   /** Falls back to the time of the process on systems that cannot tell that of a thread. */
   #measure(): number {
     if (this.statFile === undefined) {
-      const { threadCpuUsage }: { threadCpuUsage?: () => NodeJS.CpuUsage } = Object(process);
       const { user, system } = threadCpuUsage?.() ?? process.cpuUsage();
       return (user + system) / 1_000;
     }

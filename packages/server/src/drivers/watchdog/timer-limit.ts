@@ -7,29 +7,15 @@ import type { Ran } from '../../space/running/app-code.js';
 
 const CALL = new Script('run()');
 let context: Context | undefined;
-/** Starting and stopping take some of the time, so a call never gets quite all of it. */
-const USED_SHARE = 0.8;
 
 /** Called around each run. */
 export interface Marks {
   begin(): void;
   end(): void;
-  /** The processor time of this thread so far. */
-  usedMs(): number;
 }
 
 /** Errors: those of `run`. */
-export function withTimer<T>(limitMs: number, run: () => T, marks: Marks): Ran<T> {
-  // The timeout counts wall time. If other programs had the processor, the code gets another run.
-  for (let timeout = limitMs; ; timeout *= 2) {
-    const beforeMs = marks.usedMs();
-    const ran = attempt(timeout, run, marks);
-    if (ran.kind === 'done') return ran;
-    if (marks.usedMs() - beforeMs >= limitMs * USED_SHARE || timeout >= limitMs * 64) return ran;
-  }
-}
-
-function attempt<T>(timeout: number, run: () => T, marks: Marks): Ran<T> {
+export function withTimer<T>(timeout: number, run: () => T, marks: Marks): Ran<T> {
   let ran: Ran<T> = { kind: 'stopped', why: 'time' };
   context ??= createContext();
   context['run'] = (): void => {

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import WebSocket from 'ws';
+import { findNode24 } from '../../../../../scripts/node-24.mjs';
 import { isAtLength } from '../../../../../test/chance.js';
 
 const scratch = join(import.meta.dirname, '../../../../../.tmp');
@@ -16,13 +17,13 @@ beforeAll(async () => {
   folder = mkdtempSync(join(scratch, 'watchdog-'));
   await build({
     stdin: { contents: "export * from './watched-calls.ts'; export * from './watchdog.ts'; export * from '../process/pulse-channel.ts';", resolveDir: import.meta.dirname },
-    outfile: join(folder, 'watchdog.mjs'), bundle: true, platform: 'node', format: 'esm',
+    outfile: join(folder, 'watchdog.mjs'), bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
   });
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-'))) {
-  const child = spawn(process.execPath, ['--input-type=module', '-e', `
+function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-')), node = process.execPath) {
+  const child = spawn(node, ['--input-type=module', '-e', `
     import { watchAppCalls, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
     let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
     let isAlone = false;
@@ -101,6 +102,23 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
       run(() => { for (let naps = 0; naps < 50; naps++) nap(); return 'done'; }, 600);
       process.exit();`);
     expect(await ended).toMatchObject({ lines: ['done'], end: 0 });
+  });
+
+  test('without /proc, as on macOS, busy threads do not get honest code stopped, and endless code still is', async () => {
+    const { ended, data } = start(`${before}
+      const { Worker } = await import('node:worker_threads');
+      const { default: fs } = await import('node:fs'), { openSync } = fs;
+      fs.openSync = (path, ...rest) => openSync(path === '/proc/thread-self/stat' ? '' : path, ...rest);
+      (await import('node:module')).syncBuiltinESMExports();`, `
+      run(() => { for (;;); });
+      const other = new Worker('for (;;);', { eval: true, execArgv: [] });
+      await new Promise((online) => other.once('online', online));
+      let runs = 0;
+      // The first run waits for a processor until it is stopped.
+      run(() => { if (runs++ === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); return 'done'; }, 200);
+      process.exit();`, undefined, findNode24());
+    expect(await ended).toMatchObject({ lines: ['time', 'done'], end: 0 });
+    expect(readdirSync(data)).toEqual([]);
   });
 
   // It burns seconds.

@@ -12,6 +12,7 @@ import { isMainThread, Worker } from 'node:worker_threads';
 import type { AppCall, Ran, Stopped } from '../../space/running/app-code.js';
 import { processBytes } from '../process/process-memory.js';
 import { PULSE_CHANNEL } from '../process/pulse-channel.js';
+import { withFairLimit } from './fair-limit.js';
 import { ThreadTime } from './thread-time.js';
 import { withTimer } from './timer-limit.js';
 import {
@@ -156,18 +157,20 @@ class Watchdog {
     this.#seq[0] = call.id?.seq ?? 0;
     at = this.#writeLine(at, call.name ?? '');
     cells[CELL.chars] = this.#writeLine(at, call.user ?? '') - 1;
-    const bySignal = this.#hasSignal ? this.#bySignal(limitMs, run) : undefined;
+    const bySignal = this.#hasSignal ? this.#fairlyBySignal(limitMs, run) : undefined;
     if (bySignal !== undefined) return bySignal;
     cells[CELL.isBySignal] = 0;
     // A timer cannot tell a breakpoint from an endless loop.
     if (cells[CELL.isDebugged] === 1) return { kind: 'done', result: run() };
-    // The timer comes first, unless it cannot stop the code.
-    cells[CELL.limitMs] = 2 * limitMs;
+    const time = this.#threadTime;
     let isNoted = false;
-    const ran = withTimer(limitMs, run, {
-      begin: () => this.#begin(),
-      end: () => void (isNoted = this.#end() !== undefined || isNoted),
-      usedMs: () => this.#threadTime.usedMs(),
+    const ran = withFairLimit(limitMs, time, (allowedMs) => {
+      // The timer comes first, unless it cannot stop the code.
+      cells[CELL.limitMs] = 2 * (time.statFile === undefined ? allowedMs : limitMs);
+      return withTimer(allowedMs, run, {
+        begin: () => this.#begin(),
+        end: () => void (isNoted = this.#end() !== undefined || isNoted),
+      });
     });
     return { ...ran, isNoted };
   }
@@ -178,6 +181,17 @@ class Watchdog {
     for (let at = 0; at < line.length; at++) text[from + at] = line.charCodeAt(at);
     text[from + line.length] = NEWLINE;
     return from + line.length + 1;
+  }
+
+  #fairlyBySignal<T>(limitMs: number, run: () => T): Watched<T> | undefined {
+    const time = this.#threadTime;
+    if (time.statFile !== undefined) return this.#bySignal(limitMs, run);
+    let runs = 0;
+    const ran = withFairLimit(limitMs, time, (allowedMs) => {
+      runs += 1;
+      return this.#bySignal(allowedMs, run);
+    });
+    return ran !== undefined && runs > 1 ? { ...ran, isNoted: true } : ran;
   }
 
   /** Undefined: a real SIGINT has ended the call. */

@@ -4,9 +4,10 @@
  * next process refuses that call, or else the device would end it with the same update.
  */
 import { createHash } from 'node:crypto';
-import { lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removePath } from '@oxbow/sdk/disk';
 import type { AppCall, AsApp } from '../../space/running/app-code.js';
 import { asApp } from '../process/app-work.js';
 import { systemClock } from '../process/host-clock.js';
@@ -97,6 +98,6 @@ function readCalls(file: string): Map<string, number> {
 }
 
 function writeCalls(file: string, calls: ReadonlyMap<string, number>): void {
-  if (calls.size === 0) rmSync(file, { force: true });
+  if (calls.size === 0) removePath(file);
   else writeFileSync(file, [...calls].map(([text, atMs]) => `${atMs} ${text}\n`).join(''));
 }
