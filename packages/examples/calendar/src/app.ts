@@ -44,6 +44,7 @@ import {
   Looking,
   MoveArgs,
   MovedRow,
+  newlyAsked,
   ofVersion1,
   PEOPLE_MAX,
   PeopleArgs,
@@ -103,17 +104,23 @@ interface WithPeople {
   readonly people?: readonly string[];
 }
 
-type Meeting = WithPeople & Pick<Booking, 'id' | 'start' | 'end'>;
+type Meeting = WithPeople & Pick<Booking, 'id' | 'by' | 'start' | 'end'>;
 
 const calendarsOf = ({ people = [] }: WithPeople): string[] => people.map(calendarOf);
 
-/** The people of this meeting who have another meeting at the same time. */
-function busyIn(tx: Lookup, { id, start, end, people = [] }: Meeting): readonly string[] {
+/**
+ * The people of this meeting who are busy at its time. A booking without guests is in no personal
+ * calendar, so we also look for the guests' own bookings in the team's calendar.
+ */
+function busyIn(tx: Lookup, { id, by, start, end, people = [] }: Meeting): readonly string[] {
+  const asked = newlyAsked({ by, start, end, people }, tx.booking.get(id));
+  const earliest = start - LENGTH_MAX_MS;
+  const clashes = (other: Meeting): boolean => other.end > start && other.id !== id;
   return people.filter((person) => {
-    const near = tx.in(calendarOf(person)).engagement.index('byStart')
-      .between([start - LENGTH_MAX_MS], [end]);
-    for (const other of near) if (other.end > start && other.id !== id) return true;
-    return false;
+    const { engagement } = tx.in(calendarOf(person));
+    if (engagement.index('byStart').between([earliest], [end]).all().some(clashes)) return true;
+    return asked.includes(person)
+      && tx.booking.index('byPerson').between([person, earliest], [person, end]).all().some(clashes);
   });
 }
 
@@ -124,7 +131,7 @@ const arePeopleFree = (tx: Lookup, meeting: Meeting): boolean => busyIn(tx, meet
  * row also says who has invited them. Later changes of the meeting keep that note as it is.
  */
 function engage(
-  tx: Tx<typeof tables>, meeting: Meeting & Pick<Booking, 'by' | 'title' | 'room'>,
+  tx: Tx<typeof tables>, meeting: Meeting & Pick<Booking, 'title' | 'room'>,
 ): void {
   const { id, start, end, by, title, room } = meeting;
   const place = tx.room.get(room)?.name ?? '';

@@ -126,6 +126,36 @@ describe('a meeting', () => {
   });
 });
 
+describe('a booking without guests', () => {
+  const busy = { kind: 'rejected', code: 'people-busy', detail: { people: ['bo'] } };
+  const focus = { ...booking('focus', 10, 'bo'), room: 'room-orchard' };
+  const people = ['ada', 'bo'];
+
+  it('keeps others from booking, moving or inviting its owner into that time', () => {
+    run('book', focus, 'bo');
+    expect(run('book', meeting('plan', 10, 'ada', 'bo'))).toEqual(busy);
+    for (const hour of [9, 11]) expect(run('book', meeting(`at ${hour}`, hour, 'ada', 'bo'))).toEqual({ kind: 'applied' });
+    expect(run('move', { id: 'at 9', start: focus.start, end: focus.end, people })).toEqual(busy);
+    run('book', booking('plan', 10, 'ada'));
+    expect(run('invite', { id: 'plan', by: 'ada', people: ['bo'] })).toEqual(busy);
+  });
+
+  it('lets its owner hold a meeting in a second room', () => {
+    run('book', focus, 'bo');
+    expect(run('book', meeting('plan', 10, 'bo', 'ada'), 'bo')).toEqual({ kind: 'applied' });
+  });
+
+  it('that a guest makes during a meeting does not keep the meeting from changing its room or guests', () => {
+    for (const room of STARTER_ROOMS) run('addRoom', room);
+    expect([
+      run('book', meeting('plan', 10, 'ada', 'bo')),
+      run('book', focus, 'bo'),
+      run('move', { id: 'plan', room: 'room-kiln', people }),
+      run('invite', { id: 'plan', by: 'ada', people: ['cid'] }),
+    ]).toEqual(Array(4).fill({ kind: 'applied' }));
+  });
+});
+
 describe('the people of a booking', () => {
   const guests = (...people: string[]) => ({ id: 'plan', by: 'ada', people });
   const others = (): unknown => tablesOf(HOME).row('booking', 'plan')?.['people'];

@@ -185,6 +185,19 @@ export const takesPart = (
 ): boolean => user !== null && people.includes(user);
 
 /**
+ * The guests who must not have a booking of their own if a meeting is to take place as `wanted`.
+ * People may book rooms during their own meetings, so this leaves out the organiser, and also the
+ * guests who were already invited for this very time. `was` is the meeting before the change.
+ */
+export function newlyAsked(
+  wanted: Times & { readonly by: string | undefined; readonly people: readonly string[] },
+  was: Booking | undefined,
+): string[] {
+  const isSameTime = was?.start === wanted.start && was.end === wanted.end;
+  return wanted.people.filter((one) => one !== wanted.by && !(isSameTime && takesPart(was, one)));
+}
+
+/**
  * An alternative, in case the first choice is taken. A part that it does not name is the same as in
  * the first choice.
  */

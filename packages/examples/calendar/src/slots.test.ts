@@ -70,6 +70,15 @@ describe('free slots', () => {
     expect(inTheWay([booking('long', 'blue', 3, 23)], wanted)?.id).toBe('long');
   });
 
+  it('a booking without guests is in the way only if its owner is newly invited', () => {
+    const own = { ...booking('a', 'green', 10, 11), by: 'bo' };
+    const people = ['cal', 'bo'];
+    expect(inTheWay([own], { ...wanted, people })).toBe(own);
+    expect(inTheWay([own], { ...wanted, people: ['bo', 'cal'] })).toBeUndefined();
+    const meeting = { ...own, ...wanted, id: 'b', by: 'cal', people };
+    expect(inTheWay([own, meeting], { ...wanted, self: 'b', people })).toBeUndefined();
+  });
+
   it('another meeting of the same people is in the way, in whatever room', () => {
     const meeting = { ...booking('a', 'green', 10, 11), people: ['ada', 'bo'] };
     expect(inTheWay([meeting], { ...wanted, people: ['cal', 'bo'] })).toBe(meeting);

@@ -3,15 +3,15 @@
  * as another try after a refusal. The search looks one week ahead, in steps of a quarter of an
  * hour.
  */
-import { isSameSlot, WISHES_MAX, type Booking, type Room, type Slot } from './shapes.js';
+import { isSameSlot, newlyAsked, WISHES_MAX, type Booking, type Room, type Slot } from './shapes.js';
 import { spanAt } from './zone.js';
 
 export interface Wanted extends Slot {
   /** The id of a booking that moves. It does not block itself. */
   readonly self?: string | undefined;
   /**
-   * The people of a meeting. A time at which one of them has another meeting is not free, in
-   * whatever room that meeting is.
+   * The people of a meeting, beginning with its organiser. A time at which one of them is busy is
+   * not free in any room.
    */
   readonly people?: readonly string[] | undefined;
 }
@@ -21,15 +21,17 @@ const AHEAD_MS = 7 * 24 * 3_600_000;
 
 /** The people who would take part in both meetings. */
 export const sharedBy = (booking: Booking, { people }: Pick<Wanted, 'people'>): readonly string[] =>
-  booking.people?.filter((person) => people?.includes(person)) ?? [];
-
-const overlaps = (booking: Booking, wanted: Wanted): boolean =>
-  booking.start < wanted.end && wanted.start < booking.end &&
-  (booking.room === wanted.room || sharedBy(booking, wanted).length > 0);
+  (booking.people ?? [booking.by]).filter((person) => people?.includes(person));
 
 /** The booking that takes the room or one of the people at the wanted time, if there is one. */
 export function inTheWay(bookings: readonly Booking[], wanted: Wanted): Booking | undefined {
-  return bookings.find((b) => b.id !== wanted.self && overlaps(b, wanted));
+  const { room, start, end, self, people = [] } = wanted;
+  const was = bookings.find(({ id }) => id === self);
+  const asked = newlyAsked({ by: people[0], start, end, people }, was);
+  const takesSomebody = (other: Booking): boolean =>
+    (other.people === undefined ? asked.includes(other.by) : sharedBy(other, wanted).length > 0);
+  return bookings.find((other) => other.id !== self && other.start < end && start < other.end
+    && (other.room === room || takesSomebody(other)));
 }
 
 export interface SearchOptions {

@@ -33,6 +33,18 @@ export const meetingsWithin = (tx: Tx, from: number, to: number): readonly Engag
     .all()
     .filter(({ end }) => end > from);
 
+/** The person's bookings without guests in that time, which no personal calendar lists. */
+export const soloWithin = (tx: Tx, person: string, from: number, to: number): Engagement[] =>
+  tx.booking
+    .index('byPerson')
+    .between([person, from - LENGTH_MAX_MS], [person, to])
+    .all()
+    .filter(({ end, people }) => end > from && people === undefined)
+    .flatMap(({ id, start, end, by, title, room }) => {
+      const place = tx.room.get(room)?.name;
+      return place === undefined ? [] : { id, start, end, by, title, place };
+    });
+
 /**
  * Turns a meeting from a personal calendar into a booking, so that the search for free times can
  * treat both alike. The room stays empty, because the meeting may be in the room of another team.

@@ -20,9 +20,9 @@ export interface SidebarProps {
   onExport(): void;
   onKeys(): void;
   onLeave(): void;
-  /** Shown below the rooms. */
+  /** Shown below the people. */
   readonly meetings: ReactNode;
-  /** Shown between the people and the files. */
+  /** Shown between the meetings and the files. */
   readonly children: ReactNode;
   /** The button at the end. */
   readonly inspector: ReactNode;
@@ -160,8 +160,8 @@ export function Sidebar(props: SidebarProps) {
       </button>
       <div className="side-lists">
         <RoomList {...props} />
-        {props.meetings}
         <PeopleList {...props} />
+        {props.meetings}
       </div>
       {props.children}
       <div className="side-tools">

@@ -4,7 +4,7 @@
  * is busy, as far as this device knows.
  */
 import { useId, useState } from 'react';
-import { PEOPLE_MAX, type Booking, type Slot } from '../../shapes.js';
+import { PEOPLE_MAX, takesPart, type Booking, type Slot } from '../../shapes.js';
 import type { Known } from './fields.js';
 import { useClock } from '../basics/useClock.js';
 
@@ -25,7 +25,7 @@ interface GuestProps {
   readonly name: string;
   readonly isInvited: boolean;
   readonly isFull: boolean;
-  /** Another meeting of this person at the chosen time. */
+  /** Another meeting or booking of this person at the chosen time. */
   readonly meeting: Booking | undefined;
   onToggle(): void;
 }
@@ -62,7 +62,7 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
   const wanted = typed.trim().toLowerCase();
   const shown = others.filter(({ name }) => name.toLowerCase().includes(wanted));
   const near = slot === undefined ? [] : known.bookingsBetween(slot.start, slot.end);
-  const meetings = near.filter(({ id, people }) => id !== self && people !== undefined);
+  const meetings = near.filter(({ id }) => id !== self);
   const toggle = (id: string): void =>
     onChange(invited.includes(id) ? invited.filter((one) => one !== id) : [...invited, id]);
   return (
@@ -71,7 +71,7 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
       <p className="hint">
         {others.length === 0
           ? 'Nobody else is here yet. Send the address of this page to the people you want to invite.'
-          : 'The booking also appears in their own calendars. If one of them is busy, it is refused.'}
+          : 'Guests see the meeting in their own calendars. You can’t invite anyone who has another meeting, or a booking in this calendar, at the same time.'}
       </p>
       {isLong && (
         <input
@@ -93,7 +93,7 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
               name={id === me ? `${name} (you)` : name}
               isInvited={invited.includes(id)}
               isFull={invited.length >= PEOPLE_MAX - 1}
-              meeting={meetings.find(({ people }) => people?.includes(id))}
+              meeting={meetings.find((other) => takesPart(other, id))}
               onToggle={() => toggle(id)}
             />
           ))}

@@ -111,10 +111,9 @@ export function blockerIn(
   const asked = { ...submission, people };
   if (together.length === 0) return blockerOf(asked, draft.bookingId, bookingsBetween);
   const moving = new Set(together.map(({ id }) => id));
-  const othersBetween: typeof bookingsBetween = (from, to) =>
-    bookingsBetween(from, to).filter(({ id }) => !moving.has(id));
   const blockers = alike(saving).map(({ id, ...place }) =>
-    blockerOf({ ...asked, ...place }, id, othersBetween));
+    blockerOf({ ...asked, ...place }, id, (from, to) =>
+      bookingsBetween(from, to).filter((other) => other.id === id || !moving.has(other.id))));
   return blockers.includes(undefined) ? undefined : blockers[0];
 }
 

@@ -1,6 +1,6 @@
 /**
- * The list "My meetings" in the sidebar. It has the user's meetings in all teams, during the time
- * that the board shows.
+ * The list "My meetings" in the sidebar. It has the user's meetings in all teams and their own
+ * bookings in this one, during the time that the board shows.
  */
 import type { Engagement } from '../../shapes.js';
 import { listed } from '../basics/names.js';
@@ -26,6 +26,9 @@ export interface MyMeetingsProps {
   onOpen(id: string): void;
 }
 
+/** After an import, one person may own hundreds of bookings in a month. */
+const LISTED_MAX = 50;
+
 export function MyMeetings({ meetings, when, isHere, onOpen }: MyMeetingsProps) {
   const decider = useDecider();
   const clock = useClock();
@@ -34,13 +37,9 @@ export function MyMeetings({ meetings, when, isHere, onOpen }: MyMeetingsProps) 
       <header className="side-head">
         <h2 id="meetings-heading">My meetings</h2>
       </header>
-      {meetings.length === 0 && (
-        <p className="hint">
-          None {when}. Invite people when you book a room.
-        </p>
-      )}
+      {meetings.length === 0 && <p className="hint">You have no meetings {when}.</p>}
       <ul className="meetings" data-testid="my-meetings">
-        {meetings.map((meeting) => {
+        {meetings.slice(0, LISTED_MAX).map((meeting) => {
           const { id, title, place, isWaiting, others } = meeting;
           const words = (
             <>
@@ -68,6 +67,9 @@ export function MyMeetings({ meetings, when, isHere, onOpen }: MyMeetingsProps) 
           );
         })}
       </ul>
+      {meetings.length > LISTED_MAX && (
+        <p className="hint">and {meetings.length - LISTED_MAX} more</p>
+      )}
     </section>
   );
 }

@@ -18,7 +18,7 @@ import { useClock } from '../basics/useClock.js';
 import { useStore } from '../basics/useStore.js';
 import {
   agendaOf, allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, invitationsIn, invitedId,
-  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, type Team,
+  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, soloWithin, type Team,
 } from '../../session/reading.js';
 import type { Session, View } from '../../session/session.js';
 import type { Store } from '../../stores/store.js';
@@ -68,13 +68,23 @@ export interface Span {
 export const useBookings = ({ team }: Session, { from, to, view }: Span): readonly Booking[] =>
   useLive(team, (tx) => bookingsWithin(tx, from, to), [from, to], { view });
 
-/** The user's meetings in all teams that overlap the time from `from` up to `to`. */
+/** The user's meetings in all teams, and their bookings without guests in this one, in order. */
+function useEngagements({ team, own, me }: Session, span: Span): readonly Engagement[] {
+  const { from, to, view } = span;
+  const shared = useLive(own, (tx) => meetingsWithin(tx, from, to), [from, to], { view });
+  const alone = useLive(team, (tx) => soloWithin(tx, me, from, to), [me, from, to], { view });
+  // While a booking gains its first guest or loses its last one, both spaces may list it.
+  return useMemo(() => [...new Map([...shared, ...alone].map((one) => [one.id, one])).values()]
+    .sort((a, b) => a.start - b.start), [shared, alone]);
+}
+
+/** What "My meetings" lists for the time from `from` up to `to`. */
 export function useMeetings(
-  { team, own, me }: Session, { from, to }: Pick<Span, 'from' | 'to'>,
+  session: Session, stretch: Pick<Span, 'from' | 'to'>,
 ): readonly ListedMeeting[] {
-  const read = (tx: Parameters<typeof meetingsWithin>[0]) => meetingsWithin(tx, from, to);
-  const meetings = useLive(own, read, [from, to]);
-  const confirmed = useLive(own, read, [from, to], { view: 'committed' });
+  const { team, me } = session;
+  const meetings = useEngagements(session, { ...stretch, view: 'tentative' });
+  const confirmed = useEngagements(session, { ...stretch, view: 'committed' });
   const others = useLive(team, (tx) => meetings.map(({ id, by }) =>
     (tx.booking.get(id)?.people ?? [by]).filter((one) => one !== me)
       .map((one) => tx.person.get(one)?.name ?? one)), [meetings, me]);
