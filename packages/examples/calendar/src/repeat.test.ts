@@ -17,6 +17,11 @@ it('a booking repeats at the same local time, for a number of times or until a d
   expect(dates('2026-03-23T08:00Z', {})).toEqual([]);
 });
 
+it('a booking repeats every second week across a change of the clocks, up to and including its end date', () => {
+  expect(dates('2026-03-23T08:00Z', { every: 'fortnight', until: '2026-04-20' }))
+    .toEqual(['2026-03-23T08:00', '2026-04-06T07:00', '2026-04-20T07:00']);
+});
+
 it('a booking on weekdays skips weekends, and a monthly one skips months without its day', () => {
   expect(dates('2026-05-07T07:00Z', { every: 'weekday', times: '3' }).map((date) => date.slice(8, 10)))
     .toEqual(['07', '08', '11']);

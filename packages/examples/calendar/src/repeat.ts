@@ -10,6 +10,7 @@ const RULES = {
   day: () => true,
   weekday: (day: Date) => day.getUTCDay() % 6 !== 0,
   week: (day: Date, first: Date) => day.getUTCDay() === first.getUTCDay(),
+  fortnight: (day: Date, first: Date) => (day.getTime() - first.getTime()) % (14 * DAY_MS) === 0,
   month: (day: Date, first: Date) => day.getUTCDate() === first.getUTCDate(),
 };
 

@@ -1,4 +1,5 @@
 /** The fields that say how often a new booking repeats, and a summary of its dates. */
+import { useState } from 'react';
 import type { Slot } from '../../shapes.js';
 import { datesOf, DATES_MAX, type Every, type Repeat } from '../../repeat.js';
 import { inTheWay } from '../../slots.js';
@@ -8,8 +9,13 @@ import { datesText } from '../../session/notices.js';
 import { useClock } from '../basics/useClock.js';
 
 const CHOICES: Readonly<Record<Every, string>> = {
-  day: 'Every day', weekday: 'Monday to Friday', week: 'Every week', month: 'Every month',
+  day: 'Every day',
+  weekday: 'Every weekday (Monday to Friday)',
+  week: 'Every week',
+  fortnight: 'Every second week',
+  month: 'Every month',
 };
+const TEN_TIMES = { times: '10', until: '' };
 
 export interface RepeatFieldsProps {
   readonly value: Repeat | undefined;
@@ -21,17 +27,17 @@ export interface RepeatFieldsProps {
 export function RepeatFields({ value, slot, known, onChange }: RepeatFieldsProps) {
   const choose = (every: string): void =>
     // reason: the options below are the keys of CHOICES, and the empty one.
-    onChange(every === '' ? undefined : { times: '10', until: '', ...value, every: every as Every });
+    onChange(every === '' ? undefined : { ...TEN_TIMES, ...value, every: every as Every });
   return (
     <div className="slot-fields">
       <label className="field field-room">
-        Repeats
+        Repeat
         <select
           value={value?.every ?? ''}
           data-testid="field-repeat"
           onChange={(e) => choose(e.target.value)}
         >
-          <option value="">Never</option>
+          <option value="">Does not repeat</option>
           {Object.entries(CHOICES).map(([every, text]) => (
             <option key={every} value={every}>{text}</option>
           ))}
@@ -39,32 +45,68 @@ export function RepeatFields({ value, slot, known, onChange }: RepeatFieldsProps
       </label>
       {value !== undefined && (
         <>
-          <label className="field">
-            Times
-            <input
-              type="number"
-              min={1}
-              max={DATES_MAX}
-              value={value.times}
-              data-testid="field-times"
-              onChange={(e) => onChange({ ...value, times: e.target.value, until: '' })}
-            />
-          </label>
-          <label className="field">
-            Or until
-            <input
-              type="date"
-              value={value.until}
-              data-testid="field-until"
-              onChange={(e) => onChange({ ...value, times: '', until: e.target.value })}
-            />
-          </label>
+          <Ending {...{ value, slot, onChange }} />
           {slot !== undefined && <Dates slot={slot} repeat={value} known={known} />}
         </>
       )}
     </div>
   );
 }
+
+/** Changing how the series ends keeps its dates, so the new field does not start out empty. */
+function Ending({ value, slot, onChange }: EndingProps) {
+  const clock = useClock();
+  // The value alone cannot tell, because both fields are empty while the user retypes one.
+  const [isByDate, setByDate] = useState(value.until !== '');
+  const choose = (byDate: boolean): void => {
+    const dates = slot === undefined ? [] : datesOf(slot, value, clock.zone);
+    const last = dates.at(-1);
+    setByDate(byDate);
+    if (byDate) onChange({ ...value, times: '', until: last ? clock.dateInput(last.start) : '' });
+    else onChange({ ...value, ...TEN_TIMES, ...(last && { times: String(dates.length) }) });
+  };
+  return (
+    <div className="field-wide ending">
+      <label className="field">
+        Ends
+        <select
+          value={isByDate ? 'until' : 'times'}
+          data-testid="field-ends"
+          onChange={(e) => choose(e.target.value === 'until')}
+        >
+          <option value="times">After</option>
+          <option value="until">On a date</option>
+        </select>
+      </label>
+      {isByDate ? (
+        <label key="until" className="field">
+          End date
+          <input
+            type="date"
+            min={slot && clock.dateInput(slot.start)}
+            value={value.until}
+            data-testid="field-until"
+            onChange={(e) => onChange({ ...value, until: e.target.value })}
+          />
+        </label>
+      ) : (
+        <label key="times" className="field">
+          Occurrences
+          <input
+            type="number"
+            min={1}
+            max={DATES_MAX}
+            value={value.times}
+            data-testid="field-times"
+            onChange={(e) => onChange({ ...value, times: e.target.value })}
+          />
+        </label>
+      )}
+    </div>
+  );
+}
+
+type EndingProps = Pick<RepeatFieldsProps, 'slot' | 'onChange'> & { readonly value: Repeat };
 
 function Dates({ slot, repeat, known }: DatesProps) {
   const clock = useClock();

@@ -48,7 +48,7 @@ const Kept = z.object({
     anyRoom: z.exactOptional(z.boolean()),
     invited: z.exactOptional(z.array(z.string())),
     repeat: z.exactOptional(z.object({
-      every: z.enum(['day', 'weekday', 'week', 'month']),
+      every: z.enum(['day', 'weekday', 'week', 'fortnight', 'month']),
       times: z.string(),
       until: z.string(),
     })),
