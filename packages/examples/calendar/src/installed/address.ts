@@ -1,8 +1,9 @@
 /**
  * Remembers which calendar the installed app should open. The icon of the app always opens the
  * fixed address in the manifest, which names no calendar. So we remember the address of the last
- * visit.
+ * visit, but not the days that it showed.
  */
+import { placeIn, withPlace } from '../stores/address-place.js';
 import { withStorage } from '../stores/browser-storage.js';
 
 const KEY = 'oxbow-calendar.address';
@@ -13,10 +14,10 @@ const FROM_ICON = 'app';
 export function addressOf(page: URL, store: () => Storage): URL {
   const remembered = withStorage(store, (kept) => kept.getItem(KEY));
   if (!page.searchParams.has(FROM_ICON) || page.searchParams.has('space') || !remembered) {
-    withStorage(store, (kept) => kept.setItem(KEY, page.search));
+    withStorage(store, (kept) => kept.setItem(KEY, withPlace(page.href, {}).search));
     return page;
   }
   const address = new URL(page);
   address.search = remembered;
-  return address;
+  return withPlace(address.href, placeIn(page.href));
 }

@@ -3,12 +3,13 @@
  * page. A plain reload would return to the same day and form, and fail again.
  */
 import { Component, type ReactNode } from 'react';
+import { withPlace } from '../stores/address-place.js';
 import { forgetUnfinished } from './booking/unfinished.js';
 import { BrokenPage } from './pages.js';
 
 function openAnew(): void {
   forgetUnfinished();
-  history.replaceState(undefined, '');
+  history.replaceState(undefined, '', withPlace(location.href, {}));
   location.reload();
 }
 

@@ -7,6 +7,7 @@ import type { PageUpdate } from '../installed/update.js';
 import { useMeetings, useNearby, usePeople, useRooms, useSync } from './status/hooks.js';
 import type { Session } from '../session/session.js';
 import { HOUR_MS } from '../time/clock.js';
+import { sharedAddress } from '../stores/address-place.js';
 import type { ShownZone } from '../stores/shown-zone.js';
 import { AgendaPanel } from './AgendaPanel.js';
 import { BoardArea, STRETCHES } from './BoardArea.js';
@@ -62,17 +63,31 @@ interface PartProps extends CalendarScreenProps {
   readonly now: number;
   readonly act: Act;
   offer(back: () => void): void;
+  tell(text: string): void;
   undo(): void;
   open(panel: Panel): void;
   openAgenda(bookingId: string | undefined): void;
 }
 
-function Side({ session, board, dialog, now, zone, group, open, onLeave, onNew }: SideProps) {
+function Side({ session, board, dialog, now, zone, group, open, tell, onLeave, onNew }: SideProps) {
+  const clock = useClock();
+  const copyLink = async (): Promise<void> => {
+    const { view, date } = board;
+    const { href } = sharedAddress(location.href, { view, date: clock.dateInput(date) });
+    try {
+      await navigator.clipboard.writeText(href);
+      tell('Link copied.');
+    } catch {
+      // Pages without https have no clipboard, and the browser may deny it to others.
+      tell(`Copy this link: ${href}`);
+    }
+  };
   return (
     <Sidebar
       rooms={useRooms(session)}
       people={usePeople(session)}
       me={session.me}
+      view={board.view}
       meetings={
         <MyMeetings
           meetings={useMeetings(session, board.stretch)}
@@ -93,6 +108,7 @@ function Side({ session, board, dialog, now, zone, group, open, onLeave, onNew }
       onEditRoom={(roomId) => open({ roomId })}
       onImport={() => open('import')}
       onExport={() => exportAll(session)}
+      onCopyLink={() => void copyLink()}
       onKeys={() => open('keys')}
       inspector={<InspectorButton session={session} />}
     >
@@ -221,8 +237,9 @@ function useScreen(props: CalendarScreenProps) {
   const offline = sync.byChoice ? session.goOnline : session.goOffline;
   const inbox = (): void => list.setOpen(!list.isOpen);
   useKeys({ board, open, moves, said, inbox, offline });
-  const { act, offer, undo } = said;
-  const part: PartProps = { ...props, board, dialog, now, act, offer, undo, open, openAgenda };
+  const { act, offer, tell, undo } = said;
+  const part: PartProps =
+    { ...props, board, dialog, now, act, offer, tell, undo, open, openAgenda };
   return { part, narrow, sync, rooms, panel, list, said, moves, offline, inbox, agenda };
 }
 

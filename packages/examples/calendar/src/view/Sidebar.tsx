@@ -5,11 +5,13 @@ import type { ReactNode } from 'react';
 import type { Person, Room } from '../shapes.js';
 import { Icon } from './basics/icons.js';
 import { roomColour } from './basics/colour.js';
+import type { BoardView } from './basics/usePlace.js';
 
 export interface SidebarProps {
   readonly rooms: readonly Room[];
   readonly people: readonly Person[];
   readonly me: string;
+  readonly view: BoardView;
   readonly hidden: ReadonlySet<string>;
   onToggleRoom(id: string): void;
   onOnlyRoom(id: string): void;
@@ -18,6 +20,7 @@ export interface SidebarProps {
   onEditRoom(id: string): void;
   onImport(): void;
   onExport(): void;
+  onCopyLink(): void;
   onKeys(): void;
   onLeave(): void;
   /** Shown below the people. */
@@ -165,6 +168,15 @@ export function Sidebar(props: SidebarProps) {
       </div>
       {props.children}
       <div className="side-tools">
+        <button
+          type="button"
+          className="field-wide"
+          onClick={props.onCopyLink}
+          data-testid="copy-link"
+          data-closes-menu
+        >
+          Copy link to this {props.view}
+        </button>
         <button
           type="button"
           onClick={props.onImport}

@@ -1,10 +1,10 @@
 /**
- * Remembers which day, week or month the calendar shows. Each change is a step in the browser's
- * history, so the back and forward buttons work, and a reload shows the same days again. A user who
- * opens the calendar anew or by a link sees the present.
+ * Keeps the shown day, week or month in the page's address, so that links, reloads and the back and
+ * forward buttons all work. While today is shown the address has no date, so that a bookmark still
+ * opens on today next month.
  */
 import { useEffect, useRef, useState } from 'react';
-import * as z from 'zod';
+import { placeIn, withPlace } from '../../stores/address-place.js';
 import type { Clock } from '../../time/clock.js';
 import { showColumn } from './focus.js';
 import { useClock } from './useClock.js';
@@ -33,27 +33,11 @@ export function stretchOf({ view, date }: Place, clock: Clock): Stretch {
 
 const isIn = ({ from, to }: Stretch, ms: number): boolean => from <= ms && ms < to;
 
-/**
- * What the browser stores for each step in its history. A step without a date shows the present
- * day, even if the user returns to it days later.
- */
-const Step = z.object({ view: z.enum(['day', 'week', 'month']), date: z.exactOptional(z.int()) });
-
-function placeOf(state: unknown, present: Place): Place {
-  const step = Step.safeParse(state);
-  return step.success ? { ...present, ...step.data } : present;
-}
-
-/**
- * The step that the page begins with. After a reload it is the step that was shown before. If the
- * user opens the address again, some browsers still have the last step of the earlier visit. That
- * one is deleted.
- */
-function firstState(): unknown {
-  const [visit] = performance.getEntriesByType('navigation');
-  const isNew = visit === undefined || ('type' in visit && visit.type === 'navigate');
-  if (isNew) history.replaceState(undefined, '');
-  return history.state;
+function addressedPlace(present: Place, clock: Clock): Place {
+  const { view = present.view, date } = placeIn(location.href);
+  const day = date === undefined ? undefined : clock.dayOfInput(date);
+  // From noon, the board mostly stays on its day if the user chooses another time zone.
+  return { view, date: day === undefined ? present.date : clock.atHour(day, 12) };
 }
 
 type Noting = 'pushState' | 'replaceState';
@@ -63,9 +47,9 @@ type Noting = 'pushState' | 'replaceState';
  * there are too many in a short time, for example while a key is held down. That does no harm: the
  * back button then leads to an earlier step.
  */
-function keep(step: z.infer<typeof Step>, how: Noting): void {
+function keep(address: URL, how: Noting): void {
   try {
-    history[how](step, '');
+    history[how](undefined, '', address);
   } catch (error) {
     if (!(error instanceof DOMException)) throw error;
   }
@@ -93,19 +77,19 @@ function useNextDay(stretch: Stretch, now: number, follow: () => void): void {
 }
 
 /**
- * Handles the browser's back and forward buttons. Calls `walk` with the step to which the browser
- * has gone. If a dialog is open, the button closes only the dialog. Then `stay` must return to the
+ * Handles the browser's back and forward buttons. Calls `walk` when the browser is at another
+ * address. If a dialog is open, the button closes only the dialog. Then `stay` must return to the
  * present step, because the browser has already left it.
  */
-function useWalk(walk: (state: unknown) => void, stay: () => void): void {
+function useWalk(walk: () => void, stay: () => void): void {
   const latest = useRef({ walk, stay });
   useEffect(() => {
     latest.current = { walk, stay };
   });
   useEffect(() => {
-    const onWalk = ({ state }: PopStateEvent): void => {
+    const onWalk = (): void => {
       const dialog = document.querySelector<HTMLDialogElement>('dialog[open]');
-      if (dialog === null) return latest.current.walk(state);
+      if (dialog === null) return latest.current.walk();
       dialog.close();
       latest.current.stay();
     };
@@ -117,7 +101,7 @@ function useWalk(walk: (state: unknown) => void, stay: () => void): void {
 export function usePlace(narrow: boolean, now: number) {
   const clock = useClock();
   const present: Place = { view: narrow ? 'day' : 'week', date: now };
-  const [place, setPlace] = useState(() => placeOf(firstState(), present));
+  const [place, setPlace] = useState(() => addressedPlace(present, clock));
   const chosenAt = useRef(-Infinity);
   const stretch = stretchOf(place, clock);
 
@@ -131,7 +115,8 @@ export function usePlace(narrow: boolean, now: number) {
   };
   const note = (next: Place, how: Noting): void => {
     setPlace(next);
-    keep(isIn(stretchOf(next, clock), now) ? { view: next.view } : next, how);
+    const date = isIn(stretchOf(next, clock), now) ? undefined : clock.dateInput(next.date);
+    keep(withPlace(location.href, { view: next.view, date }), how);
   };
   const choose = (next: Place): void => {
     const isElsewhere = next.view !== place.view || !isIn(stretch, next.date);
@@ -147,8 +132,8 @@ export function usePlace(narrow: boolean, now: number) {
     choose(next);
     showBeginning(next);
   };
-  const walk = (state: unknown): void => {
-    const next = placeOf(state, present);
+  const walk = (): void => {
+    const next = addressedPlace(present, clock);
     chosenAt.current = -Infinity;
     setPlace(next);
     showBeginning(next);

@@ -2,6 +2,8 @@
  * The QR code for another device is a link to this calendar. So the camera app of that device opens
  * the calendar, which finds in its address what the code says.
  */
+import { sharedAddress } from '../../stores/address-place.js';
+
 const MARK = '#near=';
 
 /**
@@ -9,10 +11,7 @@ const MARK = '#near=';
  * open its default calendar, or the one that its installed app remembers.
  */
 export function linkWith(text: string, space: string, page: string): string {
-  const url = new URL(page);
-  url.hash = '';
-  url.searchParams.delete('app');
-  url.searchParams.delete('inspect');
+  const url = sharedAddress(page, {});
   url.searchParams.set('space', space);
   // Spaces would make the link and the code longer.
   return `${url.href}${MARK}${text.replaceAll(' ', ',')}`;

@@ -134,6 +134,7 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
     word: isAnswered ? undefined : said?.word,
     act,
     offer,
+    tell: (text: string) => say({ text, turn: undefined }),
     repeated: ({ words, outlook, isTyping }: Repeated) => {
       const isWritten = isTyping && outlook.kind !== 'rejected';
       say(isWritten
