@@ -37,6 +37,13 @@ export function outlookOfAll(outlooks: readonly Outlook[]): Outlook {
   return refused === undefined ? done : { kind: 'merged', reason: refused.reason };
 }
 
+/**
+ * Runs `act` as one step that can be undone, and shows a message unless nothing was done. `words`
+ * describes the step, for example: "Planning" booked. `stuck` is set if the step cannot be undone,
+ * and says why.
+ */
+export type Act = (words: string, act: () => Outlook | undefined, stuck?: string) => void;
+
 /** The result when the user undoes or redoes a step. */
 export interface Turning {
   /** What the step had done, for example: "Planning" booked. */

@@ -1,7 +1,7 @@
 /** The middle of the screen: the board, or a page that says why there is none. */
 import type { ReactNode } from 'react';
 import { useRooms, useSync } from './status/hooks.js';
-import type { Session } from '../session/session.js';
+import type { Act, Session } from '../session/session.js';
 import type { Booking, Slot } from '../shapes.js';
 import { inTheWay } from '../slots.js';
 import { STARTER_ROOMS } from '../starter.js';
@@ -17,7 +17,6 @@ import { proposedStart, type BookingDialogState } from './booking/useBookingDial
 import { useClock } from './basics/useClock.js';
 import { isTouched } from './basics/useModal.js';
 import type { BoardView } from './basics/usePlace.js';
-import type { Act } from './notices/useWord.js';
 import { quoted } from '../quote.js';
 
 export interface BoardAreaProps {
@@ -28,6 +27,7 @@ export interface BoardAreaProps {
   readonly topTime?: string;
   readonly now: number;
   readonly act: Act;
+  onOpen(bookingId: string): void;
   onAddRoom(): void;
 }
 
@@ -80,7 +80,7 @@ function Hours(props: HoursProps) {
       narrow={narrow}
       topTime={topTime}
       onDraw={dialog.openNew}
-      onOpen={dialog.openExisting}
+      onOpen={props.onOpen}
       {...useMoving(props)}
     />
   );
@@ -107,7 +107,7 @@ function Month(props: BoardAreaProps) {
         const start = proposedStart(ms, now, clock);
         dialog.openNew({ start, end: start + HOUR_MS });
       }}
-      onOpen={dialog.openExisting}
+      onOpen={props.onOpen}
     />
   );
 }
@@ -116,7 +116,7 @@ export const STRETCHES = { day: 'on this day', week: 'in this week', month: 'in 
 
 function howToBook(view: BoardView): ReactNode {
   if (isTouched()) return `Tap a free ${view === 'month' ? 'day' : 'time'} to book it.`;
-  return <>{view === 'month' ? 'Click a day' : 'Click a free time'} to book it, or press <kbd>N</kbd>.</>;
+  return <>{view === 'month' ? 'Click a day' : 'Click a free time'} to book it, or press <kbd>C</kbd>.</>;
 }
 
 export function BoardArea(props: BoardAreaProps) {

@@ -5,12 +5,15 @@
 import { useEffect, useState, type MouseEvent, type ReactNode } from 'react';
 import type { PageUpdate } from '../installed/update.js';
 import { useMeetings, useNearby, usePeople, useRooms, useSync } from './status/hooks.js';
-import type { Session } from '../session/session.js';
+import type { Act, Session } from '../session/session.js';
+import type { Booking } from '../shapes.js';
 import { HOUR_MS } from '../time/clock.js';
 import { sharedAddress } from '../stores/address-place.js';
 import type { ShownZone } from '../stores/shown-zone.js';
 import { AgendaPanel } from './AgendaPanel.js';
 import { BoardArea, STRETCHES } from './BoardArea.js';
+import { bookingOf } from './basics/focus.js';
+import { cancellingOf } from './booking/cancelling.js';
 import { exportAll } from './exportAll.js';
 import { Here } from './Here.js';
 import { Icon } from './basics/icons.js';
@@ -34,7 +37,7 @@ import { useNow } from './basics/useNow.js';
 import { useOneName } from './useOneName.js';
 import type { Place } from './basics/usePlace.js';
 import { useShortcuts } from './basics/useShortcuts.js';
-import { useWord, type Act } from './notices/useWord.js';
+import { useWord } from './notices/useWord.js';
 import { WordBar } from './notices/WordBar.js';
 import { ZonePicker } from './dialogs/ZonePicker.js';
 
@@ -69,7 +72,7 @@ interface PartProps extends CalendarScreenProps {
   openAgenda(bookingId: string | undefined): void;
 }
 
-function Side({ session, board, dialog, now, zone, group, open, tell, onLeave, onNew }: SideProps) {
+function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: SideProps) {
   const clock = useClock();
   const copyLink = async (): Promise<void> => {
     const { view, date } = board;
@@ -93,7 +96,7 @@ function Side({ session, board, dialog, now, zone, group, open, tell, onLeave, o
           meetings={useMeetings(session, board.stretch)}
           when={STRETCHES[board.view]}
           isHere={(id) => session.booking(id) !== undefined}
-          onOpen={dialog.openExisting}
+          onOpen={(bookingId) => open({ bookingId })}
         />
       }
       hidden={board.hidden}
@@ -136,7 +139,7 @@ function useMoves(board: Board, dialog: BookingDialogState, now: number): Moves 
   };
 }
 
-interface KeyTargets extends Pick<PartProps, 'board' | 'open'> {
+interface KeyTargets extends Pick<PartProps, 'session' | 'board' | 'dialog' | 'open'> {
   readonly moves: Moves;
   readonly said: ReturnType<typeof useWord>;
   inbox(): void;
@@ -144,16 +147,28 @@ interface KeyTargets extends Pick<PartProps, 'board' | 'open'> {
 }
 
 /** The keyboard shortcuts. KeysDialog lists them for the user. */
-function useKeys({ board, open, moves, said, inbox, offline }: KeyTargets): void {
+function useKeys({ session, board, dialog, open, moves, said, inbox, offline }: KeyTargets): void {
   const search = (): void => open('search');
+  const onFocused = (action: (booking: Booking) => void) => (): void => {
+    const focused = session.booking(bookingOf(document.activeElement) ?? '');
+    if (focused !== undefined) action(focused.booking);
+  };
   useShortcuts({
+    c: moves.add,
     n: moves.add,
+    e: onFocused(({ id }) => dialog.openExisting(id)),
+    delete: onFocused((booking) => {
+      const { mustAsk, cancel } = cancellingOf(session, booking, said.act);
+      if (mustAsk) open({ bookingId: booking.id, isCancelling: true });
+      else cancel();
+    }),
     t: moves.today,
     d: () => board.setView('day'),
     w: () => board.setView('week'),
     m: () => board.setView('month'),
     j: () => board.turn(1),
     k: () => board.turn(-1),
+    p: () => board.turn(-1),
     g: () => document.getElementById('go-to-day')?.focus(),
     i: inbox,
     o: offline,
@@ -236,7 +251,7 @@ function useScreen(props: CalendarScreenProps) {
   const moves = useMoves(board, dialog, now);
   const offline = sync.byChoice ? session.goOnline : session.goOffline;
   const inbox = (): void => list.setOpen(!list.isOpen);
-  useKeys({ board, open, moves, said, inbox, offline });
+  useKeys({ session, board, dialog, open, moves, said, inbox, offline });
   const { act, offer, tell, undo } = said;
   const part: PartProps =
     { ...props, board, dialog, now, act, offer, tell, undo, open, openAgenda };
@@ -277,7 +292,12 @@ export function CalendarScreen(props: CalendarScreenProps) {
           <Side {...part} onNew={moves.add} />
         </div>
         <main className="main">
-          <BoardArea {...part} narrow={narrow} onAddRoom={() => open('room')} />
+          <BoardArea
+            {...part}
+            narrow={narrow}
+            onOpen={(bookingId) => open({ bookingId })}
+            onAddRoom={() => open('room')}
+          />
         </main>
         {agenda !== undefined && (
           <AgendaPanel

@@ -159,7 +159,7 @@ export function Sidebar(props: SidebarProps) {
         disabled={props.rooms.length === 0}
       >
         <Icon name="plus" />
-        New booking <kbd>N</kbd>
+        New booking <kbd>C</kbd>
       </button>
       <div className="side-lists">
         <RoomList {...props} />

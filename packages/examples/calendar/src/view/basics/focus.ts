@@ -11,7 +11,7 @@ export const bookingOf = (element: Element | null): string | undefined =>
     'bookingId'
   ];
 
-const cardOf = (id: string): HTMLElement | null =>
+export const cardOf = (id: string): HTMLElement | null =>
   document.querySelector<HTMLElement>(`:is(.board, .month) [data-booking-id="${CSS.escape(id)}"]`);
 
 const board = (): HTMLElement | null => document.querySelector<HTMLElement>('.board');

@@ -16,10 +16,10 @@ const isTyping = (target: EventTarget | null): boolean =>
 
 /**
  * The name of a pressed key, such as "n" or "?". Together with Ctrl or the Apple key: "ctrl+k",
- * "ctrl+shift+z".
+ * "ctrl+shift+z". Backspace counts as "delete", which is its label on a Mac.
  */
-const nameOf = ({ key, ctrlKey, metaKey, shiftKey }: KeyboardEvent): string => {
-  if (!ctrlKey && !metaKey) return key.toLowerCase();
+export const nameOfKey = ({ key, ctrlKey, metaKey, shiftKey }: KeyboardEvent): string => {
+  if (!ctrlKey && !metaKey) return key === 'Backspace' ? 'delete' : key.toLowerCase();
   return `ctrl+${shiftKey ? 'shift+' : ''}${key.toLowerCase()}`;
 };
 
@@ -32,7 +32,7 @@ export function useShortcuts(shortcuts: Shortcuts): void {
     const onKey = (event: KeyboardEvent): void => {
       if (event.altKey || isTyping(event.target)) return;
       if (document.querySelector('dialog[open]') !== null) return;
-      const action = latest.current[nameOf(event)];
+      const action = latest.current[nameOfKey(event)];
       if (action === undefined) return;
       event.preventDefault();
       action();

@@ -4,13 +4,13 @@
  * calendar books the first alternative that is free.
  */
 import { useState } from 'react';
-import type { Booking } from '../../shapes.js';
+import { AgendaButton } from './AgendaButton.js';
+import type { Cancelling } from './cancelling.js';
 import { CancelQuestion } from './CancelQuestion.js';
 import { ChangeQuestion } from './ChangeQuestion.js';
 import { Dialog } from '../basics/Dialog.js';
 import { Availability, Overnight, type Known } from './fields.js';
 import { slotOfText, zoneOf, type BookingForm, type Draft, type SlotText } from './form.js';
-import { Icon } from '../basics/icons.js';
 import { changedIn } from './open-form.js';
 import { PeopleField } from './PeopleField.js';
 import { following } from './proposals.js';
@@ -23,13 +23,11 @@ import { Wishes } from './Wishes.js';
 export interface BookingDialogProps extends SubmitProps {
   /** For an existing booking: who made it, and whether it is confirmed. */
   readonly provenance?: string | undefined;
-  /** The name of the person who made the booking. Undefined if it is the user's own. */
-  readonly owner: string | undefined;
+  /** Undefined for a new booking. */
+  readonly cancelling: Cancelling | undefined;
   /** The plain text of the booking's agenda. */
   readonly agenda: string;
   onAgenda(bookingId: string): void;
-  onCancelBooking(): void;
-  onCancelSeries(dates: readonly Booking[]): void;
   onClose(): void;
 }
 
@@ -38,6 +36,8 @@ interface FieldsProps {
   readonly isPlacing: boolean;
   /** True for a new booking, but not for another try after a refusal. */
   readonly isNew: boolean;
+  /** A colleague's title does not get the focus, so that stray keys cannot change it. */
+  readonly isOwn: boolean;
   readonly form: BookingForm;
   /**
    * The time zone in which the booking was made. For a new one, the zone that the calendar shows.
@@ -48,7 +48,7 @@ interface FieldsProps {
   onChange(form: BookingForm): void;
 }
 
-function Fields({ isPlacing, isNew, form, zone, self, known, onChange }: FieldsProps) {
+function Fields({ isPlacing, isNew, isOwn, form, zone, self, known, onChange }: FieldsProps) {
   const clock = useClock();
   const first = slotOfText(form.slot, clock);
   const place = (slot: SlotText): void => {
@@ -61,7 +61,7 @@ function Fields({ isPlacing, isNew, form, zone, self, known, onChange }: FieldsP
       <label className="field">
         Title
         <input
-          data-first
+          data-first={isOwn || undefined}
           required
           maxLength={200}
           value={form.title}
@@ -120,32 +120,18 @@ function Fields({ isPlacing, isNew, form, zone, self, known, onChange }: FieldsP
   );
 }
 
-function AgendaButton({ draft: { bookingId }, agenda, onAgenda }: BookingDialogProps) {
-  if (bookingId === undefined) return null;
-  const start = agenda.slice(0, 200).split('\n').filter((line) => line.trim() !== '').join(' · ');
-  return (
-    <button type="button" className="to-agenda" onClick={() => onAgenda(bookingId)} data-testid="open-agenda">
-      <Icon name="agenda" />
-      <strong>Agenda</strong>
-      <span className="hint one-line grow" dir="auto">{start || 'Nothing is written yet.'}</span>
-      <Icon name="right" />
-    </button>
-  );
-}
-
 function headingOf({ because, bookingId }: Draft): string {
   if (because !== undefined) return 'Try again';
-  return bookingId === undefined ? 'New booking' : 'Change booking';
+  return bookingId === undefined ? 'New booking' : 'Edit booking';
 }
 
 export function BookingDialog(props: BookingDialogProps) {
-  const { draft, form, known, provenance, owner, series } = props;
-  const { onClose, onCancelBooking } = props;
+  const { draft, form, known, provenance, cancelling, series, agenda, onAgenda, onClose } = props;
+  const { bookingId } = draft;
   const clock = useClock();
   const [isCancelling, setCancelling] = useState(false);
-  const isNew = draft.bookingId === undefined;
+  const isNew = bookingId === undefined;
   const following = series.filter(({ start }) => start >= draft.slot.start);
-  const isSimple = owner === undefined && following.length < 2;
   const isRetry = draft.settles !== undefined;
   // If the room and the time of a booking stay the same, nothing can be taken, so the form offers
   // no alternatives.
@@ -155,10 +141,11 @@ export function BookingDialog(props: BookingDialogProps) {
     <Dialog title={headingOf(draft)} testId="booking-dialog" onClose={onClose} onSubmit={submit}>
       {draft.because !== undefined && <p className="because">{draft.because}</p>}
       {provenance !== undefined && <p className="hint">{provenance}</p>}
-      <AgendaButton {...props} />
+      {!isNew && <AgendaButton agenda={agenda} onOpen={() => onAgenda(bookingId)} />}
       <Fields
         isPlacing={isPlacing}
         isNew={isNew && !isRetry}
+        isOwn={cancelling?.owner === undefined}
         form={form}
         zone={zoneOf(draft, clock)}
         self={draft.bookingId}
@@ -173,29 +160,22 @@ export function BookingDialog(props: BookingDialogProps) {
           onBack={back}
         />
       )}
-      {!isAsking && isCancelling && (
-        <CancelQuestion
-          owner={owner}
-          following={following}
-          now={known.now}
-          onCancel={onCancelBooking}
-          onCancelFollowing={() => props.onCancelSeries(following)}
-          onKeep={() => setCancelling(false)}
-        />
+      {!isAsking && isCancelling && cancelling && (
+        <CancelQuestion {...{ cancelling }} now={known.now} onKeep={() => setCancelling(false)} />
       )}
-      {!isAsking && !isCancelling && (
+      {!isAsking && !(isCancelling && cancelling) && (
         <footer className="dialog-foot">
           <p role="alert" className="problem">
             {problem}
           </p>
-          {!isNew && (
+          {cancelling && (
             <button
               type="button"
               className="danger"
-              onClick={isSimple ? onCancelBooking : () => setCancelling(true)}
+              onClick={cancelling.mustAsk ? () => setCancelling(true) : cancelling.cancel}
               data-testid="cancel-booking"
             >
-              Cancel this booking
+              Cancel booking
             </button>
           )}
           <span className="grow" />

@@ -1,15 +1,10 @@
 /** Asks before cancelling a series or somebody else's booking. */
-import type { Booking } from '../../shapes.js';
 import { useClock } from '../basics/useClock.js';
+import type { Cancelling } from './cancelling.js';
 
 export interface CancelQuestionProps {
-  /** The name of the person who made the booking. Undefined if it is the user's own. */
-  readonly owner: string | undefined;
-  /** This booking and the later ones of its series. */
-  readonly following: readonly Booking[];
+  readonly cancelling: Cancelling;
   readonly now: number;
-  onCancel(): void;
-  onCancelFollowing(): void;
   onKeep(): void;
 }
 
@@ -17,8 +12,8 @@ export interface CancelQuestionProps {
  * The button that cancels nothing has the focus. So a double click or a key that is held down does
  * no harm.
  */
-export function CancelQuestion(props: CancelQuestionProps) {
-  const { owner, following, now, onCancel, onCancelFollowing, onKeep } = props;
+export function CancelQuestion({ cancelling, now, onKeep }: CancelQuestionProps) {
+  const { owner, following, cancel, cancelFollowing } = cancelling;
   const clock = useClock();
   const [last, isSeries] = [following.at(-1), following.length > 1];
   const others = following.length - 1;
@@ -32,17 +27,17 @@ export function CancelQuestion(props: CancelQuestionProps) {
           && `${owner} made this booking and will see that you have cancelled it.`}
       </p>
       <span className="grow" />
-      <button type="button" autoFocus onClick={onKeep}>
+      <button type="button" autoFocus data-first onClick={onKeep}>
         Keep it
       </button>
-      <button type="button" className="danger" onClick={onCancel} data-testid="confirm-cancel">
+      <button type="button" className="danger" onClick={cancel} data-testid="confirm-cancel">
         {one}
       </button>
       {isSeries && (
         <button
           type="button"
           className="danger"
-          onClick={onCancelFollowing}
+          onClick={cancelFollowing}
           data-testid="cancel-following"
         >
           Cancel this and all later ones: {following.length}

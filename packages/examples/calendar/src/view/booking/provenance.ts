@@ -13,7 +13,7 @@ import { listed } from '../../session/notices.js';
  * Such as " (9:00 – 10:00 in New York)", if the booking was made in another time zone than the
  * shown one.
  */
-function elsewhereText(booking: Booking, clock: Clock): string {
+export function elsewhereText(booking: Booking, clock: Clock): string {
   const { zone } = booking;
   if (zone === undefined || !isZone(zone) || isSameZone(zone, clock.zone)) return '';
   const there = new Clock(zone);
@@ -33,7 +33,7 @@ export function provenanceOf(
   const people = session.people();
   const nameOf = (id: string): string =>
     (id === session.me ? 'you' : people.find((person) => person.id === id)?.name ?? id);
-  const stage = committed ? 'Confirmed.' : `Not confirmed yet: it is waiting for the ${session.decider}.`;
+  const stage = committed ? 'Confirmed.' : `Waiting for the ${session.decider}.`;
   const when = `${clock.slotText(booking)}${elsewhereText(booking, clock)}`;
   const guests = guestsOf(booking).map(nameOf);
   const company = guests.length === 0 ? '' : `, with ${listed(guests)},`;

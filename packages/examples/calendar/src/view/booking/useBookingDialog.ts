@@ -1,6 +1,6 @@
 /**
  * Opens the booking form for a new booking, for an existing one, or for another try after a notice.
- * Then saves or cancels the booking.
+ * Then saves the booking.
  */
 import { useEffect, useRef, useState } from 'react';
 import { useBooking } from '../status/hooks.js';
@@ -22,9 +22,6 @@ export interface BookingDialogState {
   openExisting(id: string): void;
   openRetry(listed: ListedNotice): void;
   submit(saved: Omit<Saving, 'open' | 'clock'>): Outlook | undefined;
-  cancelBooking(): Outlook | undefined;
-  /** Cancels several bookings of a series. */
-  cancelSeries(ids: readonly string[]): Outlook;
   /**
    * Closes the form. If the user has typed something, returns a function that opens the form again.
    */
@@ -170,18 +167,7 @@ export function useBookingDialog(options: Options): BookingDialogState {
     setOpen(undefined);
     return saveForm(session, { ...saved, open, clock });
   };
-  const cancelBooking = (): Outlook | undefined => {
-    const id = open?.draft.bookingId;
-    setOpen(undefined);
-    return id === undefined ? undefined : session.cancel(id);
-  };
-  const cancelSeries = (ids: readonly string[]): Outlook => {
-    setOpen(undefined);
-    return session.cancelSeries(ids);
-  };
-  return {
-    open, type, openNew, openExisting, openRetry, submit, cancelBooking, cancelSeries, close,
-  };
+  return { open, type, openNew, openExisting, openRetry, submit, close };
 }
 
 /**

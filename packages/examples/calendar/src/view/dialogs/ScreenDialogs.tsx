@@ -1,10 +1,14 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
-import { useState } from 'react';
-import { useAgenda, useAgendas, useAllBookings, usePeople, useRooms, useSync } from '../status/hooks.js';
-import type { Outlook, Session } from '../../session/session.js';
-import type { Person, Room } from '../../shapes.js';
+import { useEffect, useState } from 'react';
+import {
+  useAgenda, useAgendas, useAllBookings, useBooking, usePeople, useRooms, useSync,
+} from '../status/hooks.js';
+import type { Act, Outlook, Session } from '../../session/session.js';
+import type { Room } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
+import { BookingDetails } from '../booking/BookingDetails.js';
 import { BookingDialog } from '../booking/BookingDialog.js';
+import { cancellingOf } from '../booking/cancelling.js';
 import { goToBooking } from '../basics/focus.js';
 import { participants, type Draft } from '../booking/form.js';
 import { ImportDialog } from './ImportDialog.js';
@@ -18,7 +22,6 @@ import { SearchDialog } from './SearchDialog.js';
 import type { Board } from '../board/useBoard.js';
 import type { BookingDialogState } from '../booking/useBookingDialog.js';
 import { useClock } from '../basics/useClock.js';
-import type { Act } from '../notices/useWord.js';
 import { newId } from '../../new-id.js';
 import { quoted } from '../../quote.js';
 
@@ -28,7 +31,12 @@ import { quoted } from '../../quote.js';
  */
 export type Panel =
   | 'import' | 'room' | 'search' | 'keys' | 'leave' | 'nearby'
-  | { readonly roomId: string } | { readonly scanned: string } | undefined;
+  | { readonly roomId: string } | { readonly scanned: string } | DetailsPanel | undefined;
+
+interface DetailsPanel {
+  readonly bookingId: string;
+  readonly isCancelling?: boolean;
+}
 
 export interface ScreenDialogsProps {
   readonly session: Session;
@@ -56,17 +64,18 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
     const back = dialog.close();
     if (back !== undefined) offer(back);
   };
-  const owner = otherOwner(session, draft, people);
-  const author = session.booking(draft.bookingId ?? '')?.booking.by ?? session.me;
-  // The user can cancel the booking of somebody else, but not undo that, because nobody can book in
-  // the name of somebody else.
-  const stuck = owner === undefined ? undefined : `Only ${owner} can book it again.`;
+  const booking = session.booking(draft.bookingId ?? '')?.booking;
+  const author = booking?.by ?? session.me;
+  const closeAndAct: Act = (...step) => {
+    dialog.close();
+    act(...step);
+  };
   return (
     <BookingDialog
       draft={draft}
       form={form}
       onChange={dialog.type}
-      owner={owner}
+      cancelling={booking && cancellingOf(session, booking, closeAndAct)}
       provenance={provenanceOf(session, draft.bookingId, clock)}
       series={session.series(draft.bookingId ?? '', now)}
       known={{
@@ -88,11 +97,6 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
         const standing = session.booking(id)?.booking;
         board.reveal(standing ?? submission.slot);
         if (standing !== undefined) goToBooking(id);
-      }}
-      onCancelBooking={() => act(`${quoted(draft.title)} cancelled`, dialog.cancelBooking, stuck)}
-      onCancelSeries={(dates) => {
-        const words = onDates(`${quoted(draft.title)} cancelled`, dates);
-        act(words, () => dialog.cancelSeries(dates.map(({ id }) => id)), stuck);
       }}
       agenda={agenda}
       onAgenda={(id) => {
@@ -117,13 +121,21 @@ function formerId({ team, me }: Session, { refusedId = '' }: Draft): string | un
   return by === me && refusedId !== '' ? refusedId : undefined;
 }
 
-/** The name of the person who made the booking, if it was somebody else. */
-function otherOwner(
-  session: Session, { bookingId = '' }: Draft, people: readonly Person[],
-): string | undefined {
-  const by = session.booking(bookingId)?.booking.by;
-  if (by === undefined || by === session.me) return undefined;
-  return people.find(({ id }) => id === by)?.name ?? by;
+function Details(props: ScreenDialogsProps & DetailsPanel) {
+  const { session, dialog, now, act, open, openAgenda, bookingId, isCancelling = false } = props;
+  const booking = useBooking(session, bookingId);
+  useEffect(() => {
+    if (booking === undefined) open(undefined);
+  }, [booking, open]);
+  return booking && (
+    <BookingDetails
+      {...{ session, booking, now, act, isCancelling }}
+      onEdit={dialog.openExisting}
+      onAgenda={openAgenda}
+      onShow={(other) => open({ bookingId: other })}
+      onClose={() => open(undefined)}
+    />
+  );
 }
 
 function Search({ session, board, now, open }: ScreenDialogsProps) {
@@ -219,6 +231,7 @@ export function ScreenDialogs(props: ScreenDialogsProps) {
   return (
     <>
       <Booking {...props} />
+      {typeof panel === 'object' && 'bookingId' in panel && <Details {...props} {...panel} />}
       {panel === 'search' && <Search {...props} />}
       {panel === 'import' && <Import {...props} />}
       {panel === 'room' && <NewRoom {...props} />}

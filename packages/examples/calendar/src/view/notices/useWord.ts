@@ -6,18 +6,11 @@
 import { useEffect, useState } from 'react';
 import { scrollToBooking } from '../basics/focus.js';
 import { useNotices } from '../status/hooks.js';
-import type { Outlook, Repeated, Session, Turning } from '../../session/session.js';
+import type { Act, Outlook, Repeated, Session, Turning } from '../../session/session.js';
 import { plural } from '../../time/clock.js';
 import type { Board } from '../board/useBoard.js';
 
 const WORD_MS = 8_000;
-
-/**
- * Runs `act` as one step that can be undone, and shows a message unless nothing was done. `words`
- * describes the step, for example: "Planning" booked. `stuck` is set if the step cannot be undone,
- * and says why.
- */
-export type Act = (words: string, act: () => Outlook | undefined, stuck?: string) => void;
 
 /** A message, perhaps with a button. */
 export interface Word {
