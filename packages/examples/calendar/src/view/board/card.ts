@@ -48,7 +48,7 @@ function card(shown: BoardBooking, clock: Clock, at: Span): HTMLElement {
   const lines = document.createElement('div');
   lines.className = 'card-lines';
   const waiting = stageText(shown);
-  // A narrow card shows only the title. The tooltip and screen readers get the rest.
+  // A small card shows only what fits. The tooltip and screen readers get the rest.
   element.title = wholeText(shown, clock);
   const title = span('card-title', booking.title);
   // A title that is too long is cut at its end, which depends on the direction of its script.
@@ -57,6 +57,7 @@ function card(shown: BoardBooking, clock: Clock, at: Span): HTMLElement {
     title,
     ...(waiting === undefined ? [] : [span('card-stage', waiting)]),
     span('card-time', clock.shortRangeText(at)),
+    span('card-start', clock.timeText(at.start)),
     span('card-room', room.name),
     span('card-by', peopleText(mine ? 'you' : byName, shown)),
   );

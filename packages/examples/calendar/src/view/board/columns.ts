@@ -14,6 +14,10 @@ type Span = Omit<Slot, 'room'>;
  * The smallest width of a card that has others next to it. One word of the title fits into a line.
  */
 const CARD_PX = 60;
+/** If there is space to spare, such a card gets this share of the width of an ordinary day. */
+const CARD_SHARE = 0.75;
+/** Four rooms fit on a small phone. */
+const PHONE_ROOM_PX = 64;
 
 /** The greatest number of bookings that take place at the same time. */
 export function mostAtOnce(slots: readonly Span[]): number {
@@ -41,7 +45,7 @@ export interface Columns {
  * in the week view.
  */
 export function columnsOf({ view, narrow, rooms, bookings, time, clock }: Columns): string {
-  if (view === 'day') return `repeat(${rooms.length}, minmax(${narrow ? 148 : 88}px, 1fr))`;
+  if (view === 'day') return `repeat(${rooms.length}, minmax(${narrow ? PHONE_ROOM_PX : 88}px, 1fr))`;
   const timed = bookings.map(({ booking }) => booking)
     .filter((each) => !fillsDay(each, clock.zone));
   const first = clock.weekStart(time.fromBoard(`${time.date}T00:00:00`));
@@ -51,8 +55,9 @@ export function columnsOf({ view, narrow, rooms, bookings, time, clock }: Column
     const to = clock.addDays(from, 1);
     const there = timed.filter(({ start, end }) => start < to && from < end)
       .map(({ start, end }) => ({ start: Math.max(start, from), end: Math.min(end, to) }));
-    const least = Math.max(narrow ? 132 : 88, mostAtOnce(there) * CARD_PX);
+    const cards = mostAtOnce(there);
+    const least = Math.max(narrow ? 104 : 88, cards * CARD_PX);
     // At most 70 % of the window, so that a whole day can be seen at once.
-    return `minmax(min(${least}px, 70vw), 1fr)`;
+    return `minmax(min(${least}px, 70vw), ${Math.max(1, cards * CARD_SHARE)}fr)`;
   }).join(' ');
 }
