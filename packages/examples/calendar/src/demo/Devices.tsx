@@ -18,8 +18,15 @@ function Frame({ stage, who, addressOf }: DevicesProps & { readonly who: Shown }
     frame.addEventListener(DEVICE_EVENT, report);
     return () => frame.removeEventListener(DEVICE_EVENT, report);
   }, [stage, who]);
+  const isLoading = useStore(stage)[who]?.isLoading ?? true;
   return (
     <div className="frame">
+      {isLoading && (
+        <div className="placeholder" data-testid="placeholder">
+          <div className="shimmer" aria-hidden="true" />
+          <p role="status">Opening {PEOPLE[who].name}’s calendar…</p>
+        </div>
+      )}
       <iframe ref={listen} name={who} title={`${PEOPLE[who].name}’s calendar`} src={addressOf(who)} />
     </div>
   );

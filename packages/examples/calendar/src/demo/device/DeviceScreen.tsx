@@ -3,7 +3,7 @@ import { useConflicts, useLive } from '@oxbow/sdk/react';
 import { useEffect, useState } from 'react';
 import { NO_UPDATE } from '../../installed/update.js';
 import { newId } from '../../new-id.js';
-import { WEEK_PREFIX } from '../../sample/people.js';
+import { PEOPLE, WEEK_PREFIX } from '../../sample/people.js';
 import { mishapsOf } from '../../session/passages.js';
 import { withPeople, type Team } from '../../session/reading.js';
 import type { Session } from '../../session/session.js';
@@ -11,7 +11,7 @@ import { withAnyRoom } from '../../slots.js';
 import type { ShownZone } from '../../stores/shown-zone.js';
 import type { Clock } from '../../time/clock.js';
 import { CalendarScreen } from '../../view/CalendarScreen.js';
-import { useAgenda, useNearby, useSync } from '../../view/status/hooks.js';
+import { useAgenda, useNearby, usePeople, useSync } from '../../view/status/hooks.js';
 import { ClockContext } from '../../view/basics/useClock.js';
 import type { Place } from '../../view/basics/usePlace.js';
 import { useStore } from '../../view/basics/useStore.js';
@@ -91,7 +91,13 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
   const { byChoice, link, upToDate, waiting } = useSync(session);
   const hasServer = link === 'online' && !byChoice;
   const isFilled = useLive(session.team, (tx) => tx.booking.all().some(isOfWeek), []);
+  // Without this, a new visit would begin with "No rooms yet". If the server is down, the calendar
+  // must appear and say so.
+  const [isLoading, setLoading] = useState(true);
+  const hasEverybody = usePeople(session).length >= Object.keys(PEOPLE).length;
+  if (isLoading && (hasEverybody || link === 'offline')) setLoading(false);
   const device: Device = {
+    isLoading,
     isOffline: byChoice,
     hasServer,
     isInSync: hasServer && upToDate && waiting.length === 0,
@@ -126,7 +132,8 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
       if (left > 0) frame = requestAnimationFrame(scroll);
     });
     return () => cancelAnimationFrame(frame);
-  }, [place, isFilled]);
+  }, [place, isFilled, isLoading]);
+  if (isLoading) return null;
   const stay = (): void => undefined;
   return (
     <CalendarScreen

@@ -50,6 +50,8 @@ export interface SeenAgenda {
 }
 
 export interface Device {
+  /** True while the sample week is on its way. The frame is empty until then. */
+  readonly isLoading: boolean;
   /** True if the user has chosen to work offline. */
   readonly isOffline: boolean;
   readonly hasServer: boolean;
