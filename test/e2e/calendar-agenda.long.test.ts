@@ -41,8 +41,8 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.');
     await ben.inSync();
     expect((await ben.isTold(2))[1]).toMatchObject({
-      headline: 'Your words have lost their place in the agenda of “Launch”',
-      text: 'Ann deleted the passage in which you wrote. Your words are still in the agenda.',
+      headline: 'Your words have moved in the agenda of “Launch”',
+      text: 'Ann deleted the passage you were editing. Your words are still in the agenda.',
     });
     expect(await ben.at('notice-words').innerText()).toBe('We need testers.');
     await ben.at('notice-agenda').click();

@@ -133,7 +133,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     const { page } = visitor;
     await expect.poll(() => visitor.at('ann', 'here').getAttribute('title'), PATIENCE).toBe('Also here: Ben');
     await page.getByTestId('next-step').focus();
-    await visitor.press('Begin the first act');
+    await visitor.press('Start the first act');
     await visitor.press('Take both offline');
     await visitor.press('Both book Harbour');
     await visitor.sees('ann', 'Planning room-harbour tentative');

@@ -86,7 +86,7 @@ class Member extends Person {
 
   async nameDeputy(name: string): Promise<void> {
     await this.choose('group-members');
-    await this.page.getByLabel(`Let step in: ${name}`).press('Enter');
+    await this.page.getByLabel(`Allow to step in: ${name}`).press('Enter');
     await this.shows('deputy', name);
     await this.closeDialog();
   }
@@ -342,7 +342,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     expect(await loaded()).toEqual(['group']);
     await ann.choose('nearby-connect');
     await ann.paste(answer);
-    await ann.isRefused('has joined with this invitation already');
+    await ann.isRefused('has already been used');
     await ann.closeDialog();
 
     // Ann changes the roles while Bob takes over, so neither side descends from the other.
@@ -382,7 +382,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     await cleo.connectWith(bob);
     await cleo.seesBooking('Only here', 'tentative');
     await bob.manage('group-clear');
-    await expect.poll(onlyHere, PATIENCE).toBe('No change is only on this device. It has compared its changes with Cleo.');
+    await expect.poll(onlyHere, PATIENCE).toBe('Every change has a copy on another device. This was checked with Cleo.');
     await bob.push('group-confirm');
     await bob.at('group-start').waitFor();
     expect(await bob.at('group-known').count()).toBe(0);

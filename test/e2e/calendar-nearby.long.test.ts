@@ -189,9 +189,9 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     expect(link).toContain(`${pages.url}?space=team-42#near=o,`);
     await camera.sees(await ann.at('nearby-code').screenshot());
     await ann.at('nearby-scan').click();
-    await isTold('This is the link of this device');
+    await isTold('That is this device’s own link');
     await enter('https://menu.example/lunch');
-    await isTold('This is not what the other device shows');
+    await isTold('That didn’t come from the other device');
 
     // Only the first attempt has the permission, and the last one has no way to copy at all.
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);

@@ -110,11 +110,11 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     rights.delete('cem');
     await serve();
     await cem.goOnline();
-    await warns(cem, 'You may not change this calendar (forbidden)');
+    await warns(cem, 'You aren’t allowed to change this calendar (forbidden)');
     await cem.waiting(1);
     await cem.page.reload();
     await cem.lookAtTheDay();
-    await warns(cem, 'You may not change this calendar (forbidden)');
+    await warns(cem, 'You aren’t allowed to change this calendar (forbidden)');
     await cem.seesBooking('Cem’s', 'tentative');
     rights.set('cem', 'rw');
     await serve();
@@ -132,15 +132,15 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     const dan = await arrive('dan');
     await dan.lookAtTheDay();
     await dan.book({ title: 'Dan’s', room: 'Orchard', from: '10:00', to: '11:00' });
-    await warns(dan, 'You may not change this calendar');
+    await warns(dan, 'You aren’t allowed to change this calendar');
     // Another tab must show the same warning, although only the first tab is connected to the
     // server.
     const other = await dan.page.context().newPage();
     await other.goto(dan.page.url());
-    await warnsIn(other, 'You may not change this calendar');
+    await warnsIn(other, 'You aren’t allowed to change this calendar');
     await ann.book({ title: 'Ann’s', room: 'Orchard', from: '14:00', to: '15:00' });
     await dan.seesBooking('Ann’s', 'committed');
-    await warns(dan, 'You may not change this calendar');
+    await warns(dan, 'You aren’t allowed to change this calendar');
     await dan.seesBooking('Dan’s', 'tentative');
     expect([...ann.errors, ...dan.errors]).toEqual([]);
   });

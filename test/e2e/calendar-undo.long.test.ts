@@ -52,7 +52,7 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await shows(bob, []);
     // The button keeps the focus, so the same key undoes and repeats.
     await ann.page.keyboard.press('Enter');
-    await says(ann, 'Done again: “Planning” booked.');
+    await says(ann, 'Redone: “Planning” booked.');
     await bob.seesBooking('Planning', 'committed');
     expect(await ann.isTold(0)).toEqual([]);
     expect([...ann.errors, ...bob.errors]).toEqual([]);
@@ -92,7 +92,7 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await says(ann, 'Undone: “Review” booked.');
     await shows(ann, ['Planning 10']);
     await ann.page.keyboard.press('Control+Shift+z');
-    await says(ann, 'Done again: “Review” booked.');
+    await says(ann, 'Redone: “Review” booked.');
     for (let i = 0; i < 2; i++) await ann.page.keyboard.press('Control+z');
     await says(ann, 'Undone: “Planning” booked.');
     await ann.page.keyboard.press('Control+z');

@@ -280,10 +280,10 @@ export const ofVersion1 = (asked: Former): Former => ({
 
 /** Says what is wrong with the times, in words for the form. Undefined if they are valid. */
 export function timesProblem(start: number, end: number): string | undefined {
-  if (end - start < LENGTH_MIN_MS) return 'A booking lasts at least five minutes.';
+  if (end - start < LENGTH_MIN_MS) return 'A booking must be at least five minutes long.';
   if (start % MINUTE_MS !== 0 || end % MINUTE_MS !== 0)
-    return 'A booking begins and ends on a whole minute.';
-  if (end - start > LENGTH_MAX_MS) return 'A booking lasts at most one day.';
+    return 'A booking must start and end on a whole minute.';
+  if (end - start > LENGTH_MAX_MS) return 'A booking can last at most one day.';
   if (end > TIME_MAX) return 'Nothing can be booked after the year 2999.';
   return undefined;
 }

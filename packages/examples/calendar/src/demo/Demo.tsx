@@ -20,11 +20,11 @@ function nextOf(state: StoryState, { story, plain }: DemoProps) {
   const { act, scene, isAtEnd, isBusy, hasFailed } = state;
   if (isAtEnd) return { label: 'Open the plain calendar', go: () => location.assign(plain) };
   if (scene.next !== undefined) return { label: scene.next, go: () => story.goOn() };
-  if (isBusy) return { label: 'One moment …', go: () => undefined };
+  if (isBusy) return { label: 'One moment…', go: () => undefined };
   if (hasFailed && act) return { label: 'Try this act again', go: () => story.begin(act) };
   const following = ACTS[act === undefined ? 0 : ACTS.indexOf(act) + 1];
   if (following === undefined) return { label: 'What next?', go: () => story.end() };
-  const label = act === undefined ? 'Begin the first act' : 'On to the next act';
+  const label = act === undefined ? 'Start the first act' : 'On to the next act';
   return { label, go: () => story.begin(following) };
 }
 

@@ -50,7 +50,7 @@ export function AgendaSource() {
       </figcaption>
       <ol>
         <li>
-          <p>Rules hold for text, too.</p>
+          <p>Rules apply to text, too.</p>
           <code><b>allow</b>:{AGENDA_RULE.code}</code>
         </li>
       </ol>
@@ -60,19 +60,19 @@ export function AgendaSource() {
 
 const NEXT_STEPS = [
   ['Make an app of your own', 'With Vite, React, sign-in and a test.', 'npm run create ../my-app'],
-  ['Read the manual', 'A site with search. Begin with the quick start.', 'npm run site'],
-  ['See the second example', 'Inspections, with roles, photos and mails.', 'npm run inspections'],
+  ['Read the manual', 'It opens as a searchable site, with a quick start.', 'npm run site'],
+  ['See the second example', 'Inspections, with roles, photos and email.', 'npm run inspections'],
 ] as const;
 
 export function NextSteps() {
   return (
-    <section className="exhibit" aria-label="How to go on" data-testid="next-steps">
+    <section className="exhibit" aria-label="Next steps" data-testid="next-steps">
       <ol className="programme">
         {NEXT_STEPS.map(([title, summary, command]) => (
           <li key={title}><b>{title}</b>{summary}<code>{command}</code></li>
         ))}
       </ol>
-      <p className="hint">Run these in the folder in which you ran <code>npm start</code>.</p>
+      <p className="hint">Run these in the folder where you ran <code>npm start</code>.</p>
     </section>
   );
 }

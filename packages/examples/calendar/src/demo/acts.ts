@@ -57,11 +57,11 @@ function isAgreed(stage: Stage, { id }: Booked): boolean {
 function fateOf(stage: Stage, who: Shown, booked: Booked, { kind }: FinalOutcome): string {
   const name = PEOPLE[who].name;
   const room = stage.device(who).bookings.find(({ id }) => id === booked.id)?.roomName;
-  if (kind === 'rejected') return `No room was free for ${name}, who is told so.`;
-  if (room === undefined) return `${name}’s booking has been cancelled since.`;
+  if (kind === 'rejected') return `No room was free, so ${name}’s booking was refused.`;
+  if (room === undefined) return `${name}’s booking has since been cancelled.`;
   return kind === 'applied'
     ? `${name} keeps ${room}.`
-    : `${name}’s booking has moved to ${room}, which was free, and ${name} is told.`;
+    : `${name}’s booking has moved to ${room}, which was free, and ${name} has been notified.`;
 }
 
 async function* clash(stage: Stage): AsyncGenerator<Scene, Scene> {
@@ -84,7 +84,7 @@ async function* clash(stage: Stage): AsyncGenerator<Scene, Scene> {
     ben: stage.device('ben').book({ title: 'Interview', ...slot }),
   };
   yield {
-    text: 'Each sees their booking at once. It is striped because it is tentative: '
+    text: 'They each see their own booking right away. It is striped because it is tentative: '
       + 'saved on the device, and waiting for the server. Only one of them can have the room.',
     next: 'Bring both online',
     isDone: () => stage.areBoth(({ hasServer }) => hasServer),
@@ -113,7 +113,7 @@ function busyIn(detail: unknown): string {
 
 function meetingText({ title }: Booked, outcome: FinalOutcome): string {
   if (outcome.kind !== 'rejected')
-    return `${quoted(title)} is in both calendars: one transaction wrote to the two.`;
+    return `${quoted(title)} was added to both calendars in a single transaction.`;
   const why = outcome.code === 'people-busy' ? busyIn(outcome.detail) : 'No room was free';
   return `${why}, so ${quoted(title)} is in neither calendar, and Ann is told why.`;
 }
@@ -121,7 +121,7 @@ function meetingText({ title }: Booked, outcome: FinalOutcome): string {
 async function* invitation(stage: Stage): AsyncGenerator<Scene, Scene> {
   yield {
     text: 'Ann and Ben each have a personal calendar, which is a space of its own. '
-      + 'A meeting must get into both, or into none.',
+      + 'A meeting has to appear in both or in neither.',
     next: 'Ann invites Ben',
   };
   await stage.goOnline(...SHOWN);
@@ -130,7 +130,7 @@ async function* invitation(stage: Stage): AsyncGenerator<Scene, Scene> {
     .book({ title: 'Review', guest: 'ben', ...slotOn(stage.on, 'orchard', 10) });
   yield {
     text: `${meetingText(review, await decided(stage, review))} `
-      + 'But what if Ben is busy, and Ann cannot know?',
+      + 'But what if Ben is busy and Ann has no way of knowing?',
     next: 'Ann invites him again, offline',
     followed: [review],
   };
@@ -144,15 +144,15 @@ async function* invitation(stage: Stage): AsyncGenerator<Scene, Scene> {
   await stage.inTime(coaching.outcome);
   const followed = [review, budget];
   yield {
-    text: 'Ann’s invitation to “Budget” waits on her device. '
-      + 'Meanwhile Ben has asked Cleo to “Coaching”, at the same time.',
+    text: 'Ann’s invitation to “Budget” is waiting on her device. '
+      + 'Meanwhile, Ben has booked “Coaching” with Cleo for the same time.',
     next: 'Bring Ann online',
     isDone: () => stage.device('ann').hasServer,
     followed,
   };
   await stage.goOnline(...SHOWN);
   const text = meetingText(budget, await decided(stage, budget));
-  return { text: `${text} There is never half a meeting.`, followed };
+  return { text: `${text} A meeting is never left half booked.`, followed };
 }
 
 const AGENDA = ['Launch: we aim for March.', 'Testing: Ben has the plan.', 'Budget: on track.'];
@@ -163,9 +163,9 @@ function agendaText(stage: Stage): string {
   if (!lines.join().includes(ADDED.ben.trim())) return 'Both have the same agenda again.';
   return isTold
     ? 'Both have the same agenda again. The paragraph is gone, but Ben’s new words are not. '
-      + 'He is told that Ann deleted the passage around them. Nothing is lost in silence.'
-    : 'Both have the same agenda again. Ben’s words arrived first, and Ann has deleted only what '
-      + 'she had seen. So his words stay.';
+      + 'He is told that Ann deleted the passage around them, so nothing is silently lost.'
+    : 'Both have the same agenda again. Ben’s words arrived first, and Ann deleted only what '
+      + 'she had seen, so his words stay.';
 }
 
 async function* agenda(stage: Stage): AsyncGenerator<Scene, Scene> {
@@ -175,14 +175,14 @@ async function* agenda(stage: Stage): AsyncGenerator<Scene, Scene> {
     .book({ title: 'Launch', guest: 'ben', ...slotOn(stage.on, 'orchard', 10) });
   const outcome = await decided(stage, meeting);
   if (outcome.kind === 'rejected')
-    return { text: `${meetingText(meeting, outcome)} Free the hour after ten, and replay.` };
+    return { text: `${meetingText(meeting, outcome)} Clear the hour from ten to eleven, then replay this act.` };
   const { id } = meeting;
   stage.device('ben').tidy();
   for (const who of SHOWN) stage.device(who).showAgenda(id);
   await stage.device('ann').write(id, (typist) => typist.begin(AGENDA));
   await stage.until(() => isAgreedOn() && stage.device('ben').agenda.lines.length > 1);
   yield {
-    text: 'A meeting has an agenda, which its people write together. '
+    text: 'Every meeting has an agenda that its attendees write together. '
       + 'Type on one side, and the other side shows the words and the cursor.',
     next: 'Both type, offline',
   };
@@ -200,7 +200,7 @@ async function* agenda(stage: Stage): AsyncGenerator<Scene, Scene> {
   await stage.device('ann').write(id, (typist) => typist.deleteLine('Testing'));
   yield {
     text: 'On Ann’s device, the paragraph about the tests is gone. '
-      + 'What will become of the sentence that Ben has added to it?',
+      + 'What will happen to the sentence that Ben added to it?',
     next: 'Bring both online',
     isDone: () => stage.areBoth(({ hasServer }) => hasServer),
   };
@@ -223,7 +223,7 @@ async function* outage(stage: Stage): AsyncGenerator<Scene, Scene> {
   yield {
     text: problem === undefined
       ? 'The two devices also have a direct connection, over WebRTC. '
-        + 'They keep it ready for the day when the server fails.'
+        + 'They keep it ready in case the server goes down.'
       : `There is no direct connection here. ${problem} Each can still work alone.`,
     next: 'Switch the server off',
     isDone: () => !stage.get().isServerUp,
@@ -234,7 +234,7 @@ async function* outage(stage: Stage): AsyncGenerator<Scene, Scene> {
   };
   await cutOff();
   yield {
-    text: 'The switch has closed both connections to the server, and lets no new one through.',
+    text: 'The server is switched off, so neither device can reach it.',
     next: 'Both book a room',
   };
   await cutOff();
@@ -250,7 +250,7 @@ async function* outage(stage: Stage): AsyncGenerator<Scene, Scene> {
       ? 'They see each other’s bookings, which went straight from device to device. '
         + 'Both are tentative, because only the server makes a booking final.'
       : 'The bookings did not pass from device to device, so each sees only their own. '
-        + 'Both are saved, and wait for the server.',
+        + 'Both are saved and waiting for the server.',
     next: 'Switch the server on',
     isDone: () => stage.get().isServerUp,
     followed,
@@ -258,22 +258,22 @@ async function* outage(stage: Stage): AsyncGenerator<Scene, Scene> {
   await stage.goOnline(...SHOWN);
   const outcomes = await Promise.all(followed.map((booked) => decided(stage, booked)));
   const result = outcomes.some(({ kind }) => kind === 'rejected')
-    ? 'has decided about both bookings' : 'has made both bookings final';
-  return { text: `The server is back, and ${result}.`, followed };
+    ? 'has processed both bookings' : 'has made both bookings final';
+  return { text: `The server is back and ${result}.`, followed };
 }
 
 export const ACTS: readonly Act[] = [
   {
     name: 'Offline', title: 'Both book the same room', exhibit: 'book', play: clash,
-    summary: 'They are offline. A rule of the app decides.',
+    summary: 'They are offline, so the app’s rule settles it later.',
   },
   {
     name: 'Invitation', title: 'One invites the other', exhibit: 'meetings', play: invitation,
-    summary: 'The meeting is in both calendars, or in none.',
+    summary: 'The meeting ends up in both calendars or in neither.',
   },
   {
-    name: 'Agenda', title: 'Both write one text', exhibit: 'agenda', play: agenda,
-    summary: 'One deletes the paragraph in which the other types.',
+    name: 'Agenda', title: 'Both edit the same text', exhibit: 'agenda', play: agenda,
+    summary: 'One deletes the paragraph that the other is typing in.',
   },
   {
     name: 'No server', title: 'The server is down', exhibit: 'bookings', play: outage,

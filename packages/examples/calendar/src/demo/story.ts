@@ -19,12 +19,12 @@ const OPENING: Scene = {
 };
 
 const CLOSING: Scene = {
-  text: 'Both calendars and the switch are yours now. The app declares tables and rules, and Oxbow '
-    + 'does the storing, the sending and the merging. Here is how to go on.',
+  text: 'Now try the calendars and the server switch yourself. The app declares tables and rules, and Oxbow '
+    + 'handles storage, sync and merging. Here is where to go next.',
 };
 
-const NO_ANSWER = 'The server does not answer. Check that npm start is still running, and that the '
-  + 'switch of the server is on.';
+const NO_ANSWER = 'The server isn’t responding. Check that npm start is still running, and that the '
+  + 'server switch is on.';
 
 export class Story implements Store<StoryState> {
   #state: StoryState =
@@ -52,7 +52,7 @@ export class Story implements Store<StoryState> {
     if (this.#state.isBusy) return;
     const steps = act.play(this.#stage);
     this.#steps = steps;
-    const scene = { text: 'Getting both devices ready …' };
+    const scene = { text: 'Getting both devices ready…' };
     this.#change({ act, scene, isAtEnd: false, isBusy: true, hasFailed: false });
     void this.#show(this.#stage.reset().then(() => steps.next()));
   }

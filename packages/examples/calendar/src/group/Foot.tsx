@@ -8,7 +8,7 @@ export function Foot(
   return (
     <footer className="dialog-foot" aria-busy={action.isBusy}>
       <p role="alert" className="problem" data-testid="group-problem">{action.problem}</p>
-      <span className="grow hint" role="status">{action.isBusy && 'One moment …'}</span>
+      <span className="grow hint" role="status">{action.isBusy && 'One moment…'}</span>
       {children}
     </footer>
   );

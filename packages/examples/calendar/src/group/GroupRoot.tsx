@@ -42,7 +42,7 @@ export default function GroupRoot(props: GroupRootProps) {
     if (String(knownAt(space)?.servers) !== String(known?.servers)) location.reload();
   }), [space, known]);
   if (!isSecureContext) {
-    const message = 'Browsers connect devices only on pages that came over https. Open this page that way.';
+    const message = 'Devices can connect only on a secure page. Open this page over https.';
     return <FailedPage code="peers-unsupported" message={message} onRetry={() => location.reload()} />;
   }
   if (title === '') return <StartPage />;

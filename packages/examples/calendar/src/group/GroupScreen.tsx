@@ -24,8 +24,8 @@ export interface GroupScreenProps extends Omit<CalendarScreenProps, 'group' | 'h
 const CONNECTING: Wording = {
   title: 'Connect a device nearby',
   steps: [
-    'Open “Connect a device nearby” on the devices of two members.',
-    'Scan the code of one device with the other, which then shows an answer.',
+    'Open “Connect a device nearby” on both members’ devices.',
+    'Scan one device’s code with the other device, which then shows an answer code.',
   ],
   met: (names) => `Connected with ${names}.`,
 };
@@ -112,12 +112,12 @@ function newsOf(
   const { role, primary = '', deputy, members, error } = state;
   if (state.split.length > 0) {
     const text = 'A room may be booked twice until you agree on one of them.';
-    const headline = 'Two devices confirm bookings.';
+    const headline = 'Two devices are confirming bookings.';
     return { kind: 'split', headline, text, buttons: [['Choose one device', 'split']] };
   }
   if (state.isExported) {
-    const text = 'New bookings are final when this device has the address of the server.';
-    return { kind: 'exported', headline: 'The calendar is moving to a server.', text, buttons: [['Go on', 'move']] };
+    const text = 'New bookings become final once you enter the server’s address on this device.';
+    return { kind: 'exported', headline: 'The calendar is moving to a server.', text, buttons: [['Continue', 'move']] };
   }
   if (error !== undefined) {
     return { kind: 'error', headline: 'Something is wrong.', text: inWords(error), buttons: [] };

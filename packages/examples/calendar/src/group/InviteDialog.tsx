@@ -13,7 +13,7 @@ import { useAction } from './useAction.js';
 const wordingFor = (user: string): Wording => ({
   title: `Invite ${user}`,
   steps: [
-    `Show this code only to ${user}. It lets one device in, within 15 minutes.`,
+    `Show this code only to ${user}. It works for one device and expires in 15 minutes.`,
     `${user} scans it with the camera, and then shows an answer.`,
   ],
   met: () => `${user} has joined the calendar.`,
@@ -41,8 +41,8 @@ export function InviteDialog({ session, group, state, onClose }: PanelProps) {
       </label>
       <p className="hint" role="status">
         {member === undefined
-          ? 'They need their device at hand, in the same network as this one.'
-          : `${member} is a member already. This adds another device of theirs.`}
+          ? 'They need their device with them, on the same network as this one.'
+          : `${member} is already a member, so this adds another device for them.`}
       </p>
       <Foot action={action}>
         <button type="submit" className="primary" data-testid="group-confirm">Show the code</button>

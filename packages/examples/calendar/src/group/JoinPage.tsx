@@ -53,7 +53,7 @@ export function JoinPage({ title, space, group, removal, children }: JoinPagePro
           <h1>Join <em>{title}</em></h1>
           <p>
             This calendar has no server. To join it, you need an invitation from the person who
-            runs it, and both devices must be in the same network.
+            runs it, and both devices must be on the same network.
           </p>
         </>
       )}

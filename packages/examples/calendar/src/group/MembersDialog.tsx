@@ -20,8 +20,8 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
       <p className="hint">
         One device <strong>confirms</strong> the bookings while its page is open. Until then they
         are striped, and may still be moved or refused. One other person can <strong>step
-        in</strong> if that device is lost. Their device gets the key of the calendar for good, so
-        choose a person whom you trust.
+        in</strong> if that device is lost. Their device keeps the calendar’s key permanently, so
+        choose someone you trust.
       </p>
       <ul className="members">
         {members.map(({ user }) => (
@@ -32,10 +32,10 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
                 type="button"
                 disabled={action.isBusy}
                 onClick={() => action.run(() => group.nameDeputy(user))}
-                aria-label={`Let step in: ${user}`}
+                aria-label={`Allow to step in: ${user}`}
                 data-testid="name-deputy"
               >
-                Let step in
+                Allow to step in
               </button>
             )}
             {isPrimary && user !== primary && (

@@ -23,7 +23,7 @@ export function MoveDialog({ title, session, group, state, onClose }: PanelProps
   const move = (): void => action.run(async () => {
     const servers = address.split(',').map((url) => url.trim());
     const known = { space, title, me, servers };
-    if (!servers.every(isAddress)) return 'Type the address of the server, such as wss://sync.example/sync.';
+    if (!servers.every(isAddress)) return 'Enter the server’s address, such as wss://sync.example/sync.';
     if (isPrimary && !state.isExported) return 'Export the calendar first.';
     if (!await isImported(known, servers)) return 'This server does not have the calendar yet. Import the file there first.';
     await session.close();
@@ -44,7 +44,7 @@ export function MoveDialog({ title, session, group, state, onClose }: PanelProps
               </button>
               {state.isExported && (
                 <button type="button" disabled={action.isBusy} onClick={() => action.run(() => group.resume())} data-testid="move-resume">
-                  Stay without a server
+                  Continue without a server
                 </button>
               )}
             </div>
@@ -56,7 +56,7 @@ export function MoveDialog({ title, session, group, state, onClose }: PanelProps
         </li>
         <li>
           <label className="field">
-            Each member enters the address of the server
+            Each member enters the server’s address
             <input
               value={address}
               onChange={(e) => setAddress(e.target.value)}

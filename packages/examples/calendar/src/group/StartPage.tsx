@@ -34,12 +34,12 @@ export function StartPage() {
       )}
       <h1>Start a calendar without a server</h1>
       <p>
-        The calendar lives on the devices of its people. This one will confirm the bookings,
+        The calendar lives on its members’ devices. This one will confirm bookings
         while its page is open. You invite others with a QR code.
       </p>
       <form onSubmit={submit}>
         <label className="field">
-          Name of the calendar
+          Calendar name
           <input
             autoFocus
             value={title}
@@ -64,7 +64,7 @@ export function StartPage() {
         </button>
       </form>
       <p className="hint">
-        To join the calendar of somebody else, open the link of their invitation.{' '}
+        To join someone else’s calendar, open their invitation link.{' '}
         <a href="?">Use a server instead.</a>
       </p>
     </Page>

@@ -50,7 +50,7 @@ export function TakeOverDialog({ session, group, state, onClose }: PanelProps) {
   return (
     <Question title="Confirm bookings on this device?" testId="take-over-dialog" {...{ yes, act, onClose }}>
       <p>
-        Do this if the device of {state.primary} is lost, or away for long. It stops confirming when
+        Do this if {state.primary}’s device is lost or out of reach. It stops confirming when
         it connects again. Bookings that it has confirmed and that no connected device has are taken
         back, and their owners are told.
       </p>
@@ -69,11 +69,11 @@ export function SplitDialog({ group, state, onClose }: PanelProps) {
   return (
     <Question title="Choose one device" testId="split-dialog" yes={isPrimary ? 'Keep this device' : undefined} act={() => group.endSplit()} onClose={onClose}>
       <p>
-        The devices of {owners} have each confirmed bookings while they were apart. Agree on the one
-        that goes on. The other one follows it as soon as the two are connected.
+        The devices of {owners} have each confirmed bookings while they were apart. Agree on which
+        one to keep. The other will follow it as soon as the two are connected.
       </p>
       <p className="because">
-        What only the other device has confirmed is taken back. Its owners are told, and can book it
+        Bookings that only the other device confirmed are undone. Their owners can book them
         again with one click.
       </p>
       {!isPrimary && <p>To keep this side, {state.primary} must press “Choose one device”.</p>}
@@ -85,8 +85,8 @@ export function RemoveDialog({ group, user, open }: PanelProps & { readonly user
   return (
     <Question title={`Remove ${user}?`} testId="remove-dialog" yes="Remove" act={() => group.remove(user)} onClose={() => open('members')}>
       <p>
-        The devices of {user} get no more bookings, and can make none. The data that they have is
-        not deleted. The bookings of {user} stay in the calendar.
+        {user} will no longer be able to receive or make bookings, but keeps the data that is
+        already on their devices. Their bookings stay in the calendar.
       </p>
     </Question>
   );

@@ -6,24 +6,24 @@ import { listed } from '../view/basics/names.js';
 const REASONS: Readonly<Record<string, string>> = {
   ...OF_PEERS,
   'invitation-invalid': 'This is not an invitation to this calendar, or an answer to one. Scan it again, or copy the whole link.',
-  'invitation-used': 'A device has joined with this invitation already. Ask for a new one.',
+  'invitation-used': 'This invitation has already been used. Ask for a new one.',
   'invitation-ended': 'This invitation is too old, or a newer one has replaced it. Ask for a new one.',
-  'peer-failed': 'The devices could not connect. Are both in the same network? Begin again with a new invitation.',
+  'peer-failed': 'The devices could not connect. Are both on the same network? Start again with a new invitation.',
   'group-not-primary': 'Only the device that confirms the bookings can do this.',
   'not-deputy': 'Only the person who was chosen to step in can do this.',
   'primary-reached': 'The device that confirms the bookings is still connected, with this device or another one. Close its page first.',
-  'deputy-behind': 'This device lacks a part of the calendar. If you can, connect once more with the device that confirms the bookings. Otherwise that part is lost.',
-  'deputy-unreachable': 'The device of this person must be connected with this one. Use “Connect a device nearby”, and try again.',
-  'view-forged': 'A device has sent false news about who confirms the bookings. It was not believed.',
-  'group-other': 'This device is in another calendar. Open the link of the invitation instead of pasting it.',
+  'deputy-behind': 'This device is missing part of the calendar. If you can, connect once more with the device that confirms the bookings. Otherwise that part is lost.',
+  'deputy-unreachable': 'This person’s device must be connected with this one. Use “Connect a device nearby”, and try again.',
+  'view-forged': 'A device sent false information about who confirms the bookings, which was ignored.',
+  'group-other': 'This device is in another calendar. Open the invitation link instead of pasting it.',
   'store-other-user': 'This browser has the calendar under another name. Use another browser, or remove the calendar from this one.',
   'primary-full': 'The device that confirms the bookings is full, so nothing becomes final. No booking is lost. Free some space on that device.',
   'primary-lost': 'This browser has deleted the final bookings that it had confirmed. Ask the person who can step in to do so.',
-  'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet, and reload the page.',
-  'keys-unavailable': 'This browser cannot keep a key. Use a newer one, and no private window.',
-  'store-in-use': 'Another tab with this calendar does not answer. Close it, and try again.',
+  'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet and reload the page.',
+  'keys-unavailable': 'This browser cannot store a key. Use a newer browser, and avoid private windows.',
+  'store-in-use': 'Another tab with this calendar isn’t responding. Close it, and try again.',
   'read-unavailable': 'No server answers at this address, or it does not let you in. Check the address.',
-  forbidden: 'You are not allowed in this calendar. Ask the person who runs it.',
+  forbidden: 'You don’t have access to this calendar. Ask the person who runs it.',
 };
 
 /** For other codes, the message of the SDK names cause and cure. */
@@ -50,6 +50,6 @@ export function apartText(
 ): string {
   if (isWithheld) return `Some of you see each other’s bookings only after connecting with ${primary} again.`;
   return nearby.length > 0
-    ? `You go on with ${listed(nearby)}. New bookings are final when one of you connects with ${primary}.`
-    : `You can still book. Your bookings are final when you connect with ${primary} again.`;
+    ? `You are still syncing with ${listed(nearby)}. New bookings become final when one of you connects with ${primary}.`
+    : `You can still book. Your bookings become final when you connect with ${primary} again.`;
 }

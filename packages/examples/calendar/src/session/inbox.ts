@@ -119,7 +119,7 @@ function moveBack(opened: Opened, { was, booking }: MovedBooking): Asking {
 function writeAgain(opened: Opened, { agendaId, edits }: Mishap): Asking {
   const { title = '' } = bookingOf(opened.team, agendaId);
   return {
-    words: `Your words for ${quoted(title)} written again`,
+    words: `Your words for ${quoted(title)} restored`,
     isTyping: true,
     ask: () => outlookOfAll(edits.map((edit) => attempt(opened, () => edit.retry()))),
   };
@@ -128,7 +128,7 @@ function writeAgain(opened: Opened, { agendaId, edits }: Mishap): Asking {
 function askAgain(opened: Opened, conflict: Conflict): Asking {
   const { title } = noticeOf(conflict, namesOf(opened, opened.clock.get()));
   return {
-    words: `${title === '' ? 'A change' : quoted(title)} asked for again`,
+    words: `${title === '' ? 'A change' : quoted(title)} resubmitted`,
     ask: () => attempt(opened, () => conflict.retry()),
   };
 }

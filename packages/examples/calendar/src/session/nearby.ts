@@ -52,22 +52,22 @@ export type Said =
 
 export const REASONS: Readonly<Record<string, string>> = {
   'no-address':
-    'This browser offers no way to other devices. Is this device in a network? Without the '
+    'This browser cannot reach other devices. Is this device on a network? Without the '
     + 'internet, the page may need the camera: allow it in “Connect a device nearby”.',
-  'invitation-invalid': 'This is not what the other device shows. Scan its code, or copy its link.',
+  'invitation-invalid': 'That didn’t come from the other device. Scan its code, or copy its link.',
   'peers-unsupported': 'This browser cannot connect with other devices. Use another one.',
-  'not-invited': 'This answers an older code. Show the other device the present one.',
+  'not-invited': 'This answer is for an older code. Show the current code to the other device.',
 };
 
 const PROBLEMS: Readonly<Record<WhyAlone, string>> = {
   'no-introducer': 'Nobody is connected. Connect with a device nearby.',
-  'no-answer': 'The office does not answer. Is this device in the office network?',
+  'no-answer': 'The office isn’t responding. Is this device on the office network?',
   revoked: 'Other devices no longer accept this one. Sign in again when the server is back.',
 };
 
 const WITHHELD: Readonly<Record<WhyWithheld, string | undefined>> = {
   'not-certified': undefined,
-  'certificate-ended': 'One of you has not reached the server for too long, and gets no new bookings until then.',
+  'certificate-ended': 'One of you has been offline for too long, and won’t get new bookings until the server is back.',
   'other-history': 'The server was restored. You see each other’s bookings again when both have reached it.',
   'too-far-behind': 'One of you has missed too much, and gets no new bookings until the server is back.',
   'app-newer': 'Bookings from the newer version of the calendar wait until the server is back.',
@@ -95,7 +95,7 @@ export const codeOf = (error: unknown): string =>
   (error instanceof Error && 'code' in error ? String(error.code) : '');
 
 const reasonOf = (error: unknown): string =>
-  REASONS[codeOf(error)] ?? 'The devices could not connect. Try it again.';
+  REASONS[codeOf(error)] ?? 'The devices could not connect. Try again.';
 
 async function said(text: Promise<string>): Promise<Said> {
   try {
@@ -184,7 +184,7 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
         return undefined;
       } catch (error) {
         if (codeOf(error) !== 'peer-failed') return { problem: reasonOf(error) };
-        const problem = 'The devices could not connect. Are both in the same network? Begin again with this new code.';
+        const problem = 'The devices could not connect. Are both on the same network? Start again with this new code.';
         return { problem, invitation: await said(peers.invite()) };
       }
     },

@@ -83,7 +83,7 @@ describe('a notice', () => {
   it('repeats what the user had typed for a booking that is gone', () => {
     const gone = { kind: 'rejected', code: 'booking-gone' };
     const notice = noticeOf({ name: 'edit', args: { id: 'b1', notes: 'Bring the plans' }, outcome: gone }, names);
-    expect(notice.text).toBe('Someone has cancelled this booking meanwhile. You had written: Bring the plans');
+    expect(notice.text).toBe('Someone has cancelled this booking in the meantime. You wrote: Bring the plans');
   });
 
   it('says who has made a change that prevents an undo', () => {
@@ -208,7 +208,7 @@ describe('a notice', () => {
     const booking = { id: 'x', title: 'Sync', by: 'bo', notes: '', createdAt: 0, ...slot };
     const notice = cancelledNotice({ ...booking, cancelledBy: 'ada', cancelledAt: 1 }, names);
     expect(notice.headline).toBe('Ada has cancelled “Sync”');
-    expect(notice.text).toMatch(/^It was yours: Blue, /);
+    expect(notice.text).toMatch(/^You had booked Blue, /);
   });
 
   it('says from where to where somebody has moved a booking, and whether it can go back', () => {

@@ -138,16 +138,16 @@ const REASONS: Readonly<Record<string, string>> = {
   'room-booked': 'That room still has bookings.',
   'changed-since': 'It has been changed since.',
   'room-unknown': 'That room no longer exists.',
-  'booking-gone': 'Someone has cancelled this booking meanwhile.',
-  'booking-exists': 'This booking is in the calendar already.',
-  'cancelled-unread': 'This booking was cancelled, and its owner has not read about that yet.',
+  'booking-gone': 'Someone has cancelled this booking in the meantime.',
+  'booking-exists': 'This booking is already in the calendar.',
+  'cancelled-unread': 'This booking was cancelled, and its owner hasn’t seen the notification yet.',
   'slot-refused': 'None of your choices was free.',
   'too-many-people': `At most ${PEOPLE_MAX} people can take part.`,
-  'not-invited': 'Only the people of the meeting can write its agenda.',
-  forbidden: 'You may not do this in this calendar.',
+  'not-invited': 'Only the organiser and guests can edit this agenda.',
+  forbidden: 'You aren’t allowed to do that in this calendar.',
   'mutation-unknown': 'The server is older than this page, and cannot do this yet.',
   'args-invalid': 'The server could not accept this change.',
-  unknown: 'This was too long ago to say how it ended. The calendar shows the result.',
+  unknown: 'This change is too old for its outcome to be known. Check the calendar to see what happened.',
   'rolled-back':
     'The server was restored from a backup that is older than this. Do it again if you still want it.',
 };
@@ -378,7 +378,7 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
       what: `${name} moved`,
       headline: `${name} moved to ${placeText(got, names)}`,
       text: isRoomGone
-        ? 'The room of your first choice no longer exists.'
+        ? 'The room that you chose first no longer exists.'
         : `Your first choice, ${placeText(wanted, names)}, ${why}.`,
     };
   }
@@ -419,7 +419,7 @@ function invitedBy({ name }: ConflictFacts, { people }: AskedArgs): readonly str
 function writtenText({ name, outcome }: ConflictFacts, { title, notes }: AskedArgs): string {
   if (name !== 'edit' || outcome.code === 'changed-since') return '';
   const written = [title, notes].filter((text) => text !== undefined && text !== '');
-  return written.length === 0 ? '' : ` You had written: ${written.join(' – ')}`;
+  return written.length === 0 ? '' : ` You wrote: ${written.join(' – ')}`;
 }
 
 /**
@@ -442,7 +442,7 @@ export function cancelledNotice(was: Cancelled, names: Names): Notice {
   return {
     kind: 'cancelled',
     headline: `${whoText(cancelledBy, names)} has cancelled ${quoted(title)}`,
-    text: `It was yours: ${placeText(slot, names)}.`,
+    text: `You had booked ${placeText(slot, names)}.`,
     bookingId: id, wanted: slot, again: undefined, isUndone: nameOfRoom(room, names) !== undefined,
     got: undefined, title, notes, seriesId, slot, invited: guestsOf(was),
   };

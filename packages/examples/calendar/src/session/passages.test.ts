@@ -43,7 +43,7 @@ it('an author whose passage was deleted gets one notice, with all the words', as
   await settle(ann, ben);
   expect([read(ann), read(ben)]).toEqual(['Dates. We need testers.', 'Dates. We need testers.']);
   expect(toldTo(ben)).toMatchObject([{
-    text: 'Ann deleted the passage in which you wrote. Your words are still in the agenda.',
+    text: 'Ann deleted the passage you were editing. Your words are still in the agenda.',
     passage: { words: 'We need testers.' }, isUndone: false,
   }]);
   expect(toldTo(ann)).toEqual([]);
@@ -77,7 +77,7 @@ it('a person who was removed from the meeting cannot write, and keeps their word
   await settle(ann, ben);
   expect(read(ben)).toBe('Dates. Tests.');
   expect(toldTo(ben)).toMatchObject([{
-    text: 'Only the people of the meeting can write its agenda.', passage: { words: 'Mine.' },
+    text: 'Only the organiser and guests can edit this agenda.', passage: { words: 'Mine.' },
   }]);
 });
 

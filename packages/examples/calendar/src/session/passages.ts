@@ -53,8 +53,8 @@ function reasonOf({ kind, code = '', passages }: Mishap, names: Names): string {
   if (kind === 'displaced') {
     const others = new Set(passages.flatMap(({ by }) => by).filter((user) => user !== names.me));
     const who = listed([...others].map(names.personName));
-    const cause = who === '' ? 'What you wrote behind is gone.'
-      : `${who} deleted the passage in which you wrote.`;
+    const cause = who === '' ? 'The text that you were adding to is gone.'
+      : `${who} deleted the passage you were editing.`;
     return `${cause} Your words are still in the agenda.`;
   }
   return code === 'booking-gone'
@@ -77,11 +77,11 @@ export function mishapNotice(team: Team, mishap: Mishap, names: Names): Notice {
   const words = wordsOf(team, mishap);
   const what = words === '' ? 'Your changes' : 'Your words';
   const isUnsure = code === 'unknown';
-  const refused = isUnsure ? `may be missing in ${agenda}` : `are not in ${agenda}`;
+  const refused = isUnsure ? `may be missing from ${agenda}` : `are not in ${agenda}`;
   const mayWrite = booking !== undefined && takesPart(booking, names.me);
   return {
     kind: kind === 'displaced' ? 'moved' : 'refused',
-    headline: `${what} ${kind === 'displaced' ? `have lost their place in ${agenda}` : refused}`,
+    headline: `${what} ${kind === 'displaced' ? `have moved in ${agenda}` : refused}`,
     text: reasonOf(mishap, names),
     passage: { words, hasAgenda: booking !== undefined },
     isUndone: kind === 'refused' && !isUnsure && mayWrite,

@@ -30,11 +30,11 @@ function Editor(props: AgendaEditorProps) {
   useEffect(() => {
     import('../agenda/AgendaEditor.js').then(setLoaded, () => setLoaded('failed'));
   }, []);
-  if (loaded === undefined) return <p className="hint" role="status">Loading the editor …</p>;
+  if (loaded === undefined) return <p className="hint" role="status">Loading the editor…</p>;
   if (loaded !== 'failed') return <loaded.default {...props} />;
   return (
     <p className="because" role="alert">
-      The editor could not be loaded. Connect to the internet, and reload the page.
+      The editor could not be loaded. Connect to the internet and reload the page.
     </p>
   );
 }
@@ -65,13 +65,13 @@ export function AgendaPanel({ session, bookingId, notices, actions, onClose }: A
       </header>
       {booking === undefined ? (
         <p className="because" role="status">
-          This booking is no longer in the calendar. If it is booked again, its agenda returns.
+          This booking is no longer in the calendar. Booking it again restores its agenda.
         </p>
       ) : (
         <p className="hint">
           {clock.slotText(booking)}.{' '}
-          {mayWrite ? `For ${listed(authors)} to write. It is saved as you type.`
-            : `Only ${listed(authors)} can write here.`}
+          {mayWrite ? `Only ${listed(authors)} can edit this agenda. It is saved as you type.`
+            : `Only ${listed(authors)} can edit this agenda.`}
         </p>
       )}
       <ul aria-live="polite">

@@ -112,7 +112,7 @@ function Month(props: BoardAreaProps) {
   );
 }
 
-export const STRETCHES = { day: 'on this day', week: 'in this week', month: 'in this month' } as const;
+export const STRETCHES = { day: 'on this day', week: 'this week', month: 'this month' } as const;
 
 function howToBook(view: BoardView): ReactNode {
   if (isTouched()) return `Tap a free ${view === 'month' ? 'day' : 'time'} to book it.`;

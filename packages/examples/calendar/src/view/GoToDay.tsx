@@ -37,7 +37,7 @@ export function GoToDay({ date, onDate }: GoToDayProps) {
     <input
       type="date"
       id="go-to-day"
-      aria-label="Go to a day"
+      aria-label="Go to date"
       min="1970-01-01"
       max="9999-12-31"
       value={typed ?? clock.dateInput(date)}

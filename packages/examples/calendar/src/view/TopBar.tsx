@@ -116,7 +116,7 @@ export function TopBar(props: TopBarProps) {
           onClick={onNotices}
           data-testid="bell"
           data-count={noticeCount}
-          aria-label={`News about your bookings: ${noticeCount}`}
+          aria-label={`Notifications: ${noticeCount}`}
         >
           <Icon name="bell" />
           {noticeCount > 0 && (

@@ -34,11 +34,11 @@ export function UpdateBar({ update, safe }: UpdateBarProps) {
       {isOffered && (
         <div className="banner is-update">
           <span>
-            <strong>A new version of this calendar is ready.</strong> Your bookings and what you are
-            typing are kept.
+            <strong>A new version of this calendar is ready.</strong> You won’t lose your bookings
+            or what you are typing.
           </span>
           <button type="button" onClick={update.takeOver} data-testid="take-update">
-            Load it now
+            Reload now
           </button>
         </div>
       )}

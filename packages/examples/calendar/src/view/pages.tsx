@@ -52,11 +52,11 @@ export function WelcomePage({
   return (
     <Page testId="welcome">
       <h1>
-        Rooms of <em>{heading}</em>
+        Rooms at <em>{heading}</em>
       </h1>
       <p>
         Book a room, even without a connection. If two people want the same time, one of them gets
-        it, and the other one gets their next choice.
+        it, and the other gets their next choice.
       </p>
       <form onSubmit={submit}>
         <label className="field">
@@ -90,7 +90,7 @@ export function WelcomePage({
 export function LoadingPage() {
   return (
     <Page testId="loading">
-      <p role="status">Opening your calendar …</p>
+      <p role="status">Opening your calendar…</p>
       <div className="shimmer" aria-hidden="true" />
     </Page>
   );
@@ -122,10 +122,10 @@ export function FailedPage({
 export function BrokenPage({ onAnew }: { onAnew(): void }) {
   return (
     <Page testId="broken">
-      <h1>Something here cannot be shown</h1>
+      <h1>Something went wrong</h1>
       <p role="alert">
-        This is our mistake, not yours. Your bookings are safe. The calendar will open again at
-        today, without the form that was open.
+        Your bookings are safe. The calendar will reopen on today’s date, but anything you
+        typed into an open form will be discarded.
       </p>
       <button type="button" className="primary wide" onClick={onAnew} data-testid="open-anew">
         Open the calendar again
@@ -150,7 +150,7 @@ export function Fetching({ arriving }: { readonly arriving: number | undefined }
   return (
     <div className="empty" data-testid="fetching">
       <Mark />
-      <p role="status">Loading your team’s calendar …</p>
+      <p role="status">Loading your team’s calendar…</p>
       {arriving !== undefined && (
         <p className="hint" data-testid="arriving">
           {arriving.toLocaleString()} entries so far
@@ -165,10 +165,10 @@ export function NoRight({ space, code }: { readonly space: string; readonly code
   return (
     <div className="empty" role="alert" data-testid="no-right">
       <Mark />
-      <h2>You may not see this calendar</h2>
+      <h2>You don’t have access to this calendar</h2>
       <p>
-        The server does not let you open {space}. Ask the person who runs it. This page continues by
-        itself as soon as you are allowed.
+        Ask the person who runs the server for access to {space}. The calendar will open
+        automatically as soon as you have it.
       </p>
       <p className="hint">
         Code: <code>{code}</code>
@@ -189,12 +189,12 @@ export function NoRooms({ unsure, onStarter, onAddRoom }: NoRoomsProps) {
   return (
     <div className="empty" data-testid="no-rooms">
       <Mark />
-      <h2>{unsure ? 'No rooms known here yet' : 'No rooms yet'}</h2>
+      <h2>{unsure ? 'No rooms on this device yet' : 'No rooms yet'}</h2>
       <p>
         {unsure &&
           `This device has not reached the ${decider} yet, and your team may already have rooms. `}
         Start with {STARTER_ROOMS.map((r) => r.name).join(', ')}, or add your own. If a colleague adds
-        the same rooms, there is still only one of each.
+        the same rooms, you won’t get duplicates.
       </p>
       <div className="row">
         <button type="button" className="primary" onClick={onStarter} data-testid="starter-rooms">

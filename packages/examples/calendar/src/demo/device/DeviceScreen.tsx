@@ -30,7 +30,7 @@ export interface DeviceScreenProps {
 }
 
 const NO_PEERS =
-  'This browser connects devices only on pages that come over HTTPS or from localhost.';
+  'This browser connects devices only on pages served over HTTPS or from localhost.';
 /** The working day begins at the top of the board. */
 const TOP_HOUR = 8.5;
 const TOP_TIME = '08:30';

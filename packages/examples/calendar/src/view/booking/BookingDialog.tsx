@@ -66,7 +66,7 @@ function Fields({ isPlacing, isNew, isOwn, form, zone, self, known, onChange }: 
           maxLength={200}
           value={form.title}
           data-testid="field-title"
-          placeholder="What is it for?"
+          placeholder="Add a title"
           onChange={(e) => onChange({ ...form, title: e.target.value })}
         />
       </label>

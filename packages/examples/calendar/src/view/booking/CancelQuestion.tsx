@@ -24,7 +24,7 @@ export function CancelQuestion({ cancelling, now, onKeep }: CancelQuestionProps)
         {isSeries && last !== undefined
           && `This booking repeats (${others} more until ${clock.dayText(last.start, now)}). `}
         {owner !== undefined
-          && `${owner} made this booking and will see that you have cancelled it.`}
+          && `${owner} made this booking and will be notified if you cancel it.`}
       </p>
       <span className="grow" />
       <button type="button" autoFocus data-first onClick={onKeep}>
@@ -40,7 +40,7 @@ export function CancelQuestion({ cancelling, now, onKeep }: CancelQuestionProps)
           onClick={cancelFollowing}
           data-testid="cancel-following"
         >
-          Cancel this and all later ones: {following.length}
+          Cancel this and later dates ({following.length})
         </button>
       )}
     </footer>

@@ -27,12 +27,12 @@ export function ChangeQuestion({ following, coming, onChoose, onBack }: ChangeQu
       </button>
       {following.length > 1 && (
         <button type="button" onClick={() => onChoose(following)} data-testid="change-following">
-          This and later dates: {following.length}
+          This and later dates ({following.length})
         </button>
       )}
       {coming.length > following.length && (
         <button type="button" onClick={() => onChoose(coming)} data-testid="change-coming">
-          All future dates: {coming.length}
+          All future dates ({coming.length})
         </button>
       )}
     </footer>

@@ -70,7 +70,7 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
       <legend>Invite people{invited.length > 0 && ` (${invited.length})`}</legend>
       <p className="hint">
         {others.length === 0
-          ? 'Nobody else is here yet. Send the address of this page to the people you want to invite.'
+          ? 'Nobody else is here yet. Share a link to this page with the people you want to invite.'
           : 'Guests see the meeting in their own calendars. You can’t invite anyone who has another meeting, or a booking in this calendar, at the same time.'}
       </p>
       {isLong && (

@@ -122,7 +122,7 @@ function Dates({ slot, repeat, known }: DatesProps) {
       {plural(dates.length, 'date')} from {clock.dayText(first.start, now)} until{' '}
       {clock.dayText(last.start, now)}
       {taken.length > 0
-        && `. Taken and left out: ${datesText(taken.map(({ start }) => start), { clock, now })}`}
+        && `. Skipped because of a conflict: ${datesText(taken.map(({ start }) => start), { clock, now })}`}
     </p>
   );
 }

@@ -69,7 +69,7 @@ function WishRow(props: WishRowProps) {
           type="button"
           className="quiet"
           disabled={place === 1}
-          aria-label={`${name}: earlier in the list`}
+          aria-label={`${name}: move up`}
           onClick={() => onMove(-1)}
         >
           <Icon name="up" />
@@ -78,7 +78,7 @@ function WishRow(props: WishRowProps) {
           type="button"
           className="quiet"
           disabled={last}
-          aria-label={`${name}: later in the list`}
+          aria-label={`${name}: move down`}
           onClick={() => onMove(1)}
         >
           <Icon name="down" />
@@ -166,7 +166,7 @@ export function Wishes(props: WishesProps) {
         Any free room
       </label>
       {wishes.length === 0 && !anyRoom && (
-        <p className="hint">No alternatives. If someone else was first, you get no room.</p>
+        <p className="hint">Without an alternative, you won’t get a room if someone else books this one first.</p>
       )}
       <div className="row">
         <AddWish kind="room" list={props} />

@@ -55,9 +55,9 @@ describe('the booking form', () => {
       submissionOf(form({ wishes: [{ key: 'a', room: 'blue', date: '', from: '' }] }), berlin),
     ).toContain('alternative');
     const repeat = { every: 'week', times: '', until: '' } as const;
-    expect(submissionOf(form({ repeat }), berlin)).toContain('how many times');
+    expect(submissionOf(form({ repeat }), berlin)).toContain('when the series ends');
     expect(submissionOf(form({ repeat: { ...repeat, until: '2026-05-03' } }), berlin))
-      .toBe('It ends before its first date.');
+      .toBe('The end date is before the first booking.');
   });
 
   it('knows what blocks the chosen time, but ignores the booking itself', () => {

@@ -255,7 +255,7 @@ export function oddityOf(date: string, time: string, clock: Clock): TimeOddity |
     const text = `There is no ${time} on that day, because the clocks go forward.`;
     return { kind: 'gap', text, names: [] };
   }
-  const text = `${time} comes twice on that day, because the clocks go back.`;
+  const text = `${time} occurs twice on that day, because the clocks go back.`;
   return { kind: 'fold', text, names: instants.map((instant) => clock.zoneText(instant)) };
 }
 
@@ -292,7 +292,7 @@ export function submissionOf(form: BookingForm, clock: Clock): Submission | stri
     const dates = datesOf(slot, form.repeat, clock.zone);
     if (dates.length === 0) {
       return form.repeat.until === ''
-        ? 'Say how many times it repeats, or until when.' : 'It ends before its first date.';
+        ? 'Choose when the series ends.' : 'The end date is before the first booking.';
     }
     return { title, notes: form.notes.trim(), slot, orElse: [], dates, invited };
   }

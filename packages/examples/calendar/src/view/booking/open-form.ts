@@ -15,7 +15,7 @@ export interface OpenForm {
   readonly form: BookingForm;
 }
 
-const GONE = 'Someone has cancelled this booking meanwhile. You can book it again.';
+const GONE = 'Someone has cancelled this booking in the meantime. You can book it again.';
 
 export const isSameTimes = (a: SlotText, b: SlotText): boolean =>
   a.from === b.from && a.to === b.to && a.fromFold === b.fromFold && a.toFold === b.toFold

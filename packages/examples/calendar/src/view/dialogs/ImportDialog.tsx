@@ -117,7 +117,7 @@ function ProblemList({ heading, problems, testId }: ProblemListProps) {
 function Problems({ result }: { readonly result: ReadResult }) {
   const unread = result.problems.filter(({ isChoice }) => isChoice !== true);
   const choices = result.problems.filter(({ isChoice }) => isChoice);
-  if (result.problems.length === 0) return <p className="hint is-free">The whole file could be read.</p>;
+  if (result.problems.length === 0) return <p className="hint is-free">No problems were found in this file.</p>;
   return (
     <>
       <ProblemList
@@ -167,8 +167,8 @@ function Preview({ result, rooms, roomless, now }: PreviewProps) {
       <p data-testid="import-count">{foundText(result)}</p>
       {leftOut > 0 && (
         <p className="hint" data-testid="import-left-out">
-          {plural(leftOut, 'event')} left out. Whole days and free times, such as holidays, are imported
-          only if they name one of your rooms.
+          {plural(leftOut, 'event')} left out. All-day events and events marked as free are imported
+          only if their location is one of your rooms.
         </p>
       )}
       {roomless > 0 && (
@@ -262,8 +262,8 @@ function DoneReport({ done, warning }: DoneReportProps) {
       )}
       {done.refused > 0 && (
         <p>
-          The room looks taken for {plural(done.refused, 'event')}. The {decider} decides, and the bell shows
-          what it refuses.
+          The room looks taken for {plural(done.refused, 'event')}. You will be notified if the {decider}
+          refuses any.
         </p>
       )}
       {warning !== undefined && (
@@ -289,7 +289,7 @@ function Choices({ rooms, room, onRoom, onFile }: ChoicesProps) {
         />
       </label>
       <label className="field">
-        Room for events that name none of your rooms
+        Room for events whose location isn’t one of your rooms
         <select
           value={room}
           onChange={(e) => onRoom(e.target.value)}

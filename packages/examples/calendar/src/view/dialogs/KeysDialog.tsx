@@ -7,27 +7,27 @@ const KEYS: readonly (readonly [title: string, keys: readonly (readonly [string,
     [
       ['C or N', 'New booking'],
       ['/ or Ctrl K', 'Search'],
-      ['Ctrl Z', 'Undo the last step'],
-      ['Ctrl Y', 'Do it again'],
-      ['I', 'Moved and refused bookings'],
+      ['Ctrl Z', 'Undo'],
+      ['Ctrl Y', 'Redo'],
+      ['I', 'Notifications'],
       ['O', 'Work offline or go online'],
       ['?', 'This list'],
     ],
   ],
   [
-    'Time',
+    'Navigation',
     [
       ['T', 'Today'],
       ['J', 'Next day, week or month'],
       ['K or P', 'Previous day, week or month'],
       ['D, W, M', 'Day, week, month'],
-      ['G', 'Go to a day'],
+      ['G', 'Go to a date'],
     ],
   ],
   [
-    'In a month',
+    'In the month view',
     [
-      ['Arrows', 'Another day'],
+      ['Arrows', 'Select another day'],
       ['Home, End', 'Start or end of the week (with Ctrl: of the month)'],
       ['PgUp, PgDn', 'Previous or next month'],
       ['Enter', 'Book on that day'],
@@ -36,7 +36,7 @@ const KEYS: readonly (readonly [title: string, keys: readonly (readonly [string,
     ],
   ],
   [
-    'On a booking, in a day or week',
+    'On a selected booking',
     [
       ['↑ ↓', 'Previous or next booking'],
       ['Enter', 'Show its details'],
@@ -58,7 +58,7 @@ const KEYS: readonly (readonly [title: string, keys: readonly (readonly [string,
 
 export function KeysDialog({ onClose }: { onClose(): void }) {
   return (
-    <Dialog title="Keyboard" testId="keys-dialog" onClose={onClose} onSubmit={onClose}>
+    <Dialog title="Keyboard shortcuts" testId="keys-dialog" onClose={onClose} onSubmit={onClose}>
       <div className="keys">
         {KEYS.map(([title, keys]) => (
           <section key={title}>

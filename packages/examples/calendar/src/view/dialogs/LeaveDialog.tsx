@@ -24,7 +24,7 @@ export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
   const [changes, them] = [plural(waiting, 'change'), waiting === 1 ? 'it' : 'them'];
   return (
     <Dialog
-      title="Some changes are not sent yet"
+      title="Some changes haven’t been sent yet"
       small
       testId="leave-dialog"
       onClose={onClose}

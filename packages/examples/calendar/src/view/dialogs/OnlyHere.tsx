@@ -39,16 +39,16 @@ export const isNothingLost = (answer: Answer): boolean =>
   typeof answer === 'object' && answer.onlyHere === 0;
 
 function inWords(answer: Answer): string {
-  if (answer === 'asking') return 'Asking the connected devices what they have …';
-  if (answer === 'unknown') return 'The other devices could not be asked. Some changes may be only on this one.';
+  if (answer === 'asking') return 'Checking the connected devices…';
+  if (answer === 'unknown') return 'The other devices could not be checked, so some changes may exist only on this one.';
   const { onlyHere, asked } = answer;
   if (onlyHere > 0) {
     const are = `${plural(onlyHere, 'change')} ${onlyHere === 1 ? 'is' : 'are'}`;
     return `${are} only on this device. Connect with another device first, so that it gets a copy.`;
   }
   return asked.length === 0
-    ? 'No change is only on this device.'
-    : `No change is only on this device. It has compared its changes with ${listed(asked)}.`;
+    ? 'Every change has a copy on another device.'
+    : `Every change has a copy on another device. This was checked with ${listed(asked)}.`;
 }
 
 export function OnlyHere({ answer }: { readonly answer: Answer }) {

@@ -62,7 +62,7 @@ export function RoomDialog({ rooms, room, onSave, onRemove, onClose }: RoomDialo
   };
   return (
     <Dialog
-      title={room === undefined ? 'Add a room' : 'Change the room'}
+      title={room === undefined ? 'Add a room' : 'Edit room'}
       small
       testId="room-dialog"
       onClose={onClose}

@@ -50,9 +50,9 @@ function Option({ id, found, chosen, colour, now, onGo }: OptionProps) {
 }
 
 function summaryOf(query: string, count: number, more: number): string {
-  if (query.trim() === '') return 'Finds titles, rooms, people, notes and agendas, also of the past.';
+  if (query.trim() === '') return 'Search past and future bookings by title, room, person, notes or agenda.';
   if (count === 0) return 'Nothing found.';
-  const rest = more === 0 ? '' : `, and ${more} more. Type more to find them`;
+  const rest = more === 0 ? '' : `, and ${more} more. Keep typing to narrow the search`;
   return `${plural(count, 'booking')}${rest}`;
 }
 
@@ -101,7 +101,7 @@ export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
         aria-controls={list}
         aria-autocomplete="list"
         aria-activedescendant={found.length > 0 ? optionId(chosen) : undefined}
-        placeholder="Title, room, person …"
+        placeholder="Title, room, person…"
         autoComplete="off"
         value={query}
         data-testid="search-field"

@@ -44,7 +44,7 @@ export function ZonePicker({ zone, now }: { readonly zone: ShownZone; readonly n
         data-testid="zone"
         onChange={(e) => zone.choose(e.target.value === '' ? undefined : e.target.value)}
       >
-        <option value="">This device’s ({placeOf(deviceZone())})</option>
+        <option value="">Automatic ({placeOf(deviceZone())})</option>
         <ZoneOptions more={zone.chosen === undefined ? [] : [zone.chosen]} />
       </select>
     </section>

@@ -63,16 +63,16 @@ export function handOverInWords(handOver: HandOver): string {
     case 'asked':
       return `The other device has never reached the server, and wants to hand over its bookings. Does it belong to ${user}? If you confirm that, it can book in this name.`;
     case 'forbidden':
-      return `The other device says that it belongs to ${user}, but it has never reached the server. You are not allowed to confirm that. A device of ${user} that has reached the server can take its bookings.`;
+      return `The other device says that it belongs to ${user}, but it has never reached the server. You are not allowed to confirm that. One of ${user}’s devices that has reached the server can take its bookings.`;
     case 'taken':
-      return `This device takes the bookings of ${user}, and brings them to the server. They are not final until then.`;
+      return `This device will deliver ${user}’s bookings to the server. They are not final until then.`;
   }
 }
 
 const GIVING = {
   offer:
-    'Connected. This device has never reached the server, so it cannot get the bookings of others. It can hand yours to the other device, which brings them to the server.',
-  asked: 'Waiting until the other person confirms that this device is yours.',
+    'Connected. This device has never reached the server, so it cannot receive other people’s bookings. It can hand yours to the other device, which will deliver them to the server.',
+  asked: 'Waiting for the other person to confirm that this device is yours.',
   sending: 'Handing over your bookings…',
   done: 'The other device has your bookings. They are final when one of you reaches the server.',
   'partly-done':

@@ -46,7 +46,7 @@ export function NearbyCode({ link }: { readonly link: string }) {
           ref={field}
           readOnly
           value={link}
-          aria-label="The link of this device"
+          aria-label="This device’s link"
           onFocus={(e) => e.target.select()}
           data-testid="nearby-shown"
         />
@@ -56,7 +56,7 @@ export function NearbyCode({ link }: { readonly link: string }) {
       </div>
       <p role="status" className="hint" data-testid="nearby-copied">
         {isCopied === true && 'Copied. Paste it on the other device.'}
-        {isCopied === false && 'The browser refuses. The link is selected: copy it by hand.'}
+        {isCopied === false && 'Your browser blocked copying. The link is selected, so you can copy it by hand.'}
       </p>
     </>
   );

@@ -28,9 +28,9 @@ const CONNECTING: Wording = {
   title: 'Connect a device nearby',
   steps: [
     'Open “Connect a device nearby” on both devices.',
-    'Scan the code of one device with the other, which then shows an answer.',
+    'Scan one device’s code with the other device, which then shows an answer code.',
   ],
-  met: (names) => `Connected with ${names}. You see each other’s bookings, also without the server.`,
+  met: (names) => `Connected with ${names}. You can see each other’s bookings even without the server.`,
 };
 
 export interface NearbyDialogProps {
@@ -83,7 +83,7 @@ export function NearbyDialog(props: NearbyDialogProps) {
     const text = textIn(link);
     const named = spaceIn(link) ?? space;
     tell(undefined);
-    if (text === own) say('This is the link of this device. Paste it on the other one.');
+    if (text === own) say('That is this device’s own link. Paste it on the other one.');
     else if (named === space || isAnswer(text)) void take(text);
     else offer({ space: named, link: linkWith(text, named, pageFor(link, location.href)) });
   };
@@ -120,7 +120,7 @@ export function NearbyDialog(props: NearbyDialogProps) {
           <Steps steps={wording.steps} hasAnswered={hasAnswered} />
           <div className="exchange">
             <section hidden={shown === undefined && wording.onlyAnswers}>
-              <h3>{hasAnswered ? 'The answer' : 'The code'} of this device</h3>
+              <h3>This device’s {hasAnswered ? 'answer' : 'code'}</h3>
               {own !== undefined && (
                 <NearbyCode key={own} link={linkWith(own, space, location.href)} />
               )}
@@ -131,13 +131,13 @@ export function NearbyDialog(props: NearbyDialogProps) {
               )}
             </section>
             <section>
-              <h3>What the other device shows</h3>
+              <h3>The other device’s code</h3>
               <Camera isBusy={isBusy} onAllowed={inviteAgain} onRead={read} onProblem={tell} />
               <input
                 value={entered}
                 onChange={(e) => enter(e.target.value)}
                 placeholder="Or paste its link here"
-                aria-label="The link of the other device"
+                aria-label="The other device’s link"
                 autoComplete="off"
                 data-testid="nearby-entered"
                 data-first

@@ -56,5 +56,5 @@ function explained(isOn: boolean, isAccepted: boolean, people: readonly string[]
   if (people.length > 0) return `Connected with ${listed(people)}.`;
   return isOn
     ? 'Nobody else is connected yet.'
-    : 'Then you still see each other’s bookings.';
+    : 'Sync directly with colleagues if the server goes down.';
 }

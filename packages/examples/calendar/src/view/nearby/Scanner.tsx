@@ -19,13 +19,13 @@ const CAMERA = { video: { facingMode: 'environment', width: { ideal: 1280 } } };
 
 const NO_CAMERA = 'This device has no camera. Copy the link on the other device, and paste it here.';
 const NOT_WORKING =
-  'The camera does not work. Close other apps that use it and scan again, or paste the link.';
+  'The camera isn’t working. Close other apps that use it and scan again, or paste the link.';
 const NOT_LOADED =
   'The scanner cannot be loaded. Paste the link, or reload the page when you are online.';
 /** By the name of the error of `getUserMedia`. */
 const PROBLEMS: Readonly<Record<string, string>> = {
   NotAllowedError:
-    'This page may not use the camera. Allow it in the browser’s settings for this site and scan '
+    'This page isn’t allowed to use the camera. Allow it in the browser’s settings for this site and scan '
     + 'again, or paste the link.',
   NotFoundError: NO_CAMERA,
 };
@@ -84,7 +84,7 @@ export function Scanner({ onAllowed, onRead, onFailed }: ScannerProps) {
       autoPlay
       muted
       playsInline
-      aria-label="The picture of the camera"
+      aria-label="Camera preview"
       data-testid="nearby-camera"
     />
   );

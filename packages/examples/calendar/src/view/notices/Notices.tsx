@@ -27,7 +27,7 @@ const LISTED_MAX = 50;
 
 const AGAIN = { cancelled: 'Book it again', moved: 'Move it back', refused: 'Do it again' } as const;
 const ALL_AGAIN = {
-  cancelled: 'Book all again', moved: 'Move all back', refused: 'Do all again',
+  cancelled: 'Book all again', moved: 'Move all back', refused: 'Retry all',
 } as const;
 
 function NoticeButtons({
@@ -93,7 +93,7 @@ function Dates({ dates, actions }: DatesProps) {
   const clock = useClock();
   return (
     <details data-testid="notice-dates">
-      <summary>Each date</summary>
+      <summary>Show all dates</summary>
       <ul>
         {dates.slice(0, LISTED_MAX).map(({ id, ids, notice }) => (
           <li key={id}>
@@ -178,14 +178,14 @@ export function NoticePanel({
   return (
     <aside
       className="notices"
-      aria-label="News about your bookings"
+      aria-label="Notifications"
       data-testid="notices"
       onKeyDown={onKeyDown}
       {...watch}
     >
       <header className="panel-head">
         <h2 ref={heading} tabIndex={-1}>
-          News about your bookings
+          Notifications
         </h2>
         <button type="button" className="quiet" aria-label="Close the list" onClick={onClose}>
           <Icon name="close" />
@@ -193,8 +193,8 @@ export function NoticePanel({
       </header>
       {notices.length === 0 && (
         <p className="hint">
-          Nothing new. You will see here if you are invited, or if one of your bookings is moved,
-          refused or cancelled.
+          Nothing new. You’ll be notified here when you are invited, or when one of your bookings
+          is moved, refused or cancelled.
         </p>
       )}
       <ul>

@@ -28,7 +28,7 @@ export function WordBar({ word, hold, undo, redo }: WordBarProps) {
       )}
       {word?.back !== undefined && (
         <button type="button" onClick={word.back} data-testid="reopen">
-          Open it again
+          Reopen
         </button>
       )}
     </div>
@@ -45,7 +45,7 @@ function TurnButton({ turn, text, hold, undo, redo }: TurnButtonProps) {
   // The message stays while the button has the focus. If the button disappears then, the browser
   // fires no blur event.
   useEffect(() => () => hold(false), [hold]);
-  const label = turn === 'undo' ? 'Undo' : 'Do it again';
+  const label = turn === 'undo' ? 'Undo' : 'Redo';
   return (
     <button
       type="button"

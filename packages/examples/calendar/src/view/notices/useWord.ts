@@ -47,7 +47,7 @@ function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): 
       };
     case 'alternative':
       return {
-        text: 'Your first choice looks taken, so one of your alternatives is in the calendar.',
+        text: 'Your first choice looks taken, so one of your alternatives was booked instead.',
         turn: 'undo',
       };
     case 'merged':
@@ -65,20 +65,20 @@ function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): 
 
 function turnedWord(turning: Turning | undefined, by: 'undo' | 'redo'): Word {
   if (turning === undefined) {
-    return { text: by === 'undo' ? 'Nothing to undo.' : 'Nothing to do again.', turn: undefined };
+    return { text: by === 'undo' ? 'Nothing to undo.' : 'Nothing to redo.', turn: undefined };
   }
   const { refused, except, left } = turning;
   const words = left === 0
     ? turning.words
     : `${turning.words}, except for ${plural(left, 'change')} from too long ago`;
   if (refused !== undefined) {
-    const text = `${by === 'undo' ? 'Not undone' : 'Not done again'}: ${words}. ${refused}`;
+    const text = `${by === 'undo' ? 'Not undone' : 'Not redone'}: ${words}. ${refused}`;
     return { text, turn: undefined };
   }
   const rest = except === undefined ? '' : ` Some of it may be refused: ${except}`;
   return by === 'undo'
     ? { text: `Undone: ${words}.${rest}`, turn: 'redo' }
-    : { text: `Done again: ${words}.${rest}`, turn: 'undo' };
+    : { text: `Redone: ${words}.${rest}`, turn: 'undo' };
 }
 
 /**

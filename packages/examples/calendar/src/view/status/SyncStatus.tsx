@@ -164,7 +164,7 @@ function keptText(waiting: number, days: number): string {
   if (waiting === 0) return 'You can still book. Your changes are kept here until';
   const changes = plural(waiting, 'change');
   if (days === 0) return `${changes} ${waiting === 1 ? 'is' : 'are'} kept here until`;
-  const verb = waiting === 1 ? 'waits' : 'wait';
+  const verb = waiting === 1 ? 'is waiting' : 'are waiting';
   return `${changes} ${verb} here, the oldest for ${plural(days, 'day')}, until`;
 }
 
@@ -190,8 +190,8 @@ export function Banner({ state, nearby }: BannerProps) {
     <aside className="banner" aria-label="Connection" data-testid="offline-banner">
       <strong>{byChoice ? 'You are working offline.' : 'The server cannot be reached.'}</strong>{' '}
       {nearby.length > 0
-        ? `You go on with ${listed(nearby)}. New bookings are final when one of you reaches the ${decider} again.`
-        : `${keptText(waiting.length, waitingDays)} ${byChoice ? 'you go online' : 'it can be reached'} again.`}
+        ? `You are still syncing with ${listed(nearby)}. New bookings become final when one of you reaches the ${decider} again.`
+        : `${keptText(waiting.length, waitingDays)} ${byChoice ? 'you go online' : 'it is available'} again.`}
     </aside>
   );
 }

@@ -45,7 +45,7 @@ describe('the state of the connection in words', () => {
     );
   });
 
-  it('says so if there is a connection but no data arrives', () => {
+  it('says so if there is a connection but no data is arriving', () => {
     expect(warningOf(disk, [{ ...wire, state: 'live' }], { code: 'no-progress' })).toContain('no-progress');
     expect(warningOf(disk, [{ ...wire, state: 'waiting' }], { code: 'not-connected' })).toBeUndefined();
   });
@@ -54,7 +54,7 @@ describe('the state of the connection in words', () => {
     const refused = { ...wire, state: 'refused', code: 'token-invalid' } as const;
     expect(refusalOf(undefined, [refused])).toBe('token-invalid');
     expect(refusalOf({ code: 'forbidden' }, [{ ...wire, state: 'live' }])).toBe('forbidden');
-    expect(warningOf(disk, [], { code: 'forbidden' })).toContain('not sent');
+    expect(warningOf(disk, [], { code: 'forbidden' })).toContain('haven’t been sent');
     // Another node accepts the user.
     expect(refusalOf(undefined, [refused, { ...wire, state: 'live' }])).toBeUndefined();
     expect(refusalOf({ code: 'not-connected' }, [])).toBeUndefined();

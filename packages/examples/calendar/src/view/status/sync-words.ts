@@ -51,19 +51,19 @@ export function warningOf(
   stalled?: Stalled,
 ): string | undefined {
   if (storage.status === 'memory') {
-    return 'This browser does not let the calendar store anything. Keep this page open until your changes are sent, or they are lost.';
+    return 'This browser does not let the calendar store anything. Keep this page open until your changes are sent, or they will be lost.';
   }
   if (storage.status === 'failing' && storage.code === 'store-full') {
-    return 'This device’s storage is full (store-full). Free some space, or your new changes are lost when you close this page.';
+    return 'This device’s storage is full (store-full). Free up some space, or your new changes will be lost when you close this page.';
   }
   if (storage.status === 'failing') {
     return `The calendar cannot save anything on this device (${storage.code ?? 'unknown'}). Keep this page open.`;
   }
   if (stalled !== undefined && REFUSALS.has(stalled.code)) {
-    return `You may not change this calendar (${stalled.code}). Your changes are not sent.`;
+    return `You aren’t allowed to change this calendar (${stalled.code}). Your changes haven’t been sent.`;
   }
   if (stalled?.code === 'no-progress') {
-    return 'You are connected, but no data arrives (no-progress). What you see may be out of date, and your changes are waiting.';
+    return 'You are connected, but no data is arriving (no-progress). What you see may be out of date, and your changes are waiting.';
   }
   const refused = links.find(isRefused);
   if (refused === undefined) return undefined;
@@ -98,7 +98,7 @@ export function waitingText(
     case 'removeRoom':
       return 'Remove a room';
     case 'addPerson':
-      return `Add ${quoted(String(args.name))} to the people`;
+      return `Add ${quoted(String(args.name))} to the team`;
     case 'bookSeries':
       return `Book ${plural(countOf(args.bookings), 'date')} of a series`;
     case 'cancelSeries':
@@ -115,7 +115,7 @@ export function waitingText(
     case 'edit':
       return `Change ${title}`;
     case 'writeAgenda':
-      return `Write the agenda of ${title}`;
+      return `Edit the agenda of ${title}`;
     case 'invite':
       return `Invite people to ${title}`;
     case 'uninvite':
