@@ -72,7 +72,7 @@ async function scene(browser: Browser, url: string, scheme: 'light' | 'dark'): P
   const people = [ann, ben];
   for (const page of people) await page.getByTestId('offline-switch').click();
   await book(ann, 'Planning');
-  const annBefore = await shown(ann, 'offline', 'Ann is offline, and books a room.');
+  const annBefore = await shown(ann, 'offline', 'Ann is offline and books a room.');
   await book(ben, 'Interview');
   const benBefore = await shown(ben, 'offline', 'So is Ben. He books the same room.');
   for (const page of people) {
@@ -85,8 +85,8 @@ async function scene(browser: Browser, url: string, scheme: 'light' | 'dark'): P
   return [
     annBefore,
     benBefore,
-    await shown(ann, 'online', 'Both go online. Ann has the room.'),
-    await shown(ben, 'online', 'Ben gets another room, and is told so.'),
+    await shown(ann, 'online', 'Both go online. Ann keeps the room.'),
+    await shown(ben, 'online', 'Ben gets another room and is notified.'),
   ];
 }
 

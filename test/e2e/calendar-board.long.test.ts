@@ -17,10 +17,10 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
   const ann = (options?: BrowserContextOptions): Promise<Person> => world.first('ann', options);
   const titleIs = (who: Person, text: string) =>
     expect.poll(() => who.page.locator('h1').textContent()).toContain(text);
-  /** Sets the page's clock to this time, and loads the calendar again. */
+  /** Sets the page's clock to this time, and opens the calendar by a link that names no days. */
   async function openAt(who: Person, time: string): Promise<void> {
     await who.page.clock.setFixedTime(new Date(time));
-    await who.page.goto(who.page.url());
+    await who.page.goto(who.page.url().replace(/&view=.*/, ''));
   }
   const focused = (who: Person): Promise<string | null> =>
     who.page.evaluate(() => document.activeElement?.getAttribute('data-testid') ?? null);
@@ -129,7 +129,7 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
   it('offers alternatives only when the booking gets a new time or room', async () => {
     const who = await ann();
     await who.book({ title: 'Sync', ...nine });
-    await who.press('Sync', 'Enter');
+    await who.edit('Sync');
     await who.at('field-title').waitFor();
     expect(await who.at('add-time-wish').count()).toBe(0);
     await who.at('field-from').fill('11:00');
@@ -190,7 +190,7 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
     await who.book({ title: 'Sync', ...nine });
     const main = who.page.locator('.ec-main');
     await main.evaluate((each) => each.scrollTo({ top: 500 }));
-    await who.press('Sync', 'Enter');
+    await who.edit('Sync');
     await who.at('field-title').fill('Planning');
     await who.at('save-booking').click();
     await expect.poll(() => focused(who)).toBe('booking');
@@ -220,6 +220,36 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
     await who.seesBooking(long, 'committed');
     const isWhole = (each: Element): boolean => each.scrollWidth <= each.clientWidth;
     await expect.poll(() => titles.filter({ hasText: long }).evaluate(isWhole)).toBe(true);
+  });
+
+  it('names the time, room and owner of overlapping bookings, and fits four rooms on a phone', async () => {
+    const who = await ann();
+    for (const room of ['Harbour', 'Kiln', 'Orchard']) await who.book({ ...nine, title: 'Sync', room });
+    await who.at('view-week').click();
+    // Lines that do not fit are still in the page, but lie outside their card.
+    const readable = () => who.at('booking').evaluateAll((cards) => cards.map((card) =>
+      [...card.querySelectorAll('span')].filter((line) => {
+        const [box, all] = [line.getBoundingClientRect(), card.getBoundingClientRect()];
+        return box.width > 0 && box.right <= Math.min(all.right, innerWidth) && box.bottom <= all.bottom;
+      }).map((line) => line.textContent).join(' ')).sort());
+    await expect.poll(readable).toEqual(['Sync 09:00 Harbour you', 'Sync 09:00 Kiln you', 'Sync 09:00 Orchard you']);
+    await who.at('view-day').click();
+    await who.page.setViewportSize({ width: 360, height: 740 });
+    await expect.poll(() => who.page.locator('.ec-main').evaluate((main) => main.scrollWidth - main.clientWidth)).toBe(0);
+    await expect.poll(readable).toEqual(Array(3).fill('Sync 09:00 you'));
+  });
+
+  it('gives a week an address that opens it for somebody in another time zone', async () => {
+    const who = await ann({ permissions: ['clipboard-read', 'clipboard-write'] });
+    for (const key of ['w', 'p']) await who.page.keyboard.press(key);
+    await expect.poll(() => who.page.url()).toMatch(/&view=week&date=2027-06-09$/);
+    const bob = await world.arrive('bob', { timezoneId: 'Pacific/Honolulu' }, new URL(who.page.url()).search);
+    await expect.poll(() => bob.page.locator('h1').textContent()).toMatch(/^7\D+13 June 2027$/);
+    // The address of the present week has no date, but a copied link must still show it next week.
+    await who.at('today').click();
+    await expect.poll(() => who.page.url()).toMatch(/&view=week$/);
+    await who.at('copy-link').click();
+    await expect.poll(() => who.page.evaluate(() => navigator.clipboard.readText())).toMatch(/&view=week&date=2026-12-01$/);
   });
 
   it('keeps the title of a long booking visible while the user scrolls', async () => {
@@ -458,10 +488,27 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
     const card = who.page.locator('[data-booking-id]', { hasText: 'Sync' }).first();
     await card.scrollIntoViewIfNeeded();
     await card.dblclick();
-    await who.at('booking-dialog').waitFor();
+    await who.page.locator('dialog').waitFor();
     await who.page.waitForTimeout(400);
-    expect(await who.at('booking-dialog').count()).toBe(1);
+    expect(await who.page.locator('dialog').count()).toBe(1);
     expect(await who.sees()).toHaveLength(1);
+    expect(who.errors).toEqual([]);
+  });
+
+  it('goes from the details of one booking to another with one click, and to the form with a double click', async () => {
+    const who = await ann();
+    await who.book({ title: 'Sync', ...nine });
+    await who.book({ title: 'Review', ...nine, room: 'Assembly' });
+    await who.seesBooking('Review', 'committed');
+    const card = (title: string) => who.page.locator(`.card[data-title=${title}]`);
+    for (const title of ['Sync', 'Review']) {
+      await card(title).click({ force: true });
+      await who.at('booking-details').getByRole('heading', { name: title }).waitFor();
+    }
+    await who.at('board').click({ force: true, position: { x: 100, y: 700 } });
+    await who.page.locator('dialog').waitFor({ state: 'detached' });
+    await card('Sync').dblclick({ delay: 50 });
+    expect(await who.at('field-title').inputValue()).toBe('Sync');
     expect(who.errors).toEqual([]);
   });
 
@@ -523,14 +570,18 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
 
   it('shows a button that opens the calendar again when a view cannot be shown', async () => {
     const who = await ann();
-    // Let the page's history contain a date that does not exist.
-    await who.page.evaluate(() => history.replaceState({ view: 'day', date: -9e15 }, ''));
+    // Let the stored form contain a date that does not exist.
+    await who.at('new-booking').click();
+    await who.at('field-title').fill('Sync');
+    await who.page.evaluate((key) => {
+      sessionStorage[key] = sessionStorage[key].replace(/"start":\d+/, '"start":-9e15');
+    }, 'oxbow-calendar.form');
     await who.page.reload();
     await who.at('open-anew').click();
     await who.at('board').waitFor();
   });
 
-  it('shows the last day or week again after a reload, and the present one after a link', async () => {
+  it('shows the last day or week again after a reload, and the present one after a link without a date', async () => {
     const who = await ann();
     await who.page.reload();
     await titleIs(who, 'Wednesday, 16 June 2027');

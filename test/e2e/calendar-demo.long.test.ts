@@ -207,6 +207,24 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     expect(text.bottom).toBeLessThanOrEqual(761);
   });
 
+  it('shows placeholders while the calendars load, and each room’s name on one line in a small window', async () => {
+    const visitor = new Visitor(await (await profile('light')).newPage());
+    const { page } = visitor;
+    await page.setViewportSize({ width: 1100, height: 720 });
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => { release = resolve; });
+    await page.route(/demo-device\.html/, (route) => released.then(() => route.continue()));
+    await page.goto(`${pages.url}demo.html`, { waitUntil: 'commit' });
+    const placeholders = () => page.getByTestId('placeholder').allTextContents();
+    await expect.poll(placeholders, PATIENCE).toEqual(['Opening Ann’s calendar…', 'Opening Ben’s calendar…']);
+    release();
+    await expect.poll(placeholders, PATIENCE).toEqual([]);
+    await visitor.at('ann', 'view-day').click();
+    const whole = () => visitor.at('ann', 'board').locator('.ec-col-head > *').evaluateAll((names) => names
+      .filter((name) => name.scrollWidth <= name.clientWidth && name.clientHeight < 24).map((name) => name.textContent));
+    await expect.poll(whole, PATIENCE).toEqual(['Assembly', 'Harbour', 'Kiln', 'Orchard']);
+  });
+
   it('says that the server is down while the real one does not answer', async () => {
     const visitor = await arrive(await profile('light'));
     const says = (position: string) =>

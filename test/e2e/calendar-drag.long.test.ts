@@ -55,7 +55,7 @@ describe.runIf(chromium !== undefined)('drags on the board', () => {
     await expect.poll(() => preview(who).count()).toBe(0);
     // If the drag had changed something or opened a form, that would be visible by then.
     await who.page.waitForTimeout(200);
-    expect(await who.at('booking-dialog').count()).toBe(0);
+    expect(await who.page.locator('dialog').count()).toBe(0);
     expect(await who.sees()).toMatchObject([{ title: 'Sync', end }]);
     expect(await who.at('word').textContent()).not.toContain('moved');
     expect(who.errors).toEqual([]);

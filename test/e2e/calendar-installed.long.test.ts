@@ -441,7 +441,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
       await other.lookAtTheDay();
       expect(await other.seesBooking('Night shift', 'committed')).toMatchObject({ start });
       expect(await other.page.locator('.card-time').textContent(), zone).toBe(time);
-      await other.press('Night shift', 'Enter');
+      await other.edit('Night shift');
       const provenance = other.at('booking-dialog').locator('p.hint').first();
       expect(await provenance.textContent(), zone).toContain('02:30 CET – 03:30 in Berlin');
       await other.page.context().close();

@@ -60,7 +60,7 @@ describe.runIf(chromium !== undefined)('invitations', () => {
     await dee.knows('eli', 'fay');
     await dee.book({ title: 'Planning', room: 'Harbour', from: '10:00', to: '11:00' });
     await dee.seesBooking('Planning', 'committed');
-    await dee.meets();
+    await dee.meets('Planning');
     await dee.reinvite('Planning', { eli: true });
     await eli.meets('Planning');
     await dee.reinvite('Planning', { eli: false, fay: true });

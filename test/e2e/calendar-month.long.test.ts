@@ -55,7 +55,7 @@ describe.runIf(chromium !== undefined)('the month view', () => {
     await who.seesBooking('Review', 'committed');
     await titleIs(who, 'June 2027');
     await who.at('booking').click();
-    await expect.poll(() => who.at('field-title').inputValue()).toBe('Review');
+    await expect.poll(() => who.at('booking-details').locator('h2').textContent()).toBe('Review');
     await who.page.keyboard.press('Escape');
     await who.page.getByRole('button', { name: 'Open Thursday, 24 June 2027' }).click();
     await titleIs(who, 'Thursday, 24 June 2027');
@@ -89,7 +89,7 @@ describe.runIf(chromium !== undefined)('the month view', () => {
     await who.page.keyboard.press('Tab');
     await who.page.keyboard.press('Tab');
     await who.page.keyboard.press('Enter');
-    await expect.poll(() => who.at('field-title').inputValue()).toBe('Sync');
+    await expect.poll(() => who.at('booking-details').locator('h2').textContent()).toBe('Sync');
     expect(who.errors).toEqual([]);
   });
 
@@ -132,7 +132,7 @@ describe.runIf(chromium !== undefined)('the month view', () => {
     await who.page.mouse.up();
     await starts(who, 'Sync 06-24T09:00');
     await who.page.keyboard.press('Enter');
-    await who.at('booking-dialog').waitFor();
+    await who.at('booking-details').waitFor();
     await who.page.keyboard.press('Escape');
     // If a booking is dropped where the drag began, this must not count as a click that opens the
     // booking.
@@ -151,7 +151,7 @@ describe.runIf(chromium !== undefined)('the month view', () => {
     await titleIs(who, 'June 2027');
     await focusedTitle(who).toBe('Sync');
     await starts(who, 'Sync 06-25T09:00');
-    expect(await who.at('booking-dialog').count()).toBe(0);
+    expect(await who.page.locator('dialog').count()).toBe(0);
     expect(who.errors).toEqual([]);
   });
 

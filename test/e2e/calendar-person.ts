@@ -194,6 +194,12 @@ export class Person {
     await card.press(key);
   }
 
+  /** Opens the form of a booking, by way of its details. */
+  async edit(title: string): Promise<void> {
+    await this.press(title, 'Enter');
+    await this.at('edit-booking').press('Enter');
+  }
+
   /** The bookings on the board, sorted by room, time and title. */
   async sees(): Promise<Seen[]> {
     const found = await this.at('booking').evaluateAll((cards) =>
@@ -246,7 +252,7 @@ export class Person {
 
   /** Opens a booking and changes who is invited. */
   async reinvite(title: string, names: Readonly<Record<string, boolean>>): Promise<void> {
-    await this.#card(title).click();
+    await this.edit(title);
     const dialog = this.at('booking-dialog');
     for (const [name, isInvited] of Object.entries(names))
       await dialog.getByLabel(name, { exact: true }).setChecked(isInvited);

@@ -48,7 +48,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     if (shots !== undefined) await who.page.screenshot({ path: join(shots, `series-${name}.png`) });
   }
   const open = (who: Person, index: number) =>
-    who.page.locator('[data-testid=booking][data-title="Stand-up"]').nth(index).press('Enter');
+    who.page.locator('[data-testid=booking][data-title="Stand-up"]').nth(index).press('e');
 
   it('a change can apply to one date, to the later dates or to all future dates, and can be undone', async () => {
     const ann = await annWithSeries();
@@ -167,6 +167,24 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
+  it('a booking repeats every second week until an end date, and Delete asks which dates to cancel', async () => {
+    const ann = await first('ann');
+    await ann.page.keyboard.press('c');
+    await ann.at('field-title').fill('Retro');
+    await ann.at('field-repeat').selectOption('Every second week');
+    await ann.at('field-ends').selectOption('On a date');
+    expect(await ann.at('field-until').inputValue()).toBe('2027-10-20');
+    await ann.at('field-until').fill('2027-07-14');
+    await ann.page.reload();
+    await ann.at('save-booking').click();
+    await says(ann, '“Retro” booked on 3 dates.');
+    await ann.seesBooking('Retro', 'committed');
+    await ann.press('Retro', 'Delete');
+    await ann.at('cancel-following').click();
+    await says(ann, '“Retro” cancelled on 3 dates.');
+    expect(ann.errors).toEqual([]);
+  });
+
   it('a checkbox books the whole day', async () => {
     const ann = await annWithSeries();
     await ann.at('new-booking').click();
@@ -178,7 +196,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     const { start, end } = await ann.seesBooking('Offsite', 'committed');
     expect([new Date(start).getHours(), end - start]).toEqual([0, 24 * 3_600_000]);
     await shoot(ann, 'whole-day');
-    await ann.press('Offsite', 'Enter');
+    await ann.edit('Offsite');
     expect(await ann.at('field-all-day').isChecked()).toBe(true);
     expect(ann.errors).toEqual([]);
   });

@@ -34,18 +34,54 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
 
   /** Opens the booking's form, and returns the times and notes that it shows. */
   async function reads(who: Person, title: string): Promise<string[]> {
-    await who.press(title, 'Enter');
+    await who.edit(title);
     const fields = ['field-from', 'field-to', 'field-notes'];
     const values = await Promise.all(fields.map((field) => who.at(field).inputValue()));
     await who.page.keyboard.press('Escape');
     return values;
   }
 
+  it('a click on a colleague’s booking shows its details, in which stray keys change nothing', async () => {
+    const [ann, bob] = await annAndBob();
+    const details = bob.at('booking-details');
+    await bob.at('booking').click();
+    expect(await details.textContent()).toMatch(/^Sync.*09:00.*Harbour.*Booked by ann/);
+    expect(await bob.barriers()).toEqual([]);
+    await bob.page.keyboard.type('x\n');
+    for (const keys of [['e', 'x', 'Enter'], ['Delete', 'Enter', 'Escape']]) {
+      await bob.page.locator('.card:focus').waitFor();
+      for (const key of keys) {
+        await bob.page.keyboard.press(key);
+        if (key === keys[0]) await bob.page.locator('dialog[open]').waitFor();
+      }
+    }
+    await bob.page.locator('dialog').waitFor({ state: 'detached' });
+    expect(await bob.sees()).toMatchObject([{ title: 'Sync', stage: 'committed' }]);
+    // The owner's Delete needs no question, and closes the details that others have open.
+    await bob.press('Sync', 'Enter');
+    await details.waitFor();
+    await ann.press('Sync', 'Delete');
+    await details.waitFor({ state: 'detached' });
+    expect([...ann.errors, ...bob.errors]).toEqual([]);
+  });
+
+  it('a person who has booked a room cannot be invited for that time', async () => {
+    const [ann, bob] = await annAndBob();
+    await ann.meets('Sync');
+    await bob.at('new-booking').click();
+    await bob.at('field-title').fill('Review');
+    expect(await bob.at('busy').textContent()).toBe('busy until 10:00');
+    await bob.at('field-invite').check();
+    await bob.at('save-booking').click();
+    expect(await bob.at('booking-dialog').getByRole('alert').textContent())
+      .toContain('ann has another meeting: “Sync”, until 10:00');
+  });
+
   it('saving a form changes only what was typed in it, and keeps the changes of others', async () => {
     const [ann, bob] = await annAndBob();
-    await ann.press('Sync', 'Enter');
+    await ann.edit('Sync');
     await ann.at('field-title').fill('Planning');
-    await bob.press('Sync', 'Enter');
+    await bob.edit('Sync');
     await bob.at('field-from').fill('14:00');
     await bob.at('field-to').fill('15:00');
     await bob.at('field-notes').fill('Bring maps');
@@ -126,7 +162,7 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
 
   it('an owner who books a cancelled booking again in the open form gets no notice of the cancellation', async () => {
     const [ann, bob] = await annAndBob();
-    await ann.press('Sync', 'Enter');
+    await ann.edit('Sync');
     await ann.at('field-notes').fill('Bring maps');
     await bob.press('Sync', 'Enter');
     await bob.at('cancel-booking').click();
@@ -142,7 +178,7 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     const [ann, bob] = await annAndBob();
     const cleo = await arrive('cleo');
     await cleo.lookAtTheDay();
-    await bob.press('Sync', 'Enter');
+    await bob.edit('Sync');
     await bob.at('field-notes').fill('Bring maps');
     await cleo.press('Sync', 'Enter');
     await cleo.at('cancel-booking').click();

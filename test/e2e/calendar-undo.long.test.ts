@@ -198,7 +198,7 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await expect.poll(async () => (await ann.sees()).length).toBe(4);
     await ann.page.locator('[data-testid=booking]').nth(1).press('Enter');
     await ann.at('cancel-booking').click();
-    expect(await ann.at('booking-dialog').textContent())
+    expect(await ann.at('booking-details').textContent())
       .toMatch(/\(2 more until Fri,? 18 Jun 2027\)\./);
     await ann.at('cancel-following').click();
     await says(ann, '“Stand-up” cancelled on 3 dates.');

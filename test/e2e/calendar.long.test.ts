@@ -236,7 +236,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
         start: at('13:15'),
         end: at('14:15'),
       });
-    await bob.press('Draft', 'Enter');
+    await bob.edit('Draft');
     await bob.at('field-title').fill('Final');
     await bob.at('save-booking').click();
     await ann.seesBooking('Final', 'committed');
@@ -264,6 +264,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
     await ann.page.keyboard.press('Alt+ArrowDown');
     await isAt(at('10:30'));
     await ann.page.keyboard.press('Enter');
+    await ann.at('edit-booking').press('Enter');
     await expect
       .poll(() => ann.page.evaluate(() => document.activeElement?.getAttribute('data-testid')))
       .toBe('field-title');
