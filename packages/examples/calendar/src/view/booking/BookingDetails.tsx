@@ -15,6 +15,7 @@ import { bookingOf, cardOf, focusBooking } from '../basics/focus.js';
 import { Icon } from '../basics/icons.js';
 import { useClock } from '../basics/useClock.js';
 import { useModal } from '../basics/useModal.js';
+import { useNarrow } from '../basics/useNarrow.js';
 import { nameOfKey } from '../basics/useShortcuts.js';
 import { useAgenda, usePeople, useRooms } from '../status/hooks.js';
 import { AgendaButton } from './AgendaButton.js';
@@ -97,6 +98,7 @@ export function BookingDetails(props: BookingDetailsProps) {
   const { session, booking, now, act, onEdit, onAgenda, onShow, onClose } = props;
   const heading = useId();
   const dialog = useModal();
+  const narrow = useNarrow();
   useBeside(dialog, booking.id);
   const agenda = useAgenda(session, booking.id);
   const [isCancelling, setCancelling] = useState(props.isCancelling);
@@ -124,6 +126,8 @@ export function BookingDetails(props: BookingDetailsProps) {
   const onClick = (event: MouseEvent): void => {
     if (!isOutside(event)) return;
     flushSync(onClose);
+    // On a phone the board is dimmed, and a tap on it is only meant to close the details.
+    if (narrow) return;
     const clicked = bookingOf(document.elementFromPoint(event.clientX, event.clientY));
     if (clicked === undefined || clicked === booking.id) return;
     focusBooking(clicked);

@@ -52,7 +52,7 @@ export function NearbySection({ nearby, onConnect }: NearbySectionProps) {
 }
 
 function explained(isOn: boolean, isAccepted: boolean, people: readonly string[]): string {
-  if (!isAccepted) return 'This device has not reached the server yet. It can only hand its bookings to a device nearby.';
+  if (!isAccepted) return 'Until the server approves this device, it can only hand its bookings to one nearby.';
   if (people.length > 0) return `Connected with ${listed(people)}.`;
   return isOn
     ? 'Nobody else is connected yet.'
