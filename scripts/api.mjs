@@ -5,7 +5,9 @@
 // With --write the files are written anew. Without it, the script only compares, and fails if they
 // differ. It also fails if the type declarations do not compile in a Node project, which has no
 // browser types, or if an export or member of a release is gone. --release records the present ones.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync, mkdirSync, readdirSync, readFileSync, unlinkSync, writeFileSync,
+} from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
@@ -72,7 +74,7 @@ function compared(folder, texts) {
     !kept.includes(file) || readFileSync(join(folder, file), 'utf8') !== text);
   if (isWriting) {
     mkdirSync(folder, { recursive: true });
-    for (const file of gone) rmSync(join(folder, file));
+    for (const file of gone) unlinkSync(join(folder, file));
     for (const [file, text] of changed) writeFileSync(join(folder, file), text);
   }
   return [...gone, ...changed.map(([file]) => file)].map((file) => relative(root, join(folder, file)));

@@ -2,6 +2,8 @@
 // are installed if the user is root.
 import { existsSync, readdirSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 
 const LIBRARIES = '/usr/lib';
 
@@ -9,11 +11,17 @@ const LIBRARIES = '/usr/lib';
 const ENGINES = {
   Chromium: {
     packages: ['chromium', 'chromium-headless-shell'],
-    find: () => firstOf(process.env.OXBOW_CHROMIUM, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'),
+    find: () => firstOf(
+      process.env.OXBOW_CHROMIUM, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome',
+      ...onMac('Google Chrome'), ...onMac('Chromium'), ...onWindows('Google/Chrome/Application/chrome.exe'),
+    ),
   },
   Firefox: {
     packages: ['firefox-esr'],
-    find: () => firstOf(process.env.OXBOW_FIREFOX, '/usr/bin/firefox-esr', '/usr/bin/firefox'),
+    find: () => firstOf(
+      process.env.OXBOW_FIREFOX, '/usr/bin/firefox-esr', '/usr/bin/firefox',
+      ...onMac('Firefox', 'firefox'), ...onWindows('Mozilla Firefox/firefox.exe'),
+    ),
   },
   WebKit: {
     packages: ['webkit2gtk-driver', 'xvfb'],
@@ -54,6 +62,11 @@ function install(packages) {
 }
 
 const firstOf = (...paths) => paths.find((path) => path && existsSync(path));
+
+/** Both systems install an application either for all users or for one. */
+const onMac = (app, program = app) => ['/', homedir()].map((base) => join(base, `Applications/${app}.app/Contents/MacOS`, program));
+const onWindows = (path) => ['ProgramFiles', 'ProgramFiles(x86)', 'LOCALAPPDATA']
+  .flatMap((name) => process.env[name] ?? []).map((base) => join(base, path));
 
 /** The paths of MiniBrowser, the small browser that is part of the WebKitGTK library. */
 function miniBrowsers() {

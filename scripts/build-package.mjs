@@ -1,7 +1,8 @@
 // Makes a package complete with as little work as possible, because somebody is waiting for an
 // installation. Types are not checked: `npm run check` has done that.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { cp, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
@@ -14,7 +15,7 @@ const INSTALL = 'npm install --no-save --ignore-scripts --include=dev --dry-run=
   '--workspace packages/sdk --workspace packages/server';
 
 /** @param {string} folder packages/sdk or packages/server, as an absolute path */
-export function buildPackage(folder) {
+export async function buildPackage(folder) {
   if (!isInstalled(root)) {
     console.error('Installing what the build lacks …');
     // On Windows npm is a script, and Node can start a script only through a shell.
@@ -26,8 +27,8 @@ export function buildPackage(folder) {
   const [docs, copy] = [join(root, 'docs'), join(folder, 'docs')];
   // Leave a good copy alone: another process may be packing it.
   if (existsSync(copy) && isDeepStrictEqual(contentOf(docs), contentOf(copy))) return;
-  rmSync(copy, { recursive: true, force: true });
-  cpSync(docs, copy, { recursive: true });
+  await rm(copy, { recursive: true, force: true });
+  await cp(docs, copy, { recursive: true });
 }
 
 /** @param {string} folder */

@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 export function build({ checksTypes = true } = {}) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
-  step('tsc', ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
+  step('tsc', process.execPath, ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
   bundleCommand();
   buildCalendar();
 }
@@ -19,14 +19,12 @@ export function build({ checksTypes = true } = {}) {
 /** Needs no other build, because the page takes the SDK from its source. */
 export function buildCalendar() {
   console.error('Building the calendar and the demo …');
-  step('calendar', [process.env.npm_execpath ?? '', 'run', 'build', '-w', 'packages/examples/calendar', '--silent']);
+  // On Windows npm is a script, and Node can start a script only through a shell.
+  step('calendar', 'npm run build -w packages/examples/calendar --silent', [], { shell: true });
 }
 
-function step(name, args) {
-  const [script, ...rest] = args;
-  const run = script === ''
-    ? spawnSync('npm', rest, { cwd: root, stdio: ['ignore', 2, 2] })
-    : spawnSync(process.execPath, [script, ...rest], { cwd: root, stdio: ['ignore', 2, 2] });
+function step(name, command, args, options = {}) {
+  const run = spawnSync(command, args, { cwd: root, stdio: ['ignore', 2, 2], ...options });
   if (run.status !== 0) {
     console.error(`The build failed at: ${name}`);
     process.exit(run.status ?? 1);

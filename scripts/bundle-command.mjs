@@ -1,7 +1,9 @@
 // Bundles the command `oxbow` into packages/server/dist/command. Node needs longer to load the
 // server's hundreds of modules one by one than the server needs to start. Packages stay outside, so
 // that the command shares the SDK with the app, and an update of a library reaches it.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync, mkdirSync, readdirSync, readFileSync, unlinkSync, writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,7 +28,7 @@ export function bundleCommand() {
     if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
   }
   for (const name of readdirSync(outdir)) {
-    if (!outputFiles.some(({ path }) => path === join(outdir, name))) rmSync(join(outdir, name));
+    if (!outputFiles.some(({ path }) => path === join(outdir, name))) unlinkSync(join(outdir, name));
   }
 }
 

@@ -72,7 +72,7 @@ async function startDatabase() {
   const data = resolve(flags.data, 'postgres');
   // PostgreSQL refuses to run as root, and another user may be unable to enter the folder.
   const isOpenToAll = (folder) => (statSync(folder).mode & 0o001) !== 0 && (folder === dirname(folder) || isOpenToAll(dirname(folder)));
-  const isKept = process.getuid() !== 0 || isOpenToAll(dirname(data));
+  const isKept = process.getuid?.() !== 0 || isOpenToAll(dirname(data));
   if (!isKept) console.log(`Only root can enter ${flags.data}, so the database is temporary. To keep it, give another --data.`);
   return PostgresServer.start({ settings: { fsync: 'on' }, ...(isKept && { data }) });
 }

@@ -1,7 +1,8 @@
 // Packs the packages as npm would publish them, and checks the result. The tools publint and attw
 // find out whether bundlers and TypeScript will find every file.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-packed-'));
 try {
-  for (const name of ['sdk', 'server']) npm(['pack', '--silent', '--pack-destination', folder], `packages/${name}`);
+  for (const name of ['sdk', 'server']) pack(name);
   const packed = readdirSync(folder);
   if (packed.length !== 2) throw new Error(`packed: ${packed.join(', ')}`);
   for (const file of packed) {
@@ -20,13 +21,13 @@ try {
     console.log(`${file}: publint and attw find nothing`);
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  await rm(folder, { recursive: true, force: true });
 }
 
-function npm(args, cwd) {
-  const npm = process.env.npm_execpath;
-  const [command, ...first] = npm?.endsWith('.js') ? [process.execPath, npm] : ['npm'];
-  mustEnd(spawnSync(command, [...first, ...args], { cwd: join(root, cwd), encoding: 'utf8' }), args);
+function pack(name) {
+  // On Windows npm is a script, and Node can start a script only through a shell.
+  const env = { ...process.env, npm_config_pack_destination: folder };
+  mustEnd(spawnSync('npm pack --silent', { cwd: join(root, 'packages', name), env, encoding: 'utf8', shell: true }), ['pack']);
 }
 
 function node(args) {

@@ -3,4 +3,4 @@
 // point.
 import { buildPackage } from './build-package.mjs';
 
-buildPackage(process.cwd());
+await buildPackage(process.cwd());

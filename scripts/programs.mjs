@@ -36,15 +36,19 @@ const NEEDS = {
 };
 
 /** Where `.ci/run` installs programs that Debian does not have. */
-const INSTALLED = ['programs', 'seaweedfs'].map((name) => fileURLToPath(new URL(`../.tmp/${name}/bin`, import.meta.url)));
-const POSTGRES_18 = 'postgres-18';
-const POSTGRES_18_BIN = process.env.OXBOW_POSTGRES_18 ?? fileURLToPath(new URL('../.tmp/postgres-18/bin', import.meta.url));
+const installed = (path) => fileURLToPath(new URL(`../.tmp/${path}`, import.meta.url));
+const INSTALLED = ['programs', 'seaweedfs', 'runtimes'].map((name) => installed(`${name}/bin`));
+/** Builds that must not be confused with the program of the same name in the PATH. */
+const OTHER_BUILDS = {
+  'postgres-18': join(process.env.OXBOW_POSTGRES_18 ?? installed('postgres-18/bin'), 'postgres'),
+  'windows-node': installed('windows-node/node.exe'),
+};
 const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 
 /** @returns {string | undefined} the path of the program, or undefined if there is none. */
 export function findProgram(name) {
   const within = (folders) => folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
-  if (name === POSTGRES_18) return [join(POSTGRES_18_BIN, 'postgres')].find((path) => existsSync(path));
+  if (name in OTHER_BUILDS) return [OTHER_BUILDS[name]].find((path) => existsSync(path));
   const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => folder !== '');
   return within([...path, '/usr/sbin', ...INSTALLED]) ?? within(postgresFolders());
 }

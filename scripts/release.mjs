@@ -1,7 +1,8 @@
 // npm run release -- VERSION: sets the version and commits it, writes the fixtures with which later
 // builds prove that they can open this version's data, and packs the packages. It publishes nothing.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -56,7 +57,7 @@ export function withVersion(folder, version) {
 }
 
 /** @param {string} version */
-function release(version) {
+async function release(version) {
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version) || process.env.npm_execpath === undefined) {
     throw new Error('Usage: npm run release -- VERSION, with a version such as 1.2.0');
   }
@@ -70,7 +71,7 @@ function release(version) {
   npm('run', 'build');
   npm('run', 'fixtures');
   npm('run', 'api', '--', '--release');
-  rmSync(join(root, PACKED), { recursive: true, force: true });
+  await rm(join(root, PACKED), { recursive: true, force: true });
   mkdirSync(join(root, PACKED), { recursive: true });
   npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));
 
@@ -81,7 +82,7 @@ function release(version) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   try {
-    release(process.argv[2] ?? '');
+    await release(process.argv[2] ?? '');
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;

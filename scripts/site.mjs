@@ -4,7 +4,8 @@
 // The Markdown files are written for the repository, and link to source files. So they are copied
 // first: each Markdown file that they link to becomes a page, and each other file a plain text.
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cp, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from './setup.mjs';
@@ -23,14 +24,14 @@ function placeOf(file) {
   return `source/${file}${file.endsWith('.md') || IMAGE.test(file) ? '' : '.txt'}`;
 }
 
-function copyPages() {
-  rmSync(pages, { recursive: true, force: true });
+async function copyPages() {
+  await rm(pages, { recursive: true, force: true });
   const files = new Set(readdirSync(join(root, 'docs'), { recursive: true })
     .map((file) => `docs/${file.replaceAll('\\', '/')}`).filter((file) => statSync(join(root, file)).isFile()));
   for (const file of files) {
     const place = placeOf(file);
     if (!file.endsWith('.md')) {
-      cpSync(join(root, file), join(pages, IMAGE.test(file) ? '' : 'public', place));
+      await cp(join(root, file), join(pages, IMAGE.test(file) ? '' : 'public', place));
       continue;
     }
     const text = readFileSync(join(root, file), 'utf8').replace(CODE_OR_LINK, (all, label, path, anchor = '') => {
@@ -53,7 +54,7 @@ function run(program, ...words) {
 }
 
 ensureInstalled(site);
-copyPages();
+await copyPages();
 run('vitepress', 'build');
 // The preview of VitePress would listen on all interfaces.
 if (!args.includes('--build')) run('vite', 'preview', '--base', process.env.SITE_BASE ?? '/', ...args);

@@ -1,7 +1,7 @@
 // npm start: installs what the demo needs, builds its pages, and serves them beside a sync server
 // with its own data. The server runs from its source, so nothing else has to be compiled.
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -33,7 +33,7 @@ if (!existsSync(peers)) {
   const addKey = "import('./packages/server/src/drivers/peers/peers-file.ts').then((file) => file.addPeersKey(process.argv[1]))";
   const { status } = spawnSync(process.execPath, [...FROM_SOURCE, '--eval', addKey, peers], { cwd: root, stdio: 'inherit' });
   if (status !== 0) {
-    rmSync(peers);
+    unlinkSync(peers);
     process.exit(1);
   }
 }
@@ -90,7 +90,8 @@ function mustBeFree(port, variable) {
     probe.once('error', ({ code }) => {
       const why = code === 'EADDRINUSE' ? 'another program listens there' : code;
       console.error(`Cannot use port ${port}: ${why}. Stop that program, or take another port:`);
-      console.error(`  ${variable}=${Number(port) + 1} npm start`);
+      const setting = `${variable}=${Number(port) + 1}`;
+      console.error(process.platform === 'win32' ? `  $env:${setting}; npm start` : `  ${setting} npm start`);
       process.exit(1);
     });
     probe.listen(Number(port), '127.0.0.1', () => probe.close(free));

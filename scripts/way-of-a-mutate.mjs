@@ -4,7 +4,8 @@
 //
 // The client and the server run in this process. Each function of the product is changed so that it
 // records its file when it is called. Files that contain only types or constants are not listed.
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
@@ -106,7 +107,7 @@ export async function way(data, begin, end) {
   await server.close();
 }`;
 
-rmSync(scratch, { recursive: true, force: true });
+await rm(scratch, { recursive: true, force: true });
 mkdirSync(scratch, { recursive: true });
 const outfile = join(scratch, 'way.mjs');
 await build({
@@ -123,7 +124,7 @@ globalThis.__enter = (file) => {
 };
 const { way } = await import(pathToFileURL(outfile).href);
 await way(join(scratch, 'data'), () => { isNoting = true; }, () => { isNoting = false; });
-rmSync(scratch, { recursive: true, force: true });
+await rm(scratch, { recursive: true, force: true });
 
 for (const [file, calls] of entered) console.log(`${String(calls).padStart(5)}  ${files[file]}`);
 const calls = [...entered.values()].reduce((sum, count) => sum + count, 0);

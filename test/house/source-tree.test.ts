@@ -38,6 +38,23 @@ test('no test is skipped, focused or empty', () => {
   expect(guilty).toEqual([]);
 });
 
+test('no program uses cpSync or rmSync, which misread accented paths on Windows in some versions of Node', () => {
+  const programs = [...shipped, ...tracked.filter((file) => /^(scripts|packages)\/.*\.m?js$/.test(file))];
+  expect(programs.filter((file) => /\b(cp|rm)Sync\(/.test(read(file)))).toEqual([]);
+});
+
+test('the SDK and the server rename files only in the way that waits for a virus scanner', () => {
+  const renames = /\brenameSync\(|\b(fs|promises)\.rename\(|\brename\b[^;]*from 'node:fs/;
+  const code = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\//g, '');
+  expect(shipped.filter((file) => /^packages\/(sdk|server)\//.test(file) && renames.test(code(file))))
+    .toEqual(['packages/sdk/src/drivers/disk/held-files.ts']);
+});
+
+test('a clone on Windows keeps the line ends', () => {
+  const checkedOut = execFileSync('git', ['-c', 'core.autocrlf=true', 'cat-file', '--filters', ':.ci/run'], { cwd: root });
+  expect(checkedOut.toString()).not.toContain('\r');
+});
+
 test('every error code is documented', () => {
   const documented = read('docs/errors.md');
   const missing = new Set<string>();

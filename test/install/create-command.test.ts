@@ -9,6 +9,7 @@ const folder = mkdtempSync(join(tmpdir(), 'oxbow-create-'));
 const program = join(folder, 'a/b/create-oxbow');
 cpSync(new URL('../../packages/create-oxbow', import.meta.url), program, { recursive: true, filter: (path) => !path.endsWith('vendor') });
 mkdirSync(join(program, 'vendor'));
+writeFileSync(join(program, 'vendor/oxbow-sdk.tgz'), '');
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function create(args: readonly string[], env = {}) {
@@ -17,16 +18,19 @@ function create(args: readonly string[], env = {}) {
 }
 const nameIn = (app: string): unknown => JSON.parse(readFileSync(join(folder, app, 'package.json'), 'utf8')).name;
 
-test.each([
-  ['Café "Zoë" $&', 'cafe-zoe', `cd 'Café "Zoë" $&'`],
-  ["it's", 'it-s', `cd 'it'\\''s'`],
+test.each<readonly [string, string, string]>([
+  ...(process.platform === 'win32' ? [['Café Zoë', 'cafe-zoe', 'cd "Café Zoë"']] as const : [
+    ['Café "Zoë" $&', 'cafe-zoe', `cd 'Café "Zoë" $&'`],
+    ["it's", 'it-s', `cd 'it'\\''s'`],
+    ['日本', 'oxbow-app', "cd '日本'"],
+  ] as const),
   ['2026', 'app-2026', 'cd 2026'],
   ['constructor', 'app-constructor', 'cd constructor'],
-  ['日本', 'oxbow-app', "cd '日本'"],
 ])('the folder %s gets an app with the name %s', (path, name, command) => {
   expect(create([path, '--no-install'])).toEqual({ status: 0, text: expect.stringContaining(`${command}\n`) });
   expect(nameIn(path)).toBe(name);
   expect(existsSync(join(folder, path, '.gitignore'))).toBe(true);
+  expect(readdirSync(join(folder, path, 'vendor'))).toEqual(['oxbow-sdk.tgz']);
 });
 
 test('without a terminal it needs a folder or --yes', () => {

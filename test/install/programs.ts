@@ -26,6 +26,17 @@ const PROGRAMS = {
   'yarn-classic': 'yarn/bin/yarn.js', yarn: '@yarnpkg/cli-dist/bin/yarn.js',
 };
 
+export function userEnvironment(): NodeJS.ProcessEnv {
+  // If npm runs these tests, its variables would make another npm work in this repository.
+  const inherited = Object.entries(process.env).filter(([name]) =>
+    !/^(npm_(config_(local_prefix|user_agent)|command|lifecycle|package)|NODE_ENV|NODE_OPTIONS|INIT_CWD|CI$|VITEST)/.test(name));
+  return {
+    ...Object.fromEntries(inherited), NO_COLOR: '1',
+    npm_config_audit: 'false', npm_config_fund: 'false', npm_config_prefer_offline: 'true',
+    npm_config_update_notifier: 'false', pnpm_config_update_notifier: 'false', DO_NOT_TRACK: '1',
+  };
+}
+
 /**
  * A temporary folder, and programs that run in it. In a `project`, the registry of the scope
  * `@oxbow` is a server on loopback, which has no packages and records what it is asked for.
@@ -45,14 +56,9 @@ export class Workbench {
     mkdirSync(bin);
     const fetched = fetchedPackages(join(root, '.tmp/package-managers'), VERSIONS, ['--no-bin-links']);
     for (const [name, path] of Object.entries(PROGRAMS)) symlinkSync(join(fetched, path), join(bin, name));
-    // If npm runs these tests, its variables would make another npm work in this repository.
-    const inherited = Object.entries(process.env).filter(([name]) =>
-      !/^(npm_(config_(local_prefix|user_agent)|command|lifecycle|package)|NODE_ENV|NODE_OPTIONS|INIT_CWD|CI$|VITEST)/.test(name));
     const registry = execFileSync('npm', ['config', 'get', 'registry'], { cwd: this.folder, encoding: 'utf8' }).trim();
     this.#env = {
-      ...Object.fromEntries(inherited), PATH: `${bin}${delimiter}${process.env['PATH']}`, NO_COLOR: '1',
-      npm_config_audit: 'false', npm_config_fund: 'false', npm_config_prefer_offline: 'true',
-      npm_config_update_notifier: 'false', pnpm_config_update_notifier: 'false', DO_NOT_TRACK: '1',
+      ...userEnvironment(), PATH: `${bin}${delimiter}${process.env['PATH']}`,
       npm_config_registry: registry, pnpm_config_registry: registry,
     };
   }

@@ -2,9 +2,8 @@
  * Gives an app the SDK and the server as packed files. So the app needs neither the clone nor the
  * registry for them, where anybody could take their names.
  */
-import {
-  cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
+import { cp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,20 +16,21 @@ const CLONE = fileURLToPath(new URL('../../..', import.meta.url));
 /** @param {string} folder receives oxbow-sdk.tgz and oxbow-server.tgz */
 export async function provideOxbow(folder) {
   if (!existsSync(join(CLONE, 'scripts/build-package.mjs'))) {
-    return cpSync(OWN_VENDOR, folder, { recursive: true });
+    // On Windows, the synchronous `cp` and `rm` of some Node versions misread paths with accents.
+    return cp(OWN_VENDOR, folder, { recursive: true });
   }
   // Pack elsewhere. After a failure or Ctrl-C, the app's folder must be empty for the next attempt.
   const packed = mkdtempSync(join(tmpdir(), 'create-oxbow-'));
   try {
-    for (const name of ['sdk', 'server']) await pack(name, packed);
+    const files = { sdk: await pack('sdk', packed), server: await pack('server', packed) };
     mkdirSync(folder, { recursive: true });
-    cpSync(packed, folder, { recursive: true });
+    for (const [name, file] of Object.entries(files)) await cp(file, join(folder, `oxbow-${name}.tgz`));
   } finally {
-    rmSync(packed, { recursive: true });
+    await rm(packed, { recursive: true, maxRetries: 5 });
   }
 }
 
-/** @param {string} name @param {string} folder */
+/** @param {string} name @param {string} folder @returns {Promise<string>} the packed file */
 async function pack(name, folder) {
   const source = join(CLONE, 'packages', name);
   // The user's settings must not switch off the script that builds the package.
@@ -39,5 +39,5 @@ async function pack(name, folder) {
     npm_config_pack_destination: folder,
   });
   const { version } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
-  renameSync(join(folder, `oxbow-${name}-${version}.tgz`), join(folder, `oxbow-${name}.tgz`));
+  return join(folder, `oxbow-${name}-${version}.tgz`);
 }

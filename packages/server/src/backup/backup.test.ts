@@ -109,7 +109,10 @@ test.runIf(process.geteuid?.() === 0)('data that root restores belongs to the ow
   }
 });
 
-test.each([8, 80])('a restore on a full disk says so, and leaves no partial state (%i blocks)', async (blocks) => {
+/** Windows has no `ulimit`, no files with holes by default, and no links for ordinary users. */
+const unixTest = test.skipIf(process.platform === 'win32');
+
+unixTest.each([8, 80])('a restore on a full disk says so, and leaves no partial state (%i blocks)', async (blocks) => {
   const { data } = await filled();
   const { path } = await backupData(data, join(folder, 'b.backup'), NOW);
   const target = join(folder, 'target');
@@ -123,7 +126,7 @@ test.each([8, 80])('a restore on a full disk says so, and leaves no partial stat
   expect(fs.readdirSync(target)).toEqual(['lock']);
 });
 
-test('a restore does not begin if the backup is larger than the free space on the disk', async () => {
+unixTest('a restore does not begin if the backup is larger than the free space on the disk', async () => {
   const { data } = await filled();
   const { path } = await backupData(data, join(folder, 'b.backup'), NOW);
   fs.truncateSync(path, 2 ** 43);
@@ -139,7 +142,7 @@ test('backup and restore overwrite nothing', async () => {
   await expect(restoreData(path, data)).rejects.toMatchObject({ code: 'data-not-empty' });
 });
 
-test('any failure to write a backup is reported as `backup-failed`', async () => {
+unixTest('any failure to write a backup is reported as `backup-failed`', async () => {
   const { data } = await filled();
   const unwritable = (): string => {
     fs.symlinkSync(join(folder, 'gone', 'b'), join(folder, '.b.backup.partial'));

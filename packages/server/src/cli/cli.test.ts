@@ -80,14 +80,14 @@ test('a rejected promise that nobody handles ends the server, unless code of the
   expect(isOfApp(new Error('by the server'), here)).toBe(false);
   expect(isOfApp(new Error('by the server'), '/srv/app.js')).toBe(false);
   const theirs = new Error('by the app');
-  theirs.stack += '\n    at async file:///srv/mutations.js:3:5';
+  theirs.stack += `\n    at async ${pathToFileURL('/srv/mutations.js').href}:3:5`;
   expect(isOfApp(theirs, '/srv/app.js')).toBe(true);
   expect(isOfApp('a text', '/srv/app.js')).toBe(true);
 });
 
 test('an uncaught exception ends the server if the server\'s own code was running', () => {
   const theirs = new Error('by the app');
-  theirs.stack = 'Error: late\n    at file:///srv/app.js:3:5\n    at node:internal/process/task_queues:140:7';
+  theirs.stack = `Error: late\n    at ${pathToFileURL('/srv/app.js').href}:3:5\n    at node:internal/process/task_queues:140:7`;
   expect(isOfAppAlone(theirs, '/srv/app.js')).toBe(true);
   theirs.stack += `\n    at ${import.meta.url}:1:1`;
   expect(isOfAppAlone(theirs, '/srv/app.js')).toBe(false);
@@ -97,7 +97,7 @@ test('an uncaught exception ends the server if the server\'s own code was runnin
 test('code of an app is recognized even if its folder is a symbolic link', () => {
   mkdirSync(join(folder, 'release-2'));
   writeFileSync(join(folder, 'release-2', 'app.js'), '');
-  symlinkSync(join(folder, 'release-2'), join(folder, 'current'));
+  symlinkSync(join(folder, 'release-2'), join(folder, 'current'), 'junction');
   const theirs = new Error('by the app');
   theirs.stack = `Error: late\n    at ${pathToFileURL(join(realpathSync(folder), 'release-2', 'app.js')).href}:3:5`;
   expect(isOfApp(theirs, join(folder, 'current', 'app.js'))).toBe(true);

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ensureFolder, lockFolder, type FolderLock } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { shellWord } from '../process/printable.js';
 
 export type DataLock = FolderLock;
 
@@ -40,7 +41,7 @@ function ofAnother(directory: string, error: unknown): string | undefined {
   const [user, group, owner] = [process.geteuid?.(), process.getegid?.(), fs.statSync(path).uid];
   if (owner === user) return undefined;
   return `'${resolve(path)}' belongs to user ${owner}, and this process runs as user ${user}. ` +
-    `Give it the directory: \`chown -R ${user}:${group} ${resolve(directory)}\`.`;
+    `Give it the directory: \`chown -R ${user}:${group} ${shellWord(resolve(directory))}\`.`;
 }
 
 function inUse(directory: string, holder: string): OxbowError {

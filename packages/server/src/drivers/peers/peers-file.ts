@@ -19,6 +19,7 @@ import { errorMessage, isReplicaId, limits, OxbowError } from '@oxbow/sdk/protoc
 import type { Revocation, Revocations } from '@oxbow/sdk/protocol';
 import type { Certifier } from '../../clients/certifier.js';
 import type { Logger } from '../process/log.js';
+import { shellWord } from '../process/printable.js';
 import { readJson, type Setting } from '../settings/setting.js';
 import { stampOf } from '../settings/settings-file.js';
 import { isUser } from '../tokens/claims.js';
@@ -111,7 +112,7 @@ const fieldsOf = (file: Setting): Readonly<Record<typeof FIELDS[number], Setting
 
 function readPeers(path: string): Peers {
   if (!existsSync(path)) {
-    throw new OxbowError('config-invalid', `Cannot find '${path}'. Create it with \`oxbow peers-key ${path}\`.`);
+    throw new OxbowError('config-invalid', `Cannot find '${path}'. Create it with \`oxbow peers-key ${shellWord(path)}\`.`);
   }
   const { keys, certificateDays, vouchers, revoked } = fieldsOf(readJson(path, WHAT));
   const { value: days = CERTIFICATE_DAYS } = certificateDays;

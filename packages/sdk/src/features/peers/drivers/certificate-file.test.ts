@@ -12,7 +12,8 @@ it('a certificate for a fixed address is valid, secret, and stays the same', () 
   const first = certificateFile(path);
   expect(certificateFile(path)).toEqual(first);
   expect(certificateFile(join(folder, 'other.pem')).password).not.toBe(first.password);
-  expect(statSync(path).mode & 0o777).toBe(0o600);
+  // Windows has no such modes.
+  if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600);
 
   const pem = readFileSync(path);
   const certificate = new X509Certificate(pem);

@@ -19,7 +19,8 @@ describe('a file with the keys of a replica', () => {
     const replica = keys.newId();
     if (replica === undefined) throw new Error('no key is ready');
     while (!keys.isReady) await new Promise((done) => { setTimeout(done, 1); });
-    expect(statSync(path).mode & 0o777).toBe(0o600);
+    // Windows has no such modes.
+    if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600);
     const again = await open(path);
     const key = again.publicKeyOf(replica) ?? '';
     const [signature = ''] = await again.sign(replica, ['a text']);
