@@ -4,11 +4,9 @@
  * - Rows get their former values (store/records/former-rows.ts). All commits of an update have the
  *   same timestamp, so an update over several spaces stays whole.
  * - Later commits are left out, and so are spaces whose first commit is later.
- * - The ledger has no former values, so it is taken back by the kept commits. Clients that meet the
- *   restored server then find their later updates missing, and report them as rolled back. If the
- *   kept commits do not reach back to the moment, the updates in between still count as done. A
- *   line that is too high only keeps its author from being told. One that is too low could let an
- *   update run twice.
+ * - The ledger is taken back by the kept commits, and by the marks of those that are no longer kept
+ *   (store/records/commit-marks.ts). Clients that meet the restored server then find their later
+ *   updates missing, and report them as rolled back.
  * - Erased data never comes back. Such a space is taken back only as far as its erasure.
  */
 import {
@@ -18,11 +16,13 @@ import {
 import { ANY_USER, erasureEntry } from '../space/store/erasure.js';
 import { LIFTER } from '../space/running/lift.js';
 import type { SpaceHead } from '../space/store/state-store.js';
+import { markIn, type CommitMark } from '../store/records/commit-marks.js';
 import { NO_ROW } from '../store/records/former-rows.js';
 import type { PastTimeline } from '../store/records/past-timeline.js';
 import type { TravellingRecord } from '../store/records/state-chunks.js';
 import {
-  csnOf, ledgerKey, momentOf, rowOfFormer, spaceNumberOf, spaceOf, type SpaceRecordKind,
+  csnOf, entryKey, ledgerKey, momentOf, replicaOf, rowOfFormer, spaceNumberOf, spaceOf,
+  type SpaceRecordKind,
 } from '../store/records/store-keys.js';
 import {
   readSpaceRecord, sealBytes, textOf, type SpaceRecord,
@@ -77,13 +77,16 @@ interface Kept extends SpaceHead {
   readonly chars: number;
 }
 
+/** The first commit of a replica after the moment. */
+type Undone = Pick<Kept, 'csn' | 'line'>;
+
 /** Where the commits of a space end at the moment. */
 interface Cut {
-  readonly head: SpaceHead & Pick<SpaceRecord, 'chars'>;
+  readonly head: SpaceHead & Pick<SpaceRecord, 'chars'> & { readonly first?: number };
   /** The lines of the ledger that were others. Null: the replica had not written yet. */
   readonly lines: ReadonlyMap<ReplicaId, LedgerLine | null>;
   /** A space needs one kept commit. If all are later, this one takes the place of the first. */
-  readonly standIn?: string;
+  readonly standIn?: { readonly text: string; readonly replacesCsn: number };
 }
 
 /** A record that replaces the one with its key. Null: there is no such record. */
@@ -135,17 +138,19 @@ class PastState implements StateRecords {
 
   /** Reads what has changed since the moment. Call this first. */
   async plan(): Promise<void> {
-    if (this.#position !== undefined) {
-      for await (const { key, value } of each(this.#present.records('former'))) {
-        if (momentOf(key) === 0) this.#starts.set(spaceNumberOf(key), Number(textOf(value)));
-      }
-    }
+    const marks = await this.#readFormer();
     const lifted = new Map<number, LedgerLine>();
+    const undone = new Map<number, Undone[]>();
     for await (const { key, value } of each(this.#present.records('ledger'))) {
-      const number = spaceNumberOf(key);
-      if (!key.equals(ledgerKey(number, LIFTER))) continue;
+      const [number, replica] = [spaceNumberOf(key), replicaOf(key)];
+      const mark = marks.get(number)?.get(replica);
+      if (replica !== LIFTER && mark === undefined) continue;
       // reason: the checksum proves that the store wrote this text.
-      lifted.set(number, JSON.parse(textOf(value)) as LedgerLine);
+      const line = JSON.parse(textOf(value)) as LedgerLine;
+      if (replica === LIFTER) lifted.set(number, line);
+      if (mark === undefined) continue;
+      if (!undone.has(number)) undone.set(number, []);
+      undone.get(number)?.push({ csn: mark.csn, line: { ...line, seq: mark.seq } });
     }
     const deletions = new Map<number, number>();
     for await (const { key, value } of each(this.#present.records('space'))) {
@@ -160,8 +165,26 @@ class PastState implements StateRecords {
       this.#cuts.set(number, cutAfter(count, kept, {
         atMs: Math.floor(this.#momentIn(number) / 1_000),
         deletedCsn: deletions.get(number), ownLine: lifted.get(number),
+        marked: undone.get(number) ?? [],
       }));
     }
+  }
+
+  /** Fills `#starts`, and returns the first mark after the moment by space and replica. */
+  async #readFormer(): Promise<ReadonlyMap<number, ReadonlyMap<string, CommitMark>>> {
+    const marks = new Map<number, Map<string, CommitMark>>();
+    if (this.#position === undefined) return marks;
+    for await (const { key, value } of each(this.#present.records('former'))) {
+      const [number, untilUs] = [spaceNumberOf(key), momentOf(key)];
+      if (untilUs === 0) this.#starts.set(number, Number(textOf(value)));
+      const isLater = untilUs > Math.max(this.#position, this.#starts.get(number) ?? 0);
+      const mark = isLater ? markIn(key) : undefined;
+      if (mark === undefined) continue;
+      const firsts = marks.get(number) ?? new Map<string, CommitMark>();
+      if (mark.csn < (firsts.get(mark.replica)?.csn ?? Infinity)) firsts.set(mark.replica, mark);
+      marks.set(number, firsts);
+    }
+    return marks;
   }
 
   /** The moment to which this space is taken back. */
@@ -208,8 +231,11 @@ class PastState implements StateRecords {
     const { key } = record;
     const cut = this.#cuts.get(spaceNumberOf(key));
     if (cut === undefined) return record;
-    if (cut === null || csnOf(key) > cut.head.csn) return undefined;
-    return cut.standIn === undefined ? record : { key, value: sealBytes(key, cut.standIn) };
+    if (cut === null) return undefined;
+    const { head, standIn } = cut;
+    if (standIn?.replacesCsn !== csnOf(key)) return csnOf(key) > head.csn ? undefined : record;
+    const moved = entryKey(spaceNumberOf(key), head.csn);
+    return { key: moved, value: sealBytes(moved, standIn.text) };
   }
 
   *#lines(): Generator<Change> {
@@ -241,18 +267,22 @@ interface CutSpace {
   readonly deletedCsn: number | undefined;
   /** The present line of the server's own commits. */
   readonly ownLine: LedgerLine | undefined;
+  readonly marked: readonly Undone[];
 }
 
 /** `count`: how many of the kept commits were made up to the moment. Null: the space is newer. */
 function cutAfter(
-  count: number, kept: readonly Kept[], { atMs, deletedCsn, ownLine }: CutSpace,
+  count: number, kept: readonly Kept[], { atMs, deletedCsn, ownLine, marked }: CutSpace,
 ): Cut | null {
-  const [earlier, later] = [kept.slice(0, count), kept.slice(count)];
-  const next = later[0];
-  if (next === undefined || next.csn === 1) return null;
+  const [earlier, nextKept] = [kept.slice(0, count), kept[count]];
+  if (nextKept === undefined) return null;
+  const trimmed = count > 0 ? [] : marked.filter(({ csn }) => csn < nextKept.csn);
+  const later = [...trimmed.sort((a, b) => a.csn - b.csn), ...kept.slice(count)];
+  const next = { ...nextKept, ...later[0] };
+  if (next.csn === 1) return null;
   const known = new Map(earlier.map(({ line }) => [line.replica, line]));
   // A line that is older than the deletion had lost its user.
-  const isAfterDeletion = kept[0]?.csn === deletedCsn;
+  const isAfterDeletion = kept[0]?.csn === deletedCsn || next.csn - 1 === deletedCsn;
   const lines = new Map<ReplicaId, LedgerLine | null>();
   for (const { line: { replica, seq, user } } of later) {
     if (lines.has(replica)) continue;
@@ -269,9 +299,9 @@ function cutAfter(
     { what: 'history', at: atMs }, { csn: next.csn - 1, at: atMs, lamport: next.lamport - 1 },
     lines.has(LIFTER) ? lines.get(LIFTER) ?? undefined : ownLine);
   const { csn, at, lamport } = entry;
-  const standIn = encodeEntry(entry);
+  const standIn = { text: encodeEntry(entry), replacesCsn: nextKept.csn };
   lines.set(LIFTER, ledgerLineOf(entry));
-  return { head: { csn, at, lamport, chars: standIn.length }, lines, standIn };
+  return { head: { csn, at, lamport, first: csn, chars: standIn.text.length }, lines, standIn };
 }
 
 async function* keptBySpace(

@@ -22,6 +22,7 @@ import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { timestampIn } from '../../paxos/codec/base-text.js';
 import type { SpaceEntries, StorePlace } from '../../space/store/state-store.js';
 import { timeLimits } from '../../time/limits.js';
+import { markKey } from './commit-marks.js';
 import { PastTimeline, type SavedTimeline } from './past-timeline.js';
 import {
   FORMER, formerKey, metaKey, momentOf, pastStartKey, rowKey,
@@ -311,8 +312,14 @@ interface Change {
 
 /** Returns how many former values were written. */
 function keepFormer({ number, entry, changedUs, rows, former, put }: Change): number {
+  const { csn, ledgerLine: { replica, seq }, rows: changed } = appliedEntry(entry);
   let written = 0;
-  for (const { table, key, text } of appliedEntry(entry).rows) {
+  if (changedUs !== undefined) {
+    const mark = formerKey(markKey(number, { csn, replica, seq }), changedUs);
+    put(mark, sealBytes(mark, NO_ROW));
+    written += 1;
+  }
+  for (const { table, key, text } of changed) {
     const place = rowKey(number, table, key);
     const name = place.toString('latin1');
     const known = rows.get(name);

@@ -8,10 +8,12 @@
 import { decodeStoredRows } from '@oxbow/sdk/internal';
 import type { Effect } from '@oxbow/sdk/protocol';
 import type { PastAsk, PastFound } from '../../space/store/state-store.js';
+import { AFTER_MARKS } from './commit-marks.js';
 import { NO_ROW } from './former-rows.js';
 import type { PastTimeline } from './past-timeline.js';
 import {
-  formerKey, momentOf, pastStartKey, placeOfRow, rowAtPlace, rowOfFormer, spaceKey, spanOf, tableOf,
+  formerKey, momentOf, pastStartKey, placeOfRow, rowAtPlace, rowKey, rowOfFormer, spaceKey, spanOf,
+  tableOf,
 } from './store-keys.js';
 import { openRecord, readSpaceRecord, type RecordView } from './store-records.js';
 
@@ -50,7 +52,7 @@ export function* readPast(
   const { number } = record;
   const startUs = startOf(view, number);
   if (atUs < startUs) return { kind: 'missing', sinceUs: timeline.timeOf(startUs) };
-  const { start, end } = spanOf('row', number);
+  const [start, { end }] = [rowKey(number, AFTER_MARKS, ''), spanOf('row', number)];
   const from = after === undefined ? start : behind(rowAtPlace(number, after));
   const texts: string[] = [];
   const tables: string[] = [];

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
+import { AFTER_MARKS } from '../../../store/records/commit-marks.js';
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
@@ -307,8 +308,9 @@ export class SqlDatabase implements Database {
     space: SpaceId, atUs: number, after: string | undefined,
     done: Done<RowPage & { readonly sinceUs: number }>,
   ): void {
+    const place = after === undefined ? [AFTER_MARKS, Buffer.alloc(0)] : placeOf(after);
     const found = this.#select<PagedRow & { since_us: number | null }>(
-      this.#readers, this.#sql.readPast, [space, ...placeOf(after), whole(atUs)]);
+      this.#readers, this.#sql.readPast, [space, ...place, whole(atUs)]);
     this.#answer(
       done, found.then((rows) => ({ ...pageOf(rows), sinceUs: rows[0]?.since_us ?? Infinity })));
   }

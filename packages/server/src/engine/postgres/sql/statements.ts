@@ -4,6 +4,7 @@
  * statements apart, so they are right at every isolation level. None of them changes a table twice,
  * which CockroachDB forbids.
  */
+import { MARK_TABLE } from '../../../store/records/commit-marks.js';
 import { LOCK_TIMEOUT, quoted, TIMELINE, type Probes } from './schema.js';
 
 const CLOCK_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
@@ -200,7 +201,12 @@ export function statementsFor(schema: string, probes: Probes): Statements {
         ) as counted where entries = 1 or entries <= $2::bigint and chars <= $3::bigint
       ), gone as (
         delete from ${s}.commit where space = $1 and csn < (select first from kept)
-        returning replica, csn, line
+        returning replica, csn, us, line
+      ), marked as (
+        insert into ${s}.former (space, tbl, key, until_us)
+        select $1::text, '${MARK_TABLE}', convert_to(csn::text || ' ' || replica || ' ' || seq, 'UTF8'), us
+        from (select *, substring(line from '"seq":([0-9]+)') as seq from gone) as lines
+        where seq is not null and us > (select past_us from ${s}.meta) returning 1
       ), moved as (
         insert into ${s}.ledger as l (space, replica, csn, line)
         select distinct on (replica) $1::text, replica, csn, line from gone
