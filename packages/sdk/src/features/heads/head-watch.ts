@@ -29,6 +29,11 @@ export interface HeadEvents {
   changed?(space: SpaceId): void;
   /** All heads are known: for the first time, or again after a break. */
   listed?(): void;
+  /**
+   * A new list has a lower head than the last one, so the server may have lost commits. Without
+   * this function, heads never fall within a history.
+   */
+  wentBack?(): void;
   /** The watch has broken off, and `obstacle` has another reason than before. */
   interrupted?(): void;
 }
@@ -185,7 +190,11 @@ export class HeadWatch {
       this.#heads.clear();
     }
     for (const [space, csn] of heads) {
-      this.#unnamed?.delete(space);
+      const isFirstWord = this.#unnamed?.delete(space) === true;
+      if (isFirstWord && this.#events.wentBack && csn < (this.#heads.get(space) ?? 0)) {
+        this.#heads.set(space, csn);
+        this.#events.wentBack();
+      }
       // A list is read from the disk, so it may be older than a change that has come before.
       if (csn <= (this.#heads.get(space) ?? 0)) continue;
       this.#heads.set(space, csn);

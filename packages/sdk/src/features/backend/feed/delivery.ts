@@ -15,7 +15,7 @@ import type { Lease } from '../locks/candidate.js';
 import { Timers } from '../timers.js';
 import { commitsOf, fedTables, hasRewind, rowsOf, wasImported, type AnyChange } from './change.js';
 import { Cursors } from './cursors.js';
-import { SpaceReader, type Read, type ReaderHost } from './space-reader.js';
+import { lastOf, SpaceReader, type Place, type Read, type ReaderHost } from './space-reader.js';
 
 /** The spaces of feeds. A feed that followed them would follow its own cursors for ever. */
 export const FEEDS = 'feeds/';
@@ -55,6 +55,8 @@ export class PutOff extends Error {}
 /** What the mirror can ask of its feed, for as long as this lease lasts. */
 export interface FeedControl {
   readonly lease: Lease;
+  /** Lets the feed begin, as soon as the server has shown that it has this commit. */
+  beginAfter(place: Place | undefined): void;
   /** Whether the round has begun, and new commits arrive. */
   isFollowing(): boolean;
   /**
@@ -77,7 +79,7 @@ export interface FeedControl {
 
 /** What the mirror needs to know about its feed, beyond the changes. */
 export interface FeedObserver {
-  /** This process has got the lock. */
+  /** This process has got the lock. Nothing is delivered before the call of `beginAfter`. */
   leads(control: FeedControl): void;
   /** `onRestore` is called next. */
   beginsRound(round: NewRound): void;
@@ -85,6 +87,8 @@ export interface FeedObserver {
   replaced(space: string): void;
   /** The next change of this space comes from these entries, or has all rows if there are none. */
   delivers(space: string, entries: readonly CommitEntry[]): void;
+  /** The feed has read a space up to this commit. */
+  reached(place: Place): void;
   /** Called once a second. */
   waits(backlog: Backlog): void;
 }
@@ -128,6 +132,9 @@ export class Delivery {
   /** Since when each space is due. Undefined: it was due before this process has watched it. */
   readonly #dueSince = new Map<SpaceId, number | undefined>();
   readonly #calls = new Set<Abort>();
+  /** Where the last read of each space has ended. */
+  readonly #places = new Map<SpaceId, Place>();
+  #mayBegin: boolean;
   #unlisted: readonly string[] = [];
   /** The list of heads may come from a newer token than the one that the reader has shown. */
   #mayReaderLag = false;
@@ -156,6 +163,7 @@ export class Delivery {
         this.#lookAtAll();
       },
     });
+    this.#mayBegin = parts.observer === undefined;
     parts.observer?.leads(this.#control());
     this.#beat();
   }
@@ -218,7 +226,7 @@ export class Delivery {
   get #isFollowing(): boolean {
     const { isListed, obstacle } = this.#watch;
     return isListed && obstacle === undefined && this.#isRoundPresent
-      && this.#cursors.round?.isBegun === true;
+      && this.#cursors.round?.isBegun === true && this.#mayBegin;
   }
 
   // What is due.
@@ -238,6 +246,7 @@ export class Delivery {
     const idOf = (space: string) => space as SpaceId;
     return {
       lease: this.#lease,
+      beginAfter: (place) => this.#beginAfter(place),
       isFollowing: () => !this.#isEnded && this.#isFollowing,
       askDue: (done) => this.#askDue(done),
       isPast: (space, csn) =>
@@ -298,6 +307,8 @@ export class Delivery {
     const drained = this.#onDrained;
     if (drained !== undefined) {
       if (this.#calls.size === 0) this.#finish(drained);
+    } else if (!this.#mayBegin) {
+      return;
     } else if (this.#isRoundPresent && this.#cursors.round?.isBegun === true) {
       while (this.#busy.size < this.#parts.atOnce && this.#queue.size > 0) {
         const { value: space } = this.#next.next();
@@ -315,6 +326,27 @@ export class Delivery {
   #finish(drained: () => void): void {
     this.end(undefined);
     this.#cursors.save(() => this.#cursors.save(drained));
+  }
+
+  /** Another history needs no check, because it begins a new round. */
+  #beginAfter(place: Place | undefined): void {
+    if (this.#isEnded) return;
+    const again = (): void => this.#beginAfter(place);
+    const begin = (): void => {
+      this.#failures.delete('');
+      this.#errors.delete('');
+      this.#mayBegin = true;
+      this.#lookAtAll();
+    };
+    if (place?.history !== this.#parts.space.history) return begin();
+    this.#reader.read(place.space, place, (read) => {
+      if (read.kind !== 'refused') return begin();
+      if (read.code === AHEAD) return this.#retry('', ahead(place.space), again);
+      // One space that cannot be read must not stop all others.
+      const isEarly = (this.#failures.get('') ?? 0) < PASSING_ATTEMPTS;
+      if (this.#errors.has('') || (read.isPassing && isEarly)) this.#retry('', undefined, again);
+      else begin();
+    });
   }
 
   // Rounds.
@@ -371,13 +403,16 @@ export class Delivery {
     // New commits come first, unless the handler fails with them.
     const wantsRows = this.#wanted.get(space) === 'rows'
       && (this.#errors.has(space) || csn >= (this.#watch.heads.get(space) ?? 0));
-    const after = csn > 0 && !wantsRows ? { history, csn } : undefined;
+    const known = this.#places.get(space);
+    const place = known?.csn === csn && known.history === history ? known : { space, history, csn };
+    const after = csn > 0 && !wantsRows ? place : undefined;
     this.#reader.read(space, after, (read) => this.#onRead(space, history, read));
   }
 
   #onRead(space: SpaceId, history: string, read: Read): void {
     const [{ app }, { observer }] = [this.#parts.host().config, this.#parts];
     if (read.kind === 'refused') return this.#onRefused(space, read.code, read.isPassing);
+    this.#notePlace(space, history, read);
     if (read.kind === 'commits') {
       const [commits, last] = [commitsOf(app, read.entries), read.entries.at(-1)];
       if (commits?.length === 0 && this.#wanted.has(space)) {
@@ -404,7 +439,17 @@ export class Delivery {
     this.#deliver(space, { kind: 'rows', space, history, csn, rows });
   }
 
+  #notePlace(space: SpaceId, asked: string, read: Parameters<typeof lastOf>[0]): void {
+    const { history, csn } = read.kind === 'rows'
+      ? read.base : { history: asked, csn: read.entries.at(-1)?.csn ?? 0 };
+    if (csn === 0) return;
+    const place = { space, history, csn, last: lastOf(read) };
+    this.#places.set(space, place);
+    this.#parts.observer?.reached(place);
+  }
+
   #onRefused(space: SpaceId, code: string, isPassing: boolean): void {
+    if (code === AHEAD) return this.#pause(space, ahead(space));
     // Heads and rows come over two links, which get a new token at different times. So the space
     // stays due. If the right has ended, the next list drops the head, and that ends the attempts.
     const lacksRight = code === 'forbidden' || code === 'access-ended';
@@ -497,6 +542,12 @@ export class Delivery {
     this.#calls.add(abort);
   }
 }
+
+const AHEAD = 'history-ahead';
+
+const ahead = (space: string): OxbowError => new OxbowError(
+  AHEAD, `The feed has delivered commits of '${space}' that the server lacks, and waits. Bring back the server's right data, or run \`oxbow accept\`.`,
+);
 
 const outdated = (space: string): OxbowError => new OxbowError(
   'app-outdated', `The rows of '${space}' are of a newer version of the app. Update this backend: its feed goes on then.`,

@@ -12,7 +12,8 @@ import { SteadyClock } from '../../../host/steady-clock.js';
 import * as limits from '../../../protocol/data/limits.js';
 import {
   decodeMessage, droppedHistory, LinkExchanges, OxbowError, type Ack, type CommitEntry, type Holder,
-  type ReceivedBase, type ReplicaId, type SpaceId, type SpaceMessage, type Summary,
+  type LastCommits, type ReceivedBase, type ReplicaId, type SpaceId, type SpaceMessage,
+  type Summary,
 } from '../../../protocol/index.js';
 import { SessionPool } from '../../../replica/links/session-pool.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
@@ -27,8 +28,11 @@ export interface ReaderHost {
 }
 
 export interface Place {
+  readonly space: SpaceId;
   readonly history: string;
   readonly csn: number;
+  /** Undefined if only a stored cursor is known, which goes back together with the server. */
+  readonly last?: LastCommits | undefined;
 }
 
 export type Read =
@@ -212,10 +216,20 @@ export class SpaceReader {
   }
 }
 
+/** How the server can later recognize the last commit of a read. */
+export function lastOf(read: Read & { kind: 'commits' | 'rows' }): LastCommits | undefined {
+  const at = read.kind === 'rows' ? read.base.at : read.entries.at(-1)?.at;
+  const ids = read.kind === 'commits' ? read.entries.map(({ id }) => id)
+    : [...read.base.ledger].sort((a, b) => (a.lamport ?? 0) - (b.lamport ?? 0));
+  const id = ids.findLast(({ replica }) => replica !== 'lifter');
+  return at === undefined ? undefined : { at, seqs: id ? { [id.replica]: id.seq } : {} };
+}
+
 /** A holder without rows or updates. It calls `found` when it has what the server first named. */
 function holderAfter(after: Place | undefined, found: (read: Read) => void): Holder {
   // A history that no server has makes it send all rows.
-  let summary: Summary = { history: droppedHistory(''), csn: 0, ...after, vector: {} };
+  let summary: Summary =
+    { history: after?.history ?? droppedHistory(''), csn: after?.csn ?? 0, vector: {} };
   let wantedCsn = Infinity;
   const entries: CommitEntry[] = [];
   const maybeEnd = (): void => {
@@ -223,6 +237,7 @@ function holderAfter(after: Place | undefined, found: (read: Read) => void): Hol
   };
   return {
     summary: () => summary,
+    lastCommits: () => lastOf({ kind: 'commits', entries }) ?? after?.last,
     learned: ({ summary: { history, csn } }) => {
       if (history === summary.history) wantedCsn = Math.min(wantedCsn, csn);
       maybeEnd();

@@ -136,7 +136,9 @@ export class Reporter {
     if (charsOf(this.#args) > TASK_ARGS_CHARS_MAX) {
       throw new OxbowError('args-too-large', `The arguments of a report may have ${TASK_ARGS_CHARS_MAX} characters. Pass less.`);
     }
-    this.#watch = new HeadWatch(parts, spaces, { changed, listed: changed });
+    // The kept results then count in no history, and the next answer makes a round begin again.
+    const wentBack = (): void => void (this.#history = '');
+    this.#watch = new HeadWatch(parts, spaces, { changed, wentBack, listed: changed });
   }
 
   /** True if another round may find other values. */

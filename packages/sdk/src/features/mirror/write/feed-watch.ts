@@ -8,11 +8,13 @@ import {
   FEEDS, type Backlog, type FeedControl, type FeedObserver, type NewRound,
 } from '../../backend/feed/delivery.js';
 import type { FeedCall } from '../../backend/feed/feed.js';
+import type { Place } from '../../backend/feed/space-reader.js';
 import { REFUSED } from './changes.js';
 import { Copy, type Shared } from './copy.js';
 import { entriesOf, isInPattern } from '../base/options.js';
 import { requestSql, type Run } from '../base/run.js';
 import { HEARTBEAT_MS, noteFailures } from '../base/status.js';
+import { LastPlace } from './last-place.js';
 import { ANYWHERE } from './tombstones.js';
 import type { SpacesWith } from './whereabouts.js';
 
@@ -29,6 +31,9 @@ export class FeedWatch implements FeedObserver {
   readonly #replaced = new Map<string, boolean>();
   /** For the next change of each space: the commits whose updates have written to others, too. */
   readonly #shared = new Map<string, Shared>();
+  readonly #place: LastPlace;
+  /** Set while the feed waits for the last place of the database. */
+  #waiting: FeedControl | undefined;
   #round: NewRound = { history: '', isFamiliar: false };
   /** Each lease has its own. A mirror without `write` has none. */
   #copy: Copy | undefined;
@@ -41,13 +46,20 @@ export class FeedWatch implements FeedObserver {
 
   constructor(run: Run, spacesWith: SpacesWith) {
     this.#run = run;
+    this.#place = new LastPlace(run);
     this.#spacesWith = spacesWith;
     this.#reads = entriesOf(run.options.read).length > 0;
     this.#writes = entriesOf(run.options.write).length > 0;
   }
 
   leads(control: FeedControl): void {
-    if (this.#writes) this.#copy = new Copy(this.#run, control, this.#spacesWith);
+    if (!this.#writes) return control.beginAfter(undefined);
+    this.#copy = new Copy(this.#run, control, this.#spacesWith);
+    this.#waiting = control;
+  }
+
+  reached(place: Place): void {
+    if (this.#writes) this.#place.note(place);
   }
 
   beginsRound(round: NewRound): void {
@@ -93,6 +105,7 @@ export class FeedWatch implements FeedObserver {
       await database.query(requestSql(database, 'read'));
       this.#replaced.set(space, true);
     }
+    if (this.#place.isDue) await this.#place.store();
     await copy?.write(change, shared, call);
     if (wasRequested === true) await database.query(requestSql(database, 'read'));
     this.#replaced.delete(space);
@@ -100,6 +113,10 @@ export class FeedWatch implements FeedObserver {
 
   /** Stores the last backlog. Returns the pause until the next step. */
   async step(): Promise<number> {
+    await this.#place.store();
+    const waiting = this.#waiting;
+    waiting?.beginAfter(await this.#place.load());
+    if (this.#waiting === waiting) this.#waiting = undefined;
     const waitedMs = await this.#copy?.step() ?? 0;
     const backlog = this.#backlog;
     this.#backlog = undefined;
