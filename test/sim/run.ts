@@ -52,6 +52,7 @@ import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
+import { Days } from './set-back/days.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
 import { drawRide } from './train/draw.js';
@@ -132,6 +133,11 @@ function newRun(seed: number, world: World, random: Random, scene: Scene | undef
     // A ride ends with the passenger offline, and the teammate at work.
     return { figures, play: () => playRide(world, random, ride), checkIdleLinks: () => undefined };
   }
+  if (scene?.setBack === 1) {
+    const days = new Days(world, random);
+    const figures = { deeds: days.deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
+    return { figures, play: () => days.play(), checkIdleLinks: () => undefined };
+  }
   const swarm = drawSwarm(random.fork('swarm'), scene);
   world.trace(`swarm ${JSON.stringify(swarm)}`);
   return new Run({ world, random, swarm }, scene?.lean !== 0);
@@ -184,7 +190,7 @@ class Run {
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
       }),
       orders: new Map(swarm.spaces.map((space) => [space, new OrderHistory(events)])),
-      undos: new UndoChecks(),
+      undos: new UndoChecks(), alarms: [],
     };
     this.#devices = swarm.serverless && new Devices(this.#setting, swarm.serverless);
     this.#programs = new Programs(this.#setting);
@@ -282,6 +288,8 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
+    const [alarm] = this.#setting.alarms;
+    if (alarm !== undefined) throw new Violation('a server that has lost nothing stalls nobody', alarm);
   }
 
   checkIdleLinks(): void {

@@ -43,6 +43,8 @@ export interface Setting {
   /** For each space, a record of its updates and reads, to check that they are linearizable. */
   readonly orders: ReadonlyMap<string, OrderHistory>;
   readonly undos: UndoChecks;
+  /** Each `history-ahead` that a server has logged. Here every loss begins a new history. */
+  readonly alarms: string[];
   /** The reads that have shown several spaces as of one moment. */
   readonly moments: Moments;
   /** Checks the timestamps of all groups. */

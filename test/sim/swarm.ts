@@ -49,7 +49,10 @@ export interface Scene extends SharingScene {
    * services lie, and some clusters refuse updates while they do not know the time.
    */
   readonly clocks?: number;
-  /** 1: the servers keep the past of all rows, if their commits have reliable times. */
+  /**
+   * 1: the servers keep the past of all rows, if their commits have reliable times. 2: they also do
+   * so in runs with a restore.
+   */
   readonly history?: number;
   /** 1: the programs also sync with each other, without a server (mesh.ts). */
   readonly peers?: number;
@@ -80,6 +83,8 @@ export interface Scene extends SharingScene {
   readonly snapshots?: number;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
+  /** 1: the server goes back to old or empty disks, and no other field counts (set-back/). */
+  readonly setBack?: number;
   /** 1: the nodes keep updates while the majority is lost (keep/). */
   readonly keep?: number;
   /** If set, the run is a train ride with these values, and no other field counts (train/). */
@@ -874,9 +879,8 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const money = scene.faults?.money ?? (sharing === undefined ? drawn : SHARED_MONEY);
   const hasThird = sharing !== undefined || (money.gifts > 0 && random.fork('third space').chance(0.5));
   const hasClocks = isGroup && counts.clocks > 0;
-  // A restored server begins again with older rows. And without timestamps, a clock that is set
-  // back changes the times of commits.
-  const hasTimes = restore === undefined && (hasClocks || (!isGroup && servers.wallJumpEveryMs === 0));
+  // Without timestamps, a clock that is set back changes the times of commits.
+  const hasTimes = (restore === undefined || counts.history === 2) && (hasClocks || (!isGroup && servers.wallJumpEveryMs === 0));
   const historyMs = counts.history > 0 && hasTimes && money.gifts > 0
     ? random.fork('past').pick([3_000, 3_600_000]) : 0;
   // Peers show different rows if they have different versions of the app, different open spaces, or
@@ -915,7 +919,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'lean' | 'train' | 'idle' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'idle' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

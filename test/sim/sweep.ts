@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { simulate } from './bundled.js';
 import { addCoverage, COUNTED_CHECKS, describeTally, emptyCoverage, totalOf, type CountedCheck } from './checks/coverage.js';
 import type { Scene } from './swarm.js';
+import { WORLDS } from './worlds.js';
 
 /**
  * Long sweeps examine more than 90 %. A test has few seeds, and a single one with a long split of a
@@ -18,7 +19,8 @@ const SLACK_ITEMS = 20;
 export async function mustHold(
   from: number, to: number, scene: Scene = {}, busy: readonly CountedCheck[] = [],
 ): Promise<void> {
-  const flags = scene.train ? ` --train '${JSON.stringify(scene.train)}'`
+  const world = Object.keys(WORLDS).find((name) => WORLDS[name] === scene);
+  const flags = world ? ` --world ${world}` : scene.train ? ` --train '${JSON.stringify(scene.train)}'`
     : Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');
   const failures: string[] = [];
   const coverage = emptyCoverage();

@@ -13,6 +13,8 @@ export const MANY_COMMITS: Scene['faults'] = {
   turmoilMs: 12_000, mutateEveryMs: 50, burst: 4, programs: { isCopied: false, crashEveryMs: 4_000 },
 };
 
+const LOOKING_BACK = { ...NO_MONEY, gifts: 0.5, appends: 0.5, countEveryMs: 300 };
+
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
   node: { servers: 1, browsers: 0, reads: 1 },
@@ -35,6 +37,8 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
   past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
+  'lost-past': { postgres: 1, history: 2, faults: { money: LOOKING_BACK, database: { isSynchronous: false, failoverEveryMs: 0 }, servers: { eraseEveryMs: 0 } } },
+  'set-back': { setBack: 1 },
   postgres: { postgres: 1 },
   'app-code': { faults: APP_CODE },
   'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },

@@ -34,6 +34,8 @@ type Lists = Moment['lists'];
 
 /** What a read of the past has shown. */
 interface Past {
+  /** The history of its last page. */
+  readonly history: string;
   readonly lists: Lists;
   /**
    * True if the servers had always known the time until then. Otherwise the timestamps of different
@@ -74,16 +76,23 @@ export class Moments {
     const pasts: PastRead[] = [];
     for (const { client, input: atMs, output, answeredAt } of this.#pasts.operations()) {
       if (output === undefined) continue;
-      if (output.isSure) pasts.push({ name: `the read of ${client} as of ${atMs}`, atMs, lists: output.lists, askedAt: -1, answeredAt });
+      if (output.isSure) pasts.push({ name: `the read of ${client} as of ${atMs}`, atMs, ...output, askedAt: -1, answeredAt });
       else count(tally, 'it read the past after a commit had got its timestamp from an unbound clock');
     }
-    mustGrow(pasts);
+    const placed = new Set<Read>();
     // An update belongs to all histories that begin after it. A take-over may keep it without what
     // it has read in another space, so its reads must be possible in only one of them.
     const best = new Map<CommitEntry | Read | PastRead, Described>();
     for (const truths of historiesOf(present)) {
-      const own = reads.filter(({ shown }) => [...shown].every(([space, { history }]) => history === truths.get(space)));
-      for (const [item, described] of checkHistory(truths, orders, own, truths === present ? pasts : [])) {
+      // A space without commits does not know its history.
+      const own = reads.filter(({ shown }) => {
+        const filled = [...shown].filter(([, { csn }]) => csn > 0);
+        return (filled.length > 0 ? filled : [...shown]).every(([space, { history }]) => history === truths.get(space));
+      });
+      const ownPasts = pasts.filter(({ history }) => [...present].every(([space, truth]) => truth.of(history) === truths.get(space)));
+      for (const read of own) placed.add(read);
+      mustGrow(ownPasts);
+      for (const [item, described] of checkHistory(truths, orders, own, ownPasts)) {
         if ((best.get(item)?.reads ?? 'impossible') === 'impossible') best.set(item, described);
       }
     }
@@ -91,7 +100,8 @@ export class Moments {
       if (found === 'impossible') throw new Violation(ONE_ORDER, `${transaction.name} has read values that its list never had`);
       count(tally, found === 'unclear' ? 'it read an empty list, before or after the deletion of that space' : undefined);
     }
-    for (const read of reads) if (read.lists.size > 0 && !best.has(read)) count(tally, 'it showed spaces of two histories');
+    const mixed = reads.find((read) => !placed.has(read));
+    if (mixed !== undefined) throw new Violation('a read shows one history', mixed.name);
   }
 }
 
@@ -121,10 +131,9 @@ function checkHistory(
   return [...updates.filter(([entry]) => isOverSpaces(entry)), ...readers];
 }
 
-interface PastRead extends Span {
+interface PastRead extends Span, Past {
   readonly name: string;
   readonly atMs: number;
-  readonly lists: Lists;
 }
 
 /**

@@ -88,10 +88,13 @@ export class Cashier {
     if (atMs < 0) return;
     const asked = moments.askedPast(process.name, atMs);
     const { machine } = host;
+    let history = '';
     const read = new PastRead({
       ...parts, clock: process.clock,
-      askPast: (space, question, answered) =>
-        askPast(machine, space, question, process.bound(answered)),
+      askPast: (space, question, answered) => askPast(machine, space, question, process.bound((answer) => {
+        if (answer.kind === 'rows') history = answer.history ?? '';
+        answered(answer);
+      })),
       report: (error) => {
         // This error is allowed: the rows are of a newer version of the app than this program.
         if (error.code !== 'app-outdated') throw new Violation('rows of the past can be shown', error.message);
@@ -101,7 +104,7 @@ export class Cashier {
         const found = queryRows(parts, rows, (tx) => swarm.spaces.map((space) =>
           ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
         if (timestamps.areAllBound) checkSum(found.map(({ euros }) => euros));
-        asked.answered({ lists: new Map(found.map(({ space, values }) => [space, values])), isSure: timestamps.areAllBound });
+        asked.answered({ history, lists: new Map(found.map(({ space, values }) => [space, values])), isSure: timestamps.areAllBound });
       },
       failed: (error) => {
         // This server keeps less, or has lost what it had.

@@ -92,6 +92,7 @@ export function nodePartsOf(
         if (event === 'internal-error') world.soon(() => {
           throw new Violation('a server throws nothing while it serves a client', String(fields['reason']));
         });
+        if (event === 'history-ahead') setting.alarms.push(JSON.stringify(fields));
         logged(event, fields);
       },
     },

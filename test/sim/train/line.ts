@@ -23,6 +23,7 @@ const HTTP_HEAD_BYTES = 400;
 
 /** The messages that wait in one direction of one connection. */
 type Queue = { left: number; readonly arrived: () => void }[];
+type FarEnd = Pick<Node<ServingEngine>, 'accept' | 'files'>;
 type Direction = 'up' | 'down';
 
 interface Connection extends Record<Direction, Queue> {
@@ -36,13 +37,13 @@ export class Line {
   /** Why the device or the server has ended links that were working. */
   readonly hangUps: string[] = [];
   readonly #world: World;
-  readonly #node: Node<ServingEngine>;
+  readonly #node: FarEnd;
   readonly #connections = new Set<Connection>();
   /** The queues that have messages, in the order of their turns. */
   readonly #turns = { up: new Set<Queue>(), down: new Set<Queue>() };
   #darkUntilMs = 0;
 
-  constructor(world: World, node: Node<ServingEngine>) {
+  constructor(world: World, node: FarEnd) {
     this.#world = world;
     this.#node = node;
   }

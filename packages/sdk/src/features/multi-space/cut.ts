@@ -30,6 +30,9 @@ export const headsOf = <A extends AppDefinition>(replicas: Replicas<A>): Heads =
 export function cutOf<A extends AppDefinition>(
   replicas: Replicas<A>, first: Heads | undefined, second: Heads, isTimed: boolean,
 ): ReadonlyMap<SpaceId, number> | undefined {
+  // After a restore, the spaces get the new history one after the other.
+  const histories = [...headsOf(replicas).values()].flatMap(({ history }) => history || []);
+  if (new Set(histories).size > 1) return undefined;
   if (haveStood(replicas, second)) return csnsOf(headsOf(replicas));
   if (first === undefined) return undefined;
   const cut = csnsOf(second);
