@@ -4,7 +4,7 @@
  * For several nodes and for crashes, use test/ways, whose servers are processes of their own.
  */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -146,6 +146,28 @@ export class Stage<A extends AppDefinition> {
     const { data, engine } = this;
     const place = engine === undefined ? ['--data', data] : ['--engine', engine, '--files-store', data];
     await this.oxbow('restore', '--from', backup, '--files', this.path('backup-files'), ...place, ...flags);
+    await this.restart();
+  }
+
+  /** Copies the data folder during a restart, and returns the path of the copy. */
+  async copyData(): Promise<string> {
+    const copy = mkdtempSync(this.path('copy-'));
+    await this.stop();
+    cpSync(this.data, copy, { recursive: true });
+    await this.restart();
+    return copy;
+  }
+
+  /** Starts the server on another data folder, without telling it. */
+  restartOn(data: string): Promise<void> {
+    this.data = data;
+    return this.restart();
+  }
+
+  /** Runs `oxbow accept` during a restart. */
+  async accept(...flags: readonly string[]): Promise<void> {
+    await this.stop();
+    await this.oxbow('accept', ...this.engine === undefined ? ['--data', this.data] : ['--engine', this.engine], ...flags);
     await this.restart();
   }
 

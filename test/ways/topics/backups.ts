@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../cluster/nodes.js';
@@ -125,20 +125,63 @@ export function backups(site: Site): void {
     await put(ann, team, '6 with the nodes that are left');
   }, 300_000);
 
+  if (site.way.database === undefined) it('after old disks are put back, a device with lost commits waits until the data is accepted', async () => {
+    const { nodes } = site;
+    const team = site.own('team');
+    const copyOf = (node: number): string => site.own(`${nodes.data(node)}-copy`);
+    const ann = await site.device('ann');
+    const annTeam = await ann.open(team);
+    await put(ann, team, '1 saved');
+    await site.stop();
+    for (const node of nodes.numbers) cpSync(nodes.data(node), copyOf(node), { recursive: true });
+    await site.resume();
+    await put(ann, team, '2 lost');
+    ann.goOffline();
+    await site.stop();
+    for (const node of nodes.numbers) {
+      rmSync(nodes.data(node), { recursive: true });
+      renameSync(copyOf(node), nodes.data(node));
+    }
+    await site.resume();
+    await put(await site.device('bob'), team, '3 new');
+    ann.goOnline();
+    await expect.poll(() => annTeam.health.stalled?.code, PATIENT).toBe('history-ahead');
+    for (const node of nodes.numbers) expect(await site.get('/cluster/doctor', node)).toContain('data-set-back');
+    const metrics = await Promise.all(nodes.numbers.map((node) => site.get('/metrics', node)));
+    expect(metrics.join('\n')).toMatch(/^oxbow_spaces_set_back\S* 1$/mu);
+
+    await site.agree();
+    await site.stop();
+    await foundAnew((data) => site.must('accept', '--data', data));
+    expect(await titlesIn(ann, team)).toEqual(['1 saved', '3 new']);
+    expect(annTeam.conflicts).toMatchObject([{ args: { id: '2 lost' }, outcome: { kind: 'rolled-back' } }]);
+  }, 300_000);
+
   /** The steps of docs/backup.md, "Restore a cluster", or those for a database. */
   async function restoreAll(file: string): Promise<void> {
-    const { nodes, engine } = site;
+    const { engine } = site;
     if (engine !== undefined) {
       await sql(engine, 'drop schema oxbow cascade');
       await site.must('restore', '--from', file, '--engine', engine);
       return site.resume();
     }
-    for (const node of nodes.numbers) renameSync(nodes.data(node), site.own(`${nodes.data(node)}-lost`));
+    await foundAnew((data) => {
+      moveAway(data);
+      return site.must('restore', '--from', file, '--data', data);
+    });
+  }
+
+  const moveAway = (data: string): void => renameSync(data, site.own(`${data}-lost`));
+
+  /** `prepare` gives the data of one node a new history. The others join with empty folders. */
+  async function foundAnew(prepare: (data: string) => Promise<unknown>): Promise<void> {
+    const { nodes } = site;
     // Not the first node: among empty nodes, that one would found a cluster even without a backup.
     const restored = nodes.numbers.length - 1;
     const others = nodes.numbers.slice(0, restored);
+    for (const node of others) moveAway(nodes.data(node));
     for (const node of others) nodes.spawn(node);
-    await site.must('restore', '--from', file, '--data', nodes.data(restored));
+    await prepare(nodes.data(restored));
     nodes.spawn(restored);
     await expect.poll(() => nodes.isReady(restored), PATIENT).toBe(true);
     for (const node of others) {

@@ -121,7 +121,7 @@ test('a backup of a moment has the rows, ledgers and commits that the groups had
     .toEqual(seen.get(54)?.map((stored, at) => (at === 2 ? stored : undefined)));
 });
 
-test('if the kept commits do not reach back to the moment, no update can run twice', async () => {
+test('if the kept commits do not reach back to the moment, the ledger still goes back to it', async () => {
   const group = new Group({ keptEntriesMax: 3 });
   for (const [at, replica] of ['r1', 'r2', 'r1', 'r1', 'r3', 'r1'].entries()) {
     await group.commit(at + 1, TEAM, [put(replica, { n: at + 1 })], replica);
@@ -129,11 +129,10 @@ test('if the kept commits do not reach back to the moment, no update can run twi
   const { store } = await restoredAt(2, [group]);
   expect(await rowsIn(store, TEAM)).toBe('r1=1 r2=2');
   const { ledger, entries, head } = sorted(await mustLoad(store, TEAM));
-  // The second update of r1 came after the moment, but nothing shows that any more.
-  expect(ledger.map(({ replica, seq }) => `${replica}/${seq}`)).toEqual(['lifter/1', 'r1/2', 'r2/1']);
-  expect(entries).toMatchObject([{ csn: 4, effects: [], id: { replica: 'lifter' } }]);
+  expect(ledger.map(({ replica, seq }) => `${replica}/${seq}`)).toEqual(['lifter/1', 'r1/1', 'r2/1']);
+  expect(entries).toMatchObject([{ csn: 3, effects: [], id: { replica: 'lifter' } }]);
   expect(head.at).toBe(START_MS + 2_000);
-  await apply(store, 7, [{ space: TEAM, entries: [entry(5, { seq: 3, effects: [put('r1', { n: 7 })] })] }]);
+  await apply(store, 7, [{ space: TEAM, entries: [entry(4, { seq: 2, effects: [put('r1', { n: 7 })] })] }]);
   expect(await rowsIn(store, TEAM)).toBe('r1=7 r2=2');
 });
 
