@@ -82,7 +82,7 @@ const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --ref
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
-  ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
+  ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 2], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
   ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1], ['idle', 0, 1],
