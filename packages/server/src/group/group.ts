@@ -479,6 +479,8 @@ export class Group {
   told(): void {
     this.barriers.maybeAskLog();
     this.#answerReads();
+    // An answer may have led to a new question, which would otherwise wait for the next tick.
+    this.barriers.maybeAskLog();
     for (const part of this.#parts) part.told?.();
     for (const space of this.#changed) this.spaces.actor(space)?.snapshots.release();
     this.#changed = emptied(this.#changed);
