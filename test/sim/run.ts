@@ -288,7 +288,8 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
-    const [alarm] = this.#setting.alarms;
+    // The primary of a group does lose commits when its power fails.
+    const [alarm] = swarm.serverless?.powerLoss ? [] : this.#setting.alarms;
     if (alarm !== undefined) throw new Violation('a server that has lost nothing stalls nobody', alarm);
   }
 

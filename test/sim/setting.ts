@@ -43,7 +43,7 @@ export interface Setting {
   /** For each space, a record of its updates and reads, to check that they are linearizable. */
   readonly orders: ReadonlyMap<string, OrderHistory>;
   readonly undos: UndoChecks;
-  /** Each `history-ahead` that a server has logged. Here every loss begins a new history. */
+  /** Each `history-ahead` that a server has logged. */
   readonly alarms: string[];
   /** The reads that have shown several spaces as of one moment. */
   readonly moments: Moments;
