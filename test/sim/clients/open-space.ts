@@ -46,6 +46,8 @@ export class OpenSpace {
   #checkedCsn = 0;
   /** The csn that the client had when the space was opened. */
   readonly #openedCsn: number;
+  /** The profile at the last look. Commits that end a former profile have come over its connection. */
+  #profile: SpaceReplica<typeof app>['profile'];
 
   constructor(name: string, replica: SpaceReplica<typeof app>, parts: { setting: Setting; viewer: Viewer }) {
     this.name = name;
@@ -53,6 +55,7 @@ export class OpenSpace {
     this.#setting = parts.setting;
     this.#viewer = parts.viewer;
     this.#openedCsn = replica.head.csn;
+    this.#profile = replica.profile;
     this.truth = this.#truth;
     this.session = new SessionChecker(parts.viewer.name, this.truth);
     const { setting: { swarm, seeds, world }, viewer } = parts;
@@ -92,6 +95,7 @@ export class OpenSpace {
       this.#checkedCsn = csn;
       if (entries !== 'trimmed') for (const entry of entries) this.#learned(entry);
     }
+    this.#profile = replica.profile;
     this.typist?.look();
     this.session.read(csn, new Set(replica.pending().map(({ id }) => updateKey(id))));
   }
@@ -106,6 +110,7 @@ export class OpenSpace {
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
     // A peer may have the commits of only one of the spaces.
     if (swarm.mesh !== undefined) return;
+    if (this.#profile !== this.replica.profile) return;
     checkJoined(this.truth, entry, { client, csnOf: (other) => csnOf(other, this.replica), now });
   }
 
