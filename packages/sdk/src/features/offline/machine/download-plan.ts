@@ -290,13 +290,16 @@ export class DownloadPlan {
 
   /** Puts the space into the queue in which it belongs now. */
   #review(space: SpaceId): void {
+    const entry = this.#entries.get(space);
+    // An answer that the space is empty must not count again when its head is no longer known.
+    if (entry?.isListed && typeof this.#config.headOf(space) === 'object') entry.isAsked = false;
     const need = this.#running.has(space) ? undefined : this.#needOf(space);
     this.#pausing.delete(space);
     for (const queue of Object.values(this.#due)) {
       if (need === undefined || queue !== this.#due[need]) queue.delete(space);
     }
     if (need !== undefined) this.#due[need].add(space);
-    else if (this.isRead && !this.#running.has(space) && !this.#entries.get(space)?.isListed) {
+    else if (this.isRead && !this.#running.has(space) && !entry?.isListed) {
       this.#entries.delete(space);
     }
   }
