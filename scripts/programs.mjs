@@ -37,7 +37,7 @@ const NEEDS = {
 
 /** Where `.ci/run` installs programs that Debian does not have. */
 const installed = (path) => fileURLToPath(new URL(`../.tmp/${path}`, import.meta.url));
-const INSTALLED = ['programs', 'seaweedfs', 'runtimes'].map((name) => installed(`${name}/bin`));
+const INSTALLED = ['programs', 'seaweedfs', 'deno', 'bun/node_modules/@oven/bun-linux-x64'].map((name) => installed(`${name}/bin`));
 /** Builds that must not be confused with the program of the same name in the PATH. */
 const OTHER_BUILDS = {
   'postgres-18': join(process.env.OXBOW_POSTGRES_18 ?? installed('postgres-18/bin'), 'postgres'),

@@ -14,13 +14,16 @@ concurrency:
 
 jobs:
   test:
-    name: ${{ matrix.command }}
-    runs-on: ubuntu-latest
+    name: ${{ matrix.command }} on ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        command: [npm run check, npm test]
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        command: [npm test, npm test -- test/platforms/smoke.long.test.ts]
+        include:
+          - { os: ubuntu-latest, command: npm run check }
     steps:
       - uses: actions/checkout@v4
         with:
@@ -34,4 +37,5 @@ jobs:
       - run: npm ci
       # Where CI is set, a test fails if it needs a program that is missing. This machine lacks some
       # of those programs, so their tests are left out and listed instead. `.ci/run` installs them.
-      - run: env -u CI ${{ matrix.command }}
+      - run: unset CI && ${{ matrix.command }}
+        shell: bash
