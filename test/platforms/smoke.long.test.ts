@@ -30,7 +30,8 @@ async function installedIn(parent: string, flags = ''): Promise<string> {
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "name": "smoke", "type": "module" }');
   const packed = readdirSync(folder).filter((name) => name.endsWith('.tgz')).map((name) => `"${join(folder, name)}"`);
-  await npm(`install --ignore-scripts ${flags} ${packed.join(' ')}`, project);
+  // Without the second flag, npm fetches the descriptions of all optional peers.
+  await npm(`install --ignore-scripts --legacy-peer-deps ${flags} ${packed.join(' ')}`, project);
   await build({ absWorkingDir: import.meta.dirname, entryPoints: ['smoke.ts', 'app.ts'], outdir: project });
   copyFileSync(join(import.meta.dirname, 'app.ts'), join(project, 'app.ts'));
   return project;

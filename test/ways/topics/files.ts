@@ -33,7 +33,7 @@ export function filesInRows(site: Site): void {
     const team = site.own('photos');
     const key = spaceKey(team as SpaceId);
     const chunksIn = (paths: readonly string[]): string[] =>
-      paths.filter((path) => path.includes(key) && path.endsWith('/0'));
+      paths.filter((path) => path.includes(key) && /[\\/]0$/.test(path));
     const below = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
     const kept = async (): Promise<string[]> => (site.s3 ? site.s3.server.keysIn(site.s3.place)
       : site.nodes.numbers.flatMap((node) => below(site.nodes.data(node))));

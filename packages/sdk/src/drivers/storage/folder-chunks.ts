@@ -14,10 +14,15 @@ import { failed, succeeded } from './store-queue.js';
 
 const NOTE = 'note';
 
+export interface FolderChunks extends ChunkStore {
+  /** Resolves when all calls so far have ended. */
+  settled(): Promise<unknown>;
+}
+
 /** Use it only while the replica's store is open, whose lock keeps other processes out. */
 export function folderChunks(
   root: string, isStrict: boolean, errorOf: (cause: unknown) => OxbowError,
-): ChunkStore {
+): FolderChunks {
   /** The last job of each place that has jobs. */
   const jobs = new Map<string, Promise<unknown>>();
   const inTurn = <T>(place: string, job: (folder: string) => Promise<T>, done: Done<T>): void => {
@@ -35,6 +40,8 @@ export function folderChunks(
   };
 
   return {
+    settled: () => Promise.all(jobs.values()),
+
     notes: (done) => inTurn('', async () => {
       const notes: string[] = [];
       for (const place of await readdir(root).catch(ifMissing) ?? []) {

@@ -78,6 +78,15 @@ describe.each(['strict', 'relaxed'] as const)('a file store with %s durability',
   });
 });
 
+test('a file store closes only when the work on its files has ended', async () => {
+  const storage = file(folder);
+  const store = await openStore(storage);
+  let written = 0;
+  for (let count = 0; count < 10; count++) storage.chunks?.note('photo', 'a note', () => (written += 1));
+  await closed(store);
+  expect(written).toBe(10);
+});
+
 test.skipIf(process.platform === 'win32')('a relaxed store whose last write a power cut has torn opens with the writes before it', async () => {
   const storage = file(folder, { durability: 'relaxed' });
   await filled(storage);

@@ -10,10 +10,10 @@ import { OxbowError } from '../../protocol/index.js';
 import {
   ensureFolder, isDiskFull, PageFile, removePath, syncFile, syncFolder,
 } from '../disk/index.js';
-import { folderChunks } from './folder-chunks.js';
+import { folderChunks, type FolderChunks } from './folder-chunks.js';
 import { keyBytes, keyOfBytes } from './key-bytes.js';
 import { QueuedStore, type Pair } from './queued-store.js';
-import type { ChunkStore, Collection, Done, KeyRange, Storage, Store, StoreOp } from './storage.js';
+import type { Collection, Done, KeyRange, Storage, Store, StoreOp } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
 import { lockStore, takeOwnership, type StoreLock } from './store-owner.js';
 
@@ -62,7 +62,7 @@ export function file(path: string, options: FileOptions = {}): Storage {
 class FileStorage implements Storage {
   readonly #folder: string;
   readonly #options: FileOptions;
-  readonly chunks: ChunkStore;
+  readonly chunks: FolderChunks;
 
   constructor(folder: string, options: FileOptions) {
     this.#folder = folder;
@@ -135,7 +135,7 @@ class FileStorage implements Storage {
       }
       takeOwnership(path, database);
       if (fresh) await database.put(FORMAT_KEY, String(FORMAT));
-      return new FileStore({ path, lock, database, fresh });
+      return new FileStore({ path, lock, database, fresh, chunks: this.chunks });
     } catch (error) {
       await database?.close();
       await lock.release();
@@ -149,6 +149,7 @@ interface OpenFile {
   readonly lock: StoreLock;
   readonly database: Database;
   readonly fresh: boolean;
+  readonly chunks: FolderChunks;
 }
 
 class FileStore extends QueuedStore {
@@ -157,13 +158,15 @@ class FileStore extends QueuedStore {
   readonly #path: string;
   readonly #lock: StoreLock;
   readonly #database: Database;
+  readonly #chunks: FolderChunks;
   #beforeUnlock: () => void = () => undefined;
 
-  constructor({ path, lock, database, fresh }: OpenFile) {
+  constructor({ path, lock, database, fresh, chunks }: OpenFile) {
     super(path);
     this.#path = path;
     this.#lock = lock;
     this.#database = database;
+    this.#chunks = chunks;
     this.fresh = fresh;
   }
 
@@ -203,7 +206,8 @@ class FileStore extends QueuedStore {
       this.#beforeUnlock();
       void this.#lock.release().then(done);
     };
-    this.#database.close().then(finish, finish);
+    // The lock also covers the files, and Windows cannot delete a folder while one of them is open.
+    void Promise.allSettled([this.#database.close(), this.#chunks.settled()]).then(finish);
   }
 
   #read(prefix: number, from: string, to: string): Result<readonly Pair[]> {
