@@ -1,4 +1,4 @@
-/** Runs smoke.ts with the packed packages on each platform, in a path with a blank and an accent. */
+/** Runs smoke.ts with the packed packages on each platform, in a path with blanks and an accent. */
 import { exec, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, copyFileSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,11 +18,7 @@ const env = { ...userEnvironment(), DENO_NO_UPDATE_CHECK: '1' };
 /** On Windows npm is a script, and Node can start a script only through a shell. */
 const npm = (command: string, cwd: string) => promisify(exec)(`npm ${command} --loglevel=error`, { cwd, env });
 
-let native = '';
-beforeAll(async () => {
-  await npm(`pack -w packages/sdk -w packages/server --pack-destination "${folder}"`, root);
-  native = await installedIn(folder);
-}, INSTALL_MS);
+beforeAll(() => npm(`pack -w packages/sdk -w packages/server --pack-destination "${folder}"`, root), INSTALL_MS);
 afterAll(() => rm(folder, { recursive: true, maxRetries: 5 }));
 
 async function installedIn(parent: string, flags = ''): Promise<string> {
@@ -53,19 +49,21 @@ async function smoke(project: string, [program = '', ...args]: readonly string[]
 
 const pathOf = (program: string): string => findProgram(program) ?? program;
 
-describe('the packed packages pass the smoke test', { timeout: INSTALL_MS }, () => {
+describe('the packed packages pass the smoke test', { timeout: 2 * INSTALL_MS }, () => {
+  let installed: Promise<string> | undefined;
+  const native = (): Promise<string> => installed ??= installedIn(folder);
   const PASSED = `All steps have passed on ${process.platform}.`;
 
   test('on this Node', async () => {
-    expect(await smoke(native, [process.execPath])).toContain(PASSED);
+    expect(await smoke(await native(), [process.execPath])).toContain(PASSED);
   });
 
   test.skipIf(isLeftOut('bun'))('on Bun', async () => {
-    expect(await smoke(native, [pathOf('bun')])).toContain(PASSED);
+    expect(await smoke(await native(), [pathOf('bun')])).toContain(PASSED);
   });
 
   test.skipIf(isLeftOut('deno'))('on Deno', async () => {
-    expect(await smoke(native, [pathOf('deno'), 'run', '--allow-all'], { DENO_DIR: join(folder, 'deno') })).toContain(PASSED);
+    expect(await smoke(await native(), [pathOf('deno'), 'run', '--allow-all'], { DENO_DIR: join(folder, 'deno') })).toContain(PASSED);
   });
 
   test.skipIf(['wine', 'ld', 'windows-node'].some(isLeftOut))('on Node for Windows, under Wine', async () => {

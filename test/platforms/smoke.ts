@@ -77,7 +77,10 @@ async function inSpace<T>(name: string, work: (space: Notes) => T | Promise<T>, 
 async function fill(space: Notes, count: number, stage: 'saved' | 'committed'): Promise<void> {
   for (let id = 1; id <= count; id++) {
     const receipt = space.mutate.put({ id, text: `Note ${id}` });
-    if (id % 500 === 0 || id === count) await receipt.until(stage);
+    if (id % 500 !== 0 && id < count) continue;
+    await receipt.until(stage);
+    // On Windows each update starts a thread for its time limit, which is very slow under Wine.
+    deadline?.refresh();
   }
 }
 
