@@ -8,7 +8,7 @@ import { randomFor, runs } from '../../../../../test/chance.js';
 import { pageBytesOf } from '../disk/lmdb-pages.js';
 import { closed, openStore, put, read, refused, result, write } from '../laws/storage-laws.js';
 import { file } from './storage-file.js';
-import type { Storage, Store, StoreOp } from './storage.js';
+import type { ChunkStore, Storage, Store, StoreOp } from './storage.js';
 
 let [folder, path] = ['', ''];
 beforeEach(() => {
@@ -42,7 +42,7 @@ describe.each(['strict', 'relaxed'] as const)('a file store with %s durability',
     expect(error.message).toContain(path);
     // On Windows, LMDB makes a file as long as its map.
     expect(readFileSync(path).subarray(0, damaged.length).equals(damaged)).toBe(true);
-    await result<void>((done) => storage().destroy(done));
+    await result<void>((done) => storage().destroy?.(done));
     expect(existsSync(path)).toBe(false);
   });
 
@@ -82,7 +82,7 @@ test('a file store closes only when the work on its files has ended', async () =
   const storage = file(folder);
   const store = await openStore(storage);
   let written = 0;
-  for (let count = 0; count < 10; count++) storage.chunks?.note('photo', 'a note', () => (written += 1));
+  for (let count = 0; count < 10; count++) (storage.chunks as ChunkStore).note('photo', 'a note', () => (written += 1));
   await closed(store);
   expect(written).toBe(10);
 });
