@@ -420,7 +420,7 @@ async function writeAccepted(
     throw notAccepted(`${elsewhere(missing)} Start the nodes, take a backup with --url, and restore that.`);
   }
   const folder = join(data, 'restoring');
-  const clear = (): void => fs.rmSync(folder, { recursive: true, force: true });
+  const clear = (): void => removePath(folder);
   const bytes = backupBytes(await stopped.snapshot(), { takenAt: new Date().toISOString() });
   const backup = await BackupReader.open({ name: data, bytes }, progress);
   try {

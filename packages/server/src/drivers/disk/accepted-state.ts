@@ -3,9 +3,9 @@
  * from them. That takes several steps. So the new state waits in a folder of its own until the last
  * one, and no server starts while that folder exists.
  */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { belongToNoCluster } from './member-note.js';
 
@@ -15,7 +15,7 @@ export const acceptedIn = (data: string): string => join(data, 'accepted');
 /** After a crash, call it again. */
 export function switchToAccepted(data: string): void {
   for (const part of ['state', 'log', 'partitions', 'processes']) {
-    rmSync(join(data, part), { recursive: true, force: true });
+    removePath(join(data, part));
   }
   belongToNoCluster(data);
   syncFolder(data);
