@@ -406,6 +406,8 @@ implements SessionOwner, SyncLinkOwner {
         neighbours: this.joint?.neighboursOf(space),
       });
       opened.right.read(stored.meta);
+      opened.replica.insides.state.others = () =>
+        Array.from(this.spaces.values(), ({ replica }) => replica.insides.state);
       this.spaces.set(space, opened);
       this.joint?.opened();
       this.attach(opened);

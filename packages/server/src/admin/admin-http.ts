@@ -46,6 +46,8 @@ export interface AdminOptions {
   /** See `OxbowServer.reauthorize`. */
   reauthorize(user: string): Promise<void>;
   reauthorizeAll(): Promise<void>;
+  /** Says how far a recovery has come. `ends`: also ends its waiting period. */
+  recovery(ends: boolean): Promise<unknown>;
   /** Says which partitions the order would move. It changes nothing. */
   preview(order: Order): OrderResult;
   /** Says which nodes have removed the deleted data of a partition from their disks. */
@@ -133,6 +135,11 @@ export function answerAdmin(
     answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
   } else if (url.pathname === '/cluster/reauthorize-all') {
     answerReauthorize(request, response, undefined, options);
+  } else if (url.pathname === (isReading ? '/cluster/recovery' : '/cluster/recovery/end')) {
+    options.recovery(!isReading).then(
+      (report) => json(response, 200, report),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
   } else if (url.pathname === '/cluster/space/rewind') {
     answerRewind(request, url.searchParams, options.rewind).then(
       ([status, answer]) => json(response, status, answer),

@@ -346,7 +346,7 @@ const newestIn = ([first, ...others]: readonly StateStore[]): Pick<StateStore, '
  * `data-in-use`, `bad-snapshot`, `backup-failed`.
  */
 export async function restoreData(
-  from: BackupInput, data: string, progress?: Progress,
+  from: BackupInput, data: string, progress?: Progress, history: string = randomUUID(),
 ): Promise<BackupReport> {
   const backup = await BackupReader.open(from, progress);
   try {
@@ -363,7 +363,7 @@ export async function restoreData(
       // Remove what a killed restore left behind.
       clear();
       mustHaveRoom(data, backup.fileBytes ?? 0);
-      const report = await fill(folder, backup, randomUUID());
+      const report = await fill(folder, backup, history);
       // Remove the notes about the app and the cluster of the earlier data, which the operator has
       // moved away.
       belongToNobody(data);

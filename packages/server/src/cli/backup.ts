@@ -1,6 +1,7 @@
 /** The commands `oxbow backup` and `oxbow restore`. */
 import { Command } from 'commander';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { v7 as datedId } from 'uuid';
+import { OxbowError, recoveringHistory, type SpaceId } from '@oxbow/sdk/protocol';
 import { backupData, restoreData, UNCLEAN, withStoppedStore } from '../backup/backup-data.js';
 import {
   backupBytes, backupName, BackupReader, saveBackup, verifyBackup,
@@ -42,6 +43,7 @@ interface BackupFlags extends DatabaseFlags, StoreFlags {
 interface RestoreFlags extends DatabaseFlags, StoreFlags {
   readonly files?: string;
   readonly filesOnly?: boolean;
+  readonly recover?: boolean;
   readonly from: string;
   readonly data?: string;
 }
@@ -84,6 +86,7 @@ export function restoreCommand(): Command {
     .requiredOption('--from <file>', 'the backup, compressed or not; - for standard input')
     .option('--data <folder>', 'a data directory without state; created if missing')
     .addOption(folderOption('OXBOW_BACKUP_FILES', 'the folder of backup --files'))
+    .option('--recover', 'makes devices send the work again that was committed after the backup')
     .option('--files-only', 'copies only the files that the server lacks; it may be running');
   return withStoreOptions(withDatabaseOptions(command, 'instead of --data, a database'))
     .action((flags: RestoreFlags) => restore(flags));
@@ -97,7 +100,11 @@ function restore(flags: RestoreFlags): Promise<void> {
     if (isWanted && to === undefined) {
       throw new OxbowError('config-invalid', 'Cannot restore files: give --data, --engine, or --files-store with an S3 store.');
     }
+    if (flags.filesOnly === true && flags.recover === true) {
+      throw new OxbowError('config-invalid', 'Cannot recover with --files-only, which restores no rows. Use `oxbow accept --recover`.');
+    }
     const report = await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
+    if (flags.recover === true) say('Devices will send their lost work again. Follow that with `oxbow recovery status`.');
     warnOfDamage(report);
     const { files } = report;
     const isS3 = store instanceof S3Store;
@@ -116,15 +123,16 @@ async function restoreState(flags: RestoreFlags): Promise<BackupReport> {
   const { data } = flags;
   const database = databaseIn(flags);
   const from = inputOf(flags.from);
+  const history = flags.recover === true ? recoveringHistory(datedId()) : undefined;
   if (data !== undefined && database === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
-      restoreData(from, data, progress));
+      restoreData(from, data, progress, history));
     say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
     return report;
   }
   if (database !== undefined && data === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
-      restoreDatabase(from, database, progress));
+      restoreDatabase(from, database, progress, history));
     say(`${sentence(report)}\nRestored into ${database.description}. Start any number of nodes on it.`);
     if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return report;
     process.exitCode = EXIT_CAREFUL;

@@ -17,6 +17,7 @@ import { withFlags } from './flags/flag-table.js';
 import { PORT, TOKENS, withServeFlags, type ServeFlags } from './flags/serve-flags.js';
 import { mirrorCommand } from './mirror/mirror.js';
 import { reauthorizeCommand } from './reauthorize.js';
+import { recoveryCommand } from './recovery.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
 import type { TokenFlags } from './token.js';
@@ -27,6 +28,7 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand()).addCommand(acceptCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
+  .addCommand(recoveryCommand())
   .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand())
   .addCommand(mirrorCommand()));
 

@@ -92,6 +92,8 @@ export interface NodeLimits {
    * server keeps no earlier values of rows.
    */
   readonly historyMs: number;
+  /** For how long after `oxbow restore --recover` a lost update waits for the ones before it. */
+  readonly recoveryWaitMs: number;
   /**
    * How many files one space may have. Further uploads get `files-quota-used`. A file counts from
    * the start of its upload until it is deleted.
@@ -256,6 +258,7 @@ export const nodeLimits: NodeLimits = {
   userUpdatesPerHourMax: Number.MAX_SAFE_INTEGER,
   userCharsPerHourMax: Number.MAX_SAFE_INTEGER,
   historyMs: 0,
+  recoveryWaitMs: 86_400_000,
   spaceFilesMax: 100_000,
   spaceFileBytesMax: 10 * KI * MI,
   userFileBytesMax: Number.MAX_SAFE_INTEGER,
@@ -411,7 +414,7 @@ export function resolveNodeLimits(
  */
 export function checkNodeLimits(limits: NodeLimits): void {
   for (const [name, value] of Object.entries(limits)) {
-    const least = name === 'historyMs' ? 0 : 1;
+    const least = name === 'historyMs' || name === 'recoveryWaitMs' ? 0 : 1;
     must(Number.isSafeInteger(value) && value >= least, name, `it must be a whole number of at least ${least}, not ${value}`);
   }
   checkPayloads(limits);

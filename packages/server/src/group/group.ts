@@ -22,6 +22,7 @@
  *
  * Connections, tokens, rights and quotas are handled in `clients/`.
  */
+import { isRecoveringHistory } from '@oxbow/sdk/protocol';
 import { Guard } from '@oxbow/sdk/guard';
 import { isLinkUrl } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
@@ -39,7 +40,7 @@ import type { Author } from '../space/ledger/author.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/store/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/store/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
-import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
+import { isOfOrder, isOfTurn, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, type ClientAsk } from './reads/barriers.js';
 import { uptimeMs, type GroupContext } from './parts/config.js';
@@ -60,6 +61,7 @@ import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './rights/right-watches.js';
 import { SpaceDirectory } from './spaces/space-directory.js';
+import { OldOrder } from './recovery/old-order.js';
 
 /** What a part of a group may take part in. */
 export interface GroupPart {
@@ -145,6 +147,8 @@ export class Group {
   /** Both are undefined if the app has no `access`. */
   readonly accessRule: AccessRule | undefined;
   readonly watches: RightWatches | undefined;
+  /** Undefined unless devices bring lost work back to this history. */
+  readonly oldOrder: OldOrder | undefined;
   readonly reservations = new Reservations(() => this.#node.turn.elapsedMs);
   readonly #node: GroupContext;
   readonly #pipeline: Pipeline;
@@ -247,6 +251,8 @@ export class Group {
       ? new GroupQueries({ ...tasks, barriers: this.barriers, reports: this.reports }) : undefined;
     this.files = new FileTasks(node, this);
     this.#predecessors = new Predecessors(node, this.spaces, rule);
+    this.oldOrder = isRecoveringHistory(config.history)
+      ? new OldOrder(node, this.spaces, rule) : undefined;
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
       add: (actor, executed, together, author) => {
@@ -262,7 +268,7 @@ export class Group {
     this.#parts = [
       this.files, this.barriers, this.watches, this.#predecessors, this.past,
       this.presence, this.queries, queue, this.reports, this.heads, this.#pipeline, this.spaces,
-      this.#mapWriter, this.#transactions, migrations,
+      this.#mapWriter, this.#transactions, migrations, this.oldOrder,
     ].filter((part) => part !== undefined);
   }
 
@@ -294,6 +300,11 @@ export class Group {
   #take(actor: SpaceActor, update: Update, sender: Author): Taken {
     const { tally, turn, config: { limits } } = this.#node;
     let author = sender;
+    const { was } = update.context;
+    if (was !== undefined && actor.isNext(update, sender)) {
+      const held = this.oldOrder?.check(actor, update, was, sender);
+      if (held !== undefined) return held;
+    }
     if (update.order !== undefined && actor.isNext(update, sender)) {
       const checked = this.#predecessors.check(actor.space, update, sender);
       if (checked.kind !== 'ready') return checked;
@@ -380,6 +391,7 @@ export class Group {
 
   #addExecuted(actor: SpaceActor, own: Executed, together?: Together): void {
     const { parts = NO_PARTS } = own;
+    this.oldOrder?.executed(actor.space, own.entry);
     if (parts.length === 0 && together === undefined) return this.add(actor, [own]);
     const { now } = this.#node.turn;
     const all = [{ actor, ...own }, ...parts];
@@ -557,8 +569,10 @@ export class Group {
 
   /** Called with a message of another group's leader. */
   heardOf(message: TransactionMessage): void {
-    if (!isOfOrder(message)) this.#transactions?.receive(message);
-    else if (this.#phase.kind === 'leading') this.#predecessors.receive(message);
+    if (!isOfOrder(message)) return this.#transactions?.receive(message);
+    if (this.#phase.kind !== 'leading') return;
+    if (isOfTurn(message)) this.oldOrder?.receive(message);
+    else this.#predecessors.receive(message);
   }
 
   heardOfLoans(news: LoanNews): void {

@@ -385,6 +385,9 @@ export class ServedClient implements ClientHandler, PastReader {
 
   spaceChanged(space: SpaceId): void {
     this.#connection.guarded(() => this.#exchanges.changed(space));
+    if (this.#group.oldOrder !== undefined && this.#feeds.get(space)?.takeTurn() === true) {
+      this.#connection.guarded(() => this.#exchanges.restart(space));
+    }
     this.#presence?.resume(space);
     const feed = this.#calls && this.#feeds.get(space);
     if (feed !== undefined) this.#calls?.tell(feed.actor);

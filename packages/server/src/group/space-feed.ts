@@ -26,6 +26,7 @@ import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import { UPDATE_WAITS } from './predecessors.js';
+import { RECOVERY_WAITS } from './recovery/old-order.js';
 
 const OK: Reception = { kind: 'ok' };
 const GAP: Reception = { kind: 'gap' };
@@ -95,6 +96,8 @@ export class SpaceFeed implements Holder {
    * everything does not get them again before there is a new commit.
    */
   #owedAtCsn = 0;
+  /** The last update that has gone back to the client to wait for its old place. */
+  #recovering: Update['id'] | undefined;
   #leftOver: readonly Update[] = NONE;
 
   constructor(actor: SpaceActor, group: Group, node: GroupContext, client: FeedClient) {
@@ -153,6 +156,14 @@ export class SpaceFeed implements Holder {
     return OK;
   }
 
+  /** See `OldOrder.takeTurn`. */
+  takeTurn(): boolean {
+    const id = this.#recovering;
+    if (id === undefined || !this.#group.oldOrder?.takeTurn(this.#actor.space, id)) return false;
+    this.#recovering = undefined;
+    return true;
+  }
+
   get actor(): SpaceActor {
     return this.#actor;
   }
@@ -196,6 +207,7 @@ export class SpaceFeed implements Holder {
       case 'gap':
         return GAP;
       case 'refused':
+        if (intake.code === RECOVERY_WAITS) this.#recovering = update.id;
         return this.#maybeGiveBack(intake, author);
       case 'spaces-missing':
         return this.#client.awaited.open(intake.spaces) ?? WAITS;
@@ -209,7 +221,8 @@ export class SpaceFeed implements Holder {
    * its own updates must not wait for the author.
    */
   #maybeGiveBack(refusal: Reception, { signature }: Author): Reception {
-    const isWaiting = refusal.kind === 'refused' && refusal.code === UPDATE_WAITS;
+    const isWaiting = refusal.kind === 'refused'
+      && (refusal.code === UPDATE_WAITS || refusal.code === RECOVERY_WAITS);
     if (!isWaiting || signature === undefined) return refusal;
     this.#client.giveBack(signature);
     return GAP;
@@ -414,7 +427,7 @@ function withUser(line: LedgerLine, { replica, user }: Author): LedgerLine {
 const refused = (code: string, message: string): Reception => ({ kind: 'refused', code, message });
 
 function baseOf(
-  { head, tables, outcomesSince, deletedCsn }: StateSnapshot,
+  { head, tables, outcomesSince, deletedCsn, erasedCsn }: StateSnapshot,
   { history, names, ledger }: {
     readonly history: string; readonly names: readonly string[];
     readonly ledger: readonly LedgerLine[];
@@ -426,6 +439,7 @@ function baseOf(
     history,
     outcomesSince,
     deletedCsn,
+    erasedCsn,
     ledger: deletedCsn === undefined ? ledger : ledger.map((line) => withUser(line, author)),
     *pages(): Generator<SnapshotPage, void, undefined> {
       for (const table of names) {

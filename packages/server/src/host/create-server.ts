@@ -4,7 +4,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import { mustBeApp } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { isRecoveringHistory, OxbowError } from '@oxbow/sdk/protocol';
 import { withApp } from '../cluster/app-version.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { mustBeOrigin, type Origins } from '../drivers/client-links/origins.js';
@@ -55,6 +55,8 @@ import { openKeep, type OpenKeep } from './open-keep.js';
 import { ReplacedSecrets, type Secrets } from './secrets.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
+import { recoveryFindings, type RecoveryReport } from '../admin/recovery-doctor.js';
+import { totalOf } from '../group/parts/recovery-period.js';
 
 /**
  * Creates a sync server, either standalone or as a node of a cluster. It does nothing until you
@@ -470,6 +472,7 @@ export class NodeServer implements OxbowServer {
       leaderOf: (space) => this.#engine.leaderOf(this.#engine.groupOf(space)),
       order: (order, done) => this.order(order, done),
       reauthorize: (user) => this.reauthorize(user),
+      recovery: (ends) => this.#recovery(ends),
       reauthorizeAll: () => this.reauthorizeAll(),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
@@ -573,7 +576,16 @@ export class NodeServer implements OxbowServer {
     };
     const status = this.#engine.status(this.#figures());
     const findings = [...diagnose(status, checkup), ...await this.#fileAdmin.findings()];
-    return { status, findings };
+    return { status, findings: [...findings, ...recoveryFindings(await this.#recovery(false))] };
+  }
+
+  async #recovery(ends: boolean): Promise<RecoveryReport> {
+    const [node, history = ''] = [this.#presentNode, this.#cluster()];
+    if (!isRecoveringHistory(history)) return { ...totalOf([]), isWaiting: false, unanswered: [] };
+    return new Promise((done) => node.recovery({ history, ends }, (status, unanswered) => {
+      const isWaiting = !ends && systemClock.now() < (status.endsAt ?? 0);
+      done({ ...status, unanswered, isWaiting });
+    }));
   }
 
   get #engine(): Engine {

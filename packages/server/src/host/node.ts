@@ -33,9 +33,10 @@ import { HeadWatches } from './questions/head-watches.js';
 import type { NodeKeep, NodeKeepParts } from './node-keep.js';
 import { NodeQuestions } from './questions/node-questions.js';
 import { atLeader, searchHandlers, type HostOf } from './questions/question-handlers.js';
-import type { Handlers } from './questions/question-kinds.js';
+import type { Answered, FieldsOf, Handlers } from './questions/question-kinds.js';
 import { RouterHost } from './forwarding/router-host.js';
 import { SpaceSearch } from './questions/space-search.js';
+import { totalOf, type RecoveryStatus } from '../group/parts/recovery-period.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts,
@@ -190,6 +191,26 @@ export class Node<E extends ServingEngine = Engine> {
       done);
   }
 
+  /** Asks all nodes how far the recovery of this history has come. */
+  recovery(
+    order: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
+  ): void {
+    const asked = [...new Set([this.#parts.name, ...this.engine.nodes ?? []])];
+    allDone<string, RecoveryStatus | undefined>(
+      asked, (node, next) => this.#questions.ask(node, { what: 'recovery', ...order }, next),
+      (all) => done(totalOf(all.map((one) => one ?? {})), asked.filter((_, at) => !all[at])));
+  }
+
+  #recoveryHere({ history, ends }: FieldsOf<'recovery'>, done: Answered<'recovery'>): void {
+    const now = this.#parts.clock.now();
+    const period = this.budgets.recoveryOf(history, now);
+    if (ends) period.endsAt = Math.min(period.endsAt, now);
+    allDone<GroupHost, Partial<RecoveryStatus> | undefined>(
+      [...this.#hosts.values()],
+      (host, next) => host.request(({ group }, answer) => answer(group.oldOrder?.waiting), next),
+      (groups) => done(totalOf([period, ...groups.map((one) => one ?? {})])));
+  }
+
   /** What this node does with each kind of question (question-kinds.ts). */
   #handlers(hostOf: HostOf): Handlers {
     const reauthorize = (user: string, done: (answer: []) => void): void => allDone(
@@ -213,6 +234,7 @@ export class Node<E extends ServingEngine = Engine> {
         host.request<Brought>(
           ({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
       },
+      'recovery': (order, done) => this.#recoveryHere(order, done),
       'damage': (_, done) => done(this.damage),
       'reauthorize': ({ user }, done) => reauthorize(user, done),
       'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),

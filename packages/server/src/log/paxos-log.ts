@@ -59,7 +59,7 @@ export interface PaxosLogParts {
    * there is no state. The caller founds or joins a cluster, however long that takes, and then
    * calls `done` with the first record for this log.
    */
-  readonly form: (slot: number, done: (joined: JoinedRecord) => void) => void;
+  readonly form: (slot: number, done: (joined: JoinedRecord) => void, recovers?: boolean) => void;
   /** The links to other members. A group with one member has none. */
   readonly members?: MemberPort;
   readonly limits?: PaxosLimits;
@@ -341,7 +341,7 @@ export class PaxosLog implements CommitLog {
       // Other nodes may learn of this member only when its record is on disk. Otherwise a crash
       // could make this node forget which member it is.
       this.#parts.wal.flushed(() => this.#guarded(() => this.#begin([...records, joined])));
-    }));
+    }), this.#state.recovers);
   }
 
   #begin(records: readonly PaxosRecord[]): void {

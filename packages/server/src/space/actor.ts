@@ -10,7 +10,7 @@ import { hasRun, partnerEffect, remembering, workIdOf, TRANSACT } from '@oxbow/s
 import {
   encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
-import { calledAt } from '@oxbow/sdk/protocol';
+import { byReplica, calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update, UpdateId,
   VersionVector,
@@ -37,6 +37,7 @@ import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger/le
 import { birthEffects, hasManyMigrated, isAhead, isBehind, LIFT, LIFTER, migrate } from './running/lift.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
 import { PART } from './store/part-entry.js';
+import { RecoveredRow } from './ledger/recovered.js';
 import { Reissued } from './ledger/reissued.js';
 import { FILES, SpaceFiles } from './space-files.js';
 import { LEDGER_LINE_BYTES, SpaceSize, type SizeBounds } from './store/space-size.js';
@@ -110,6 +111,9 @@ export interface ActorConfig extends DeciderConfig<SpaceActor> {
 const STEP = '.step';
 const REWIND = '.rewind';
 const EMPTY_HEAD: SpaceHead = { csn: 0, at: 0, lamport: 0 };
+/** How long an edit waits for the devices whose edits it builds on, after a restore. */
+const AUTHORS_MS = 600_000;
+const AUTHORS_RETRY_MS = 2_000;
 const INDEXING: Intake = { kind: 'indexing' };
 
 type Decided = Decision<SpaceActor>;
@@ -132,6 +136,8 @@ export class SpaceActor {
   readonly files: SpaceFiles;
   readonly admission: Admission;
   readonly snapshots: ClientSnapshots;
+  /** Undefined unless devices bring lost work back to this history. */
+  readonly recovered: RecoveredRow | undefined;
   readonly #decider: Decider<SpaceActor>;
   readonly #config: ActorConfig;
   readonly #tables = tablesWithoutIndexes();
@@ -153,6 +159,8 @@ export class SpaceActor {
   #isImporting: boolean;
   #isBehind: boolean;
   #isUnliftable = false;
+  /** When an edit has first waited for another author. */
+  #awaitsAuthorsAt: number | undefined;
 
   constructor(space: SpaceId, config: ActorConfig, stored: StoredSpace | undefined) {
     this.space = space;
@@ -163,6 +171,9 @@ export class SpaceActor {
     this.#ledger = new Ledger(stored?.ledger ?? [], config.limits);
     this.#rows = new IndexedRows(config.app, this.#tables, config.code);
     if (stored !== undefined) fill(this.#tables, stored.rows);
+    const { history = '' } = config;
+    this.recovered = isRecoveringHistory(history)
+      ? new RecoveredRow(this.#tables, history, () => this.#head.csn) : undefined;
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
     const { entries, entriesChars } = recentOf(stored, mark?.endCsn);
@@ -189,11 +200,13 @@ export class SpaceActor {
     const [ledger, chosenCsn] = [this.#ledger, (): number => this.#chosenCsn];
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
+      isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
       headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
     });
     this.#decider = new Decider(config, {
       space, ledger, rows: this.#rows, size: this.#size, reissued: this.#reissued,
       firstIds: this.#outcomes.firstIds, atOf: (now) => this.atOf(now),
+      lostCommitOf: (update) => this.#lostCommitOf(update),
       mayBeRepeat: (update, user) => this.#mayBeRepeat(update, user),
       standingOf: (id, neededBy) => this.standingOf(id, neededBy),
       visitTo: (other, update, author) => this.#visitTo(other, update, author),
@@ -203,6 +216,7 @@ export class SpaceActor {
       take: () => ({
         head: this.#head, ledger: new LedgerCopy(ledger), tables: this.#tables.clone(),
         outcomesSince: this.#outcomes.since, deletedCsn: this.#deleted?.csn,
+        erasedCsn: this.#outcomes.erased?.csn,
       }),
     });
   }
@@ -224,6 +238,10 @@ export class SpaceActor {
     if (decision.isIndexing === true) return INDEXING;
     const malformed = author.call && refusalOfArgs(decision);
     if (malformed !== undefined) return malformed;
+    if (this.#awaitsAuthors(update, decision, now)) {
+      const message = `'${update.name}' builds on edits of another device, which has not reached the restored server yet. It waits.`;
+      return refused('update-waits', message, AUTHORS_RETRY_MS);
+    }
     const writesElsewhere = (decision.parts ?? []).length > 0;
     const outdated = writesElsewhere ? this.#config.neighbours?.outdatedNodes() ?? [] : [];
     if (outdated.length > 0) {
@@ -247,6 +265,7 @@ export class SpaceActor {
     const told = toldOf(update, this.#config.app, decision);
     const { steps = 0, elsewhere } = decision;
     const entry = this.#entryOf(told, {
+      back: decision.isUnentitled === true ? undefined : this.#lostCommitOf(update),
       user, time, decision: this.#withPartners(decision, drafts), parts: partsIn(drafts, elsewhere),
     });
     // With `...fitting` in the result, an update took a sixth more processor time.
@@ -329,7 +348,9 @@ export class SpaceActor {
     // Some update was committed under the first id. The sender has ruled out the commits that it
     // had, and `Reissued` those that are kept, so only the commits in between are in doubt. The
     // work of `transact` has an id of its own.
-    if (context.csn + 1 >= this.#recent.firstCsn || update.name === TRANSACT) return false;
+    // A second restore may bring back the commit of a recovered update, unseen by its sender.
+    const isRuledOut = context.was?.csns === undefined && context.csn + 1 >= this.#recent.firstCsn;
+    if (isRuledOut || update.name === TRANSACT) return false;
     const last = this.#ledger.newestOf(first.replica);
     if (last?.seq === first.seq && last.madeAt !== at) return false;
     return !this.#ledger.isAnothers(first.replica, user) && this.commitOf(first) === undefined;
@@ -337,6 +358,30 @@ export class SpaceActor {
 
   #maybeReport({ failure }: Decided): void {
     if (failure !== undefined) this.#config.access?.rule.report(failure);
+  }
+
+  // Updates from before a restore.
+
+  /** The commit that a recovered update had in one of its spaces, as its device says. */
+  #lostCommitOf({ context: { was } }: Update, space = this.space): Made['lost'] {
+    if (this.recovered === undefined || was?.csns === undefined) return undefined;
+    const csn = Object.hasOwn(was.csns, space) ? was.csns[space] : undefined;
+    return { history: was.history, csn: csn ?? 0, at: was.at };
+  }
+
+  /** The operator has erased the commits of that time, so a device must not bring one back. */
+  #isErased(lost: Made['lost']): boolean {
+    return lost !== undefined && lost.at < (this.#outcomes.erased?.at ?? 0);
+  }
+
+  /**
+   * True if an edit lacks characters that a peer had typed. In a new history each device brings
+   * only its own updates, so that peer's may still be on their way.
+   */
+  #awaitsAuthors({ context: { awaited } }: Update, { outcome }: Decided, now: number): boolean {
+    if (!awaited || outcome.kind !== 'rejected' || outcome.code !== 'text-missing') return false;
+    if (byReplica(awaited).every(([replica, seq]) => this.standingOf({ replica, seq }))) return false;
+    return Math.abs(now - (this.#awaitsAuthorsAt ??= now)) < AUTHORS_MS;
   }
 
   // Updates over several spaces.
@@ -412,20 +457,22 @@ export class SpaceActor {
   ): Rejection['why'] | undefined {
     if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
     if (this.#deleted && made && isMadeBefore(this.#deleted, made, now)) return 'deleted';
+    if (effects.length > 0 && this.#isErased(made?.lost)) return 'deleted';
     return this.#size.whyFull(effects);
   }
 
   /** What the next commit writes if an update of another space has these effects here. */
-  partEffects(effects: readonly Effect[], { workId }: Visit, now: number): readonly Effect[] {
+  partEffects(effects: readonly Effect[], { made, workId }: Visit, now: number): readonly Effect[] {
     if (effects.length === 0) return effects;
     const ids = workId === undefined ? [] : remembering(this.#tables, workId, now);
-    return this.#completed([...effects, ...ids]);
+    return this.#completed([...effects, ...ids], made?.lost);
   }
 
   /** A call over HTTP has never seen deleted rows, whatever the clocks of the servers say. */
   #visitTo(space: SpaceId, update: Update, { call }: Author): Visit {
     const made = call === undefined ? this.#madeFor(space, update) : undefined;
-    return { made, workId: workIdOf(this.space, update) };
+    const lost = this.#lostCommitOf(update, space);
+    return { made: made && lost ? { ...made, lost } : made, workId: workIdOf(this.space, update) };
   }
 
   /** Returns what shows when an update of this space was made, for another space that it uses. */
@@ -701,7 +748,8 @@ export class SpaceActor {
    * also records the version of its rows, even if its update is rejected. Later ones clear the
    * marks of the files that they name.
    */
-  #completed(effects: readonly Effect[]): readonly Effect[] {
+  #completed(given: readonly Effect[], back?: Made['lost']): readonly Effect[] {
+    const effects = this.recovered?.completed(given, back) ?? given;
     if (this.nextCsn > 1) return this.files.withMarksCleared(effects, this.#head.at);
     if (formIn(effects) !== undefined) return effects;
     const birth = birthEffects(this.#config.app);
@@ -729,14 +777,16 @@ export class SpaceActor {
 
   #entryOf(
     update: Update,
-    { user, decision: { outcome, effects: decided }, time: { now, timestampUs }, parts, of }: {
+    { user, decision: { outcome, effects: decided }, time, parts, of, back }: {
+      readonly back?: Made['lost'];
       readonly user: string | null; readonly decision: Decided; readonly time: CommitTime;
       readonly parts?: Parts | undefined; readonly of?: PlaceOfUpdate | undefined;
     },
   ): CommitEntry {
     const { id, lamport } = update;
+    const { now, timestampUs } = time;
     const csn = this.#head.csn + 1;
-    const effects = this.#completed(withKeyTime(decided, timestampUs));
+    const effects = this.#completed(withKeyTime(decided, timestampUs), back);
     const at = this.atOf(now);
     return new MadeEntry({
       csn, at, timestampUs, id, lamport, user, outcome, effects, body: update, parts, of,

@@ -37,6 +37,8 @@ export interface AdmissionParts {
   readonly limits: AdmissionBounds;
   readonly ledger: Ledger;
   readonly deleted: Deletion | undefined;
+  /** True if the update had a commit before the space's history was last erased. */
+  readonly isErased: (update: Update) => boolean;
   readonly knowsKey: (key: CallKey) => boolean;
   /** The numbers of the last commit that was executed, and of the last that clients may know. */
   readonly headCsn: () => number;
@@ -138,6 +140,7 @@ export class Admission {
    */
   rejectionOf(update: Update, { afterAt }: Author, now: number): string | undefined {
     if (this.#isForDeleted(update, now)) return SPACE_DELETED;
+    if (update.context.was && this.#parts.isErased(update)) return 'history-forgotten';
     const last = this.#ledger.newestOf(update.id.replica);
     const followsRival = afterAt !== undefined && last !== undefined && last.madeAt !== afterAt;
     return followsRival || this.#ledger.isRival(update) ? REPLICA_CLONED : undefined;

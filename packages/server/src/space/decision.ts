@@ -9,7 +9,7 @@ import type {
   CommitEntry, Effect, ReplicaId, SpaceId, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import { ALREADY_RUN, OtherSpaces, remembering, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
-import type { Rejection, Visit } from '../transactions/message.js';
+import type { Made, Rejection, Visit } from '../transactions/message.js';
 import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './running/access-rule.js';
 import { wasStopped, type AppCode, type Stopped } from './running/app-code.js';
 import type { Author } from './ledger/author.js';
@@ -72,6 +72,7 @@ export interface DeciderParts {
   readonly size: SpaceSize;
   readonly reissued: Reissued;
   readonly firstIds: FirstIds;
+  lostCommitOf(update: Update): Made['lost'];
   mayBeRepeat(update: Update, user: string | null): boolean;
   standingOf(id: UpdateId, neededBy: Update): Standing | undefined;
   visitTo(space: SpaceId, update: Update, author: Author): Visit;
@@ -243,7 +244,7 @@ export class Decider<N extends Neighbour> {
     const context = app.definitions.get(name)?.server && serverContext({
       space, serverNow: this.#parts.atOf(this.#config.date?.() ?? now),
       isBackend: hasAll?.(space) === true, uptime: this.#config.uptime?.(),
-      history: this.#config.history,
+      history: this.#config.history, recovered: this.#parts.lostCommitOf(given),
     }, author.payload);
     const definition = isTransact ? transactApp(app) : app;
     const run = (dev: boolean): Execution => execute(definition, this.#rows, {

@@ -28,6 +28,8 @@ export interface StateSnapshot {
    * still has deleted rows.
    */
   readonly deletedCsn?: number | undefined;
+  /** The same, or the later commit that has erased only the history. */
+  readonly erasedCsn?: number | undefined;
 }
 
 export class GivenSnapshot {

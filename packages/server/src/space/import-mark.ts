@@ -21,6 +21,11 @@ export type ImportMark = {
   readonly items: number;
   /** The last commit of the import. Undefined: it has not ended. */
   readonly endCsn?: number;
+  /**
+   * Set if the file had no ledger: the date of the import. Devices cannot know whether their older
+   * commits are among the rows, so they neither call them lost nor send them again.
+   */
+  readonly unknownUntil?: number;
 };
 
 export const importMarkOf = (rows: Reader): ImportMark | undefined =>

@@ -48,6 +48,9 @@ export interface Made {
   readonly knownAt?: number | undefined;
   /** The update was made after this time, as a server's clock has measured it. Default: 0. */
   readonly afterAt?: number | undefined;
+  /** In a recovery: the commit that the update had in that space, and its date. */
+  readonly lost?:
+    { readonly history: string; readonly csn: number; readonly at: number } | undefined;
 }
 
 /**
@@ -159,12 +162,38 @@ export type OrderMessage = {
   | { readonly kind: 'settled'; readonly standing: Standing }
 );
 
+/** May the lost update `id` of `home` return, as far as `space` goes (recovery/old-order.ts)? */
+export interface TurnQuestion {
+  readonly kind: 'turn';
+  readonly space: SpaceId;
+  readonly home: SpaceId;
+  readonly id: UpdateId;
+  readonly mutation: string;
+  /** See `FormerPlace`. */
+  readonly history: string;
+  readonly us: number;
+  readonly after: number;
+  readonly writes: boolean;
+  /** The right that the token gives, and the users about whom it asks the app's `access`. */
+  readonly given: 'none' | 'r' | 'w' | 'rw';
+  readonly users: readonly string[];
+  /** True while a missing right may still return. */
+  readonly awaitsRight: boolean;
+}
+
+export type TurnMessage = TurnQuestion | (Pick<TurnQuestion, 'space' | 'home' | 'id'> & {
+  readonly kind: 'turn-told'; readonly isTurn: boolean;
+});
+
 /** A step of the two-phase commit. */
 export type CommitMessage = ToParticipant | ToHome;
-export type TransactionMessage = CommitMessage | OrderMessage;
+export type TransactionMessage = CommitMessage | OrderMessage | TurnMessage;
 
-export const isOfOrder = (message: TransactionMessage): message is OrderMessage =>
-  message.kind === 'awaits' || message.kind === 'settled';
+export const isOfOrder = (message: TransactionMessage): message is OrderMessage | TurnMessage =>
+  message.kind === 'awaits' || message.kind === 'settled' || isOfTurn(message);
+
+export const isOfTurn = (message: TransactionMessage): message is TurnMessage =>
+  message.kind === 'turn' || message.kind === 'turn-told';
 
 export type Said<Kind extends TransactionMessage['kind']> =
   TransactionMessage & { readonly kind: Kind };
@@ -196,6 +225,8 @@ export function decodeTransactionMessage(text: string): TransactionMessage | und
     case 'vote': return rest === undefined ? message : { ...message, entry: decodeEntry(rest) };
     case 'awaits':
     case 'settled':
+    case 'turn':
+    case 'turn-told':
     case 'read':
     case 'outcome':
     case 'refused':

@@ -16,6 +16,7 @@ import { voidWithout } from '../../replica/identity/reissue.js';
 import type { ReplicaMachine } from '../../replica/machine.js';
 import { lacksRight } from '../../replica/primitives/stall.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
+import { awaitsRecovery } from './recovery.js';
 
 const LOOK_MS = 20;
 const LOOKS_MAX = 1_500;
@@ -52,6 +53,8 @@ export function discardHere<A extends AppDefinition>(
     for (const { id } of open.replica.conflicts()) open.replica.dismiss(id);
     if (!isRefused) return;
     dropUpdates(open);
+    // A token without the space leaves its rows here, and with them the commits of a recovery.
+    if (awaitsRecovery(machine, open)) machine.dropRows(open);
     host.files?.discard(space);
   });
   clock.after(LOOK_MS, () => whenSaved(open, 0));

@@ -10,6 +10,7 @@ import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { awaitsRecovery } from './recovery.js';
 
 /** The leader tab may change while a call waits, so the call is repeated after this time. */
 const AGAIN_MS = 500;
@@ -42,7 +43,8 @@ export function forget<A extends AppDefinition>(
     const isCarrying = open.replica.tentative.length > 0 && machine.isNeeded(open);
     const hasConflicts = open.replica.conflicts().length > 0;
     const hasFiles = (host.files?.health(space)?.unsynced ?? 0) > 0;
-    if (open.replica.awaitedCount > 0 || hasConflicts || isCarrying || hasFiles
+    const mayBeLost = awaitsRecovery(machine, open);
+    if (open.replica.awaitedCount > 0 || hasConflicts || isCarrying || hasFiles || mayBeLost
       || machine.joint?.isNeeded(space) === true) {
       return end(failed(spaceUnsynced(space)));
     }

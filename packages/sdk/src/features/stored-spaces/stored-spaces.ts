@@ -11,6 +11,7 @@ import { checkClosedSpaces } from './closed-check.js';
 import { discardHere } from './discard.js';
 import { forget } from './forget.js';
 import { LeaderTasks } from './leader-tasks.js';
+import { Recovery } from './recovery.js';
 import { Refresher, type Refresh, type Refreshed } from './refresh.js';
 import { UnfinishedList } from './unfinished.js';
 
@@ -57,7 +58,7 @@ export class StoredSpaces<A extends AppDefinition> {
 
   private constructor(host: ReplicaHost<A>) {
     this.#host = host;
-    this.#unfinished = new UnfinishedList(host);
+    this.#unfinished = new UnfinishedList(host, new Recovery(host));
     this.discards = new LeaderTasks(host, 'discard', (space, done) => discardHere(host, space, done));
     this.#refresher = new Refresher(host);
     this.refreshes = new LeaderTasks(host, 'refresh', (task, done) => {

@@ -25,6 +25,8 @@ export interface StoredSummary {
   conflicts: number;
   /** True if the space has rows, conflicts, or records that may hold the user's work. */
   hasData: boolean;
+  /** True if own commits were set aside (`SpaceState.doubted`). */
+  hasOwnCommits?: boolean;
 }
 
 export const hasRows = ({ history, csn }: Position): boolean =>
@@ -85,7 +87,7 @@ function summariesOf(meta: Records): Summaries {
   for (const [key, record] of meta) {
     const space = spaceOfKey(key);
     if (!isSpaceId(space)) continue;
-    const summary = summaries.get(space)
+    const summary: StoredSummary = summaries.get(space)
       ?? { rows: undefined, files: undefined, conflicts: 0, hasData: false };
     summaries.set(space, summary);
     if (key === headKey(space)) {
@@ -101,7 +103,7 @@ function summariesOf(meta: Records): Summaries {
     } else if (key.startsWith(conflictPrefix(space))) {
       summary.conflicts += 1;
       summary.hasData = true;
-    } else if (key.startsWith(doubtedPrefix(space))) summary.hasData = true;
+    } else if (key.startsWith(doubtedPrefix(space))) summary.hasData = summary.hasOwnCommits = true;
   }
   return summaries;
 }

@@ -12,22 +12,29 @@ import type { UnfinishedSpace } from '../../replica/health.js';
 import type { Extension } from '../../replica/machine.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { isLost } from './discard.js';
+import type { Recovery } from './recovery.js';
 import { readSummaries } from './stored.js';
 
 /** Looking for stalls after each change would make mutations noticeably slower. */
 const LOOK_MS = 100;
 const RETRY_MS = 5_000;
 const NOTHING_WAITS = { pending: 0, files: 0, stalled: undefined, lost: false };
+const AWAITS_RIGHT = {
+  code: 'recovery-waits',
+  message: 'The restored server may lack your work in this space. It is sent when your right returns.',
+};
 
 export class UnfinishedList<A extends AppDefinition> implements Extension {
   readonly #host: ReplicaHost<A>;
+  readonly #recovery: Recovery<A>;
   /** The number of conflicts in each space. While the store is read, it also has zeros. */
   #conflicts = new Map<SpaceId, number>();
   #isCounted = false;
   #cancelLook: (() => void) | undefined;
 
-  constructor(host: ReplicaHost<A>) {
+  constructor(host: ReplicaHost<A>, recovery: Recovery<A>) {
     this.#host = host;
+    this.#recovery = recovery;
     // The list must be new before the other tabs are told of the turn.
     host.machine.extensions.unshift(this);
   }
@@ -60,10 +67,11 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
     if (!this.#isActive) return;
     let isNews = false;
     let isWaiting = false;
-    for (const { space, replica } of this.#host.machine.spaces.values()) {
+    for (const { space, replica, forbidden } of this.#host.machine.spaces.values()) {
       const { length } = replica.conflicts();
       isNews ||= length !== (this.#conflicts.get(space) ?? 0);
-      isWaiting ||= replica.insides.state.ground.log.size > 0;
+      isWaiting ||= replica.insides.state.ground.log.size > 0
+        || (forbidden !== undefined && replica.csn > 0);
       if (length === 0 && this.#isCounted) this.#conflicts.delete(space);
       else this.#conflicts.set(space, length);
     }
@@ -108,13 +116,15 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
   #describe(open: OpenSpace<A>, hasFiles: boolean): UnfinishedSpace {
     const host = this.#host;
     const { space, replica } = open;
-    const pending = replica.awaitedCount;
+    const unchecked = open.forbidden === undefined ? 0 : this.#recovery.unchecked(open);
+    const pending = replica.awaitedCount + unchecked;
     const files = hasFiles ? host.files?.health(space)?.unsynced ?? 0 : 0;
     const isWaiting = pending + files > 0;
     const lost = isWaiting && isLost(host.machine, open);
     // A space stays lost while the device is offline, and that reason matters more.
     const refusal = lost ? host.machine.spaceRefusal(space) ?? open.forbidden : undefined;
-    const stalled = isWaiting ? refusal ?? host.facts(space)?.stalled : undefined;
+    const stalled = unchecked > 0 ? AWAITS_RIGHT
+      : isWaiting ? refusal ?? host.facts(space)?.stalled : undefined;
     return { space, conflicts: replica.conflicts().length, pending, files, stalled, lost };
   }
 }

@@ -51,6 +51,11 @@ export interface ServerContext extends MutationContext {
    * restore from a backup.
    */
   readonly history?: string | undefined;
+  /**
+   * Set if the update returns after `oxbow restore --recover`: the history in which it was made,
+   * and the server's time back then. The device says so, and the server cannot check it.
+   */
+  readonly recovered?: { readonly history: string; readonly at: number } | undefined;
   /** True if the author's token has the right `all` to the update's home space. */
   readonly isBackend: boolean;
   /**
@@ -134,6 +139,12 @@ export interface AccessRule<Tx = TxCore> {
   readonly right: (
     tx: Tx, user: string, space: string, mutation?: string,
   ) => 'r' | 'w' | 'rw' | undefined;
+  /**
+   * When a right ends, the device keeps the user's own committed updates until they are this many
+   * days old, so that `oxbow restore --recover` can bring back the work of former members, too.
+   * Default: 0.
+   */
+  readonly keepOwnUpdatesDays?: number | undefined;
 }
 
 export interface AppDefinition extends Shapes {

@@ -141,6 +141,7 @@ export function vector<Id extends string = ReplicaId>(
   value: unknown, path: string,
   // reason: without the function, `Id` is the type of the default.
   readId = replicaId as unknown as (value: unknown, path: string) => Id,
+  least = 1,
 ): Readonly<Record<Id, number>> {
   const fields = fieldsOf(value, path);
   // reason: it has only the ids that are put into it.
@@ -149,7 +150,7 @@ export function vector<Id extends string = ReplicaId>(
   for (const id in fields) {
     if (!Object.hasOwn(fields, id)) continue;
     if (++count > limits.vectorReplicasMax) throw new BadField(path, 'names too many');
-    numbers[readId(id, path)] = integer(fields[id], path, 1);
+    numbers[readId(id, path)] = integer(fields[id], path, least);
   }
   return numbers;
 }

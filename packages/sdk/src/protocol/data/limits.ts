@@ -409,6 +409,14 @@ export const foreignCharsMax = 256 * MI;
 /** How many commits a replica keeps to pass them on. A full list is cut to three quarters. */
 export const entriesKeptMax = 4 * KI;
 /**
+ * As many own commits stay, in case the server loses them. A day of typing has more, so a recent
+ * edit of a text counts as a fraction of a commit.
+ */
+export const keystrokeWeight = 1 / 8;
+export const keystrokesKeptMs = 2 * 86_400_000;
+/** In how many other open spaces an own commit notes what it follows. */
+export const seenSpacesMax = 64;
+/**
  * How many chars of commits a replica still keeps after it has rewritten its pages. Up to
  * `checkpointCharsMin` more arrive before the next time.
  */

@@ -45,6 +45,33 @@ export interface Context {
    * update's own space is added when the history may change. Commits leave it out.
    */
   readonly dates?: Readonly<Record<SpaceId, number>> | undefined;
+  /**
+   * The updates of peers that the author had seen in a former history, by their first ids. Only
+   * their own authors can bring them to the new one. Commits leave it out.
+   */
+  readonly awaited?: VersionVector | undefined;
+  /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
+  readonly was?: FormerPlace | undefined;
+}
+
+/** Where an update stood in a history whose end the server has lost. */
+export interface FormerPlace {
+  readonly history: string;
+  /** `at` and `timestampUs` of its commit. If it was pending, those of the last one before it. */
+  readonly at: number;
+  readonly us: number;
+  /** In each space that matters to it, the last commit before it that a device may bring back. */
+  readonly after: Parts;
+  /**
+   * In each space to which it wrote, its commit, or the last of the following ones that nobody
+   * brings back. Undefined if the update was still pending.
+   */
+  readonly csns?: Parts | undefined;
+  /** How many more such updates its device has for the space, and `us` of the next one. */
+  readonly left?: number | undefined;
+  readonly nextUs?: number | undefined;
+  /** Only in a device's store: the commit is lost, and its update is not pending again yet. */
+  readonly isLost?: boolean | undefined;
 }
 
 /**

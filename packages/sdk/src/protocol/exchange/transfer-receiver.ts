@@ -79,8 +79,8 @@ export class TransferReceiver {
   /** All committed rows of the transfer; undefined if something is missing. */
   complete(end: Transferred): ReceivedBase | undefined {
     if (end.csn !== this.head.csn || end.pages !== this.#nextIndex) return undefined;
-    const { history, csn, at, lamport, outcomesSince, deletedCsn } = this.head;
-    const head = { history, csn, at, lamport, outcomesSince, deletedCsn };
+    const { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn } = this.head;
+    const head = { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn };
     return { ...head, ledger: this.#ledger, pages: this.#pages };
   }
 }

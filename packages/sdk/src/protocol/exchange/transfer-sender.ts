@@ -49,11 +49,12 @@ export class TransferSender {
   }
 
   offer(): number {
-    const { history, csn, at, lamport, outcomesSince, deletedCsn } = this.snapshot;
+    const { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn } = this.snapshot;
     return this.#out({
       kind: 'transfer', space: this.#space, history, csn, at, lamport,
       ...(outcomesSince === undefined ? {} : { outcomesSince }),
       ...(deletedCsn === undefined ? {} : { deletedCsn }),
+      ...(erasedCsn ? { erasedCsn } : {}),
     });
   }
 

@@ -140,6 +140,7 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
         }),
         ...(fields.deletedCsn === undefined
           ? {} : { deletedCsn: integer(fields.deletedCsn, 'deletedCsn') }),
+        ...(fields.erasedCsn !== undefined && { erasedCsn: integer(fields.erasedCsn, 'erasedCsn') }),
       };
     case 'have':
       return {

@@ -23,6 +23,8 @@ export interface BaseSnapshot {
    * The rows include the outcome of each update that was committed after this csn; see `Transfer`.
    */
   readonly outcomesSince?: number | undefined;
+  /** The commit with which an operator has last erased the earlier ones. */
+  readonly erasedCsn?: number | undefined;
   /** The pages, sorted by table and key. Each page is created on demand. */
   pages(): Iterator<SnapshotPage>;
 }

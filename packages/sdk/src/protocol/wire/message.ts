@@ -207,6 +207,8 @@ export interface Transfer {
    * outcomes.
    */
   readonly outcomesSince?: number;
+  /** The commit with which an operator has last erased the earlier ones. */
+  readonly erasedCsn?: number;
   /**
    * The csn at which the space was last deleted. A replica with fewer commits must drop its rows.
    * Absent: the space was never deleted.

@@ -12,8 +12,8 @@ import type { ReplicaId, UpdateId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
 import type {
-  CommitEntry, Context, Effect, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate, Predecessor,
-  Row, Update, UpdateBody,
+  CommitEntry, Context, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate,
+  Predecessor, Row, Update, UpdateBody,
 } from '../data/update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
 
@@ -331,7 +331,20 @@ function readContext(value: unknown, at: number): Context {
   if (fields.aheadMs !== undefined) context.aheadMs = integer(fields.aheadMs, 'aheadMs', 1, at);
   if (fields.spaces !== undefined) context.spaces = vector(fields.spaces, 'spaces', spaceId);
   if (fields.dates !== undefined) context.dates = vector(fields.dates, 'dates', spaceId);
+  if (fields.awaited !== undefined) context.awaited = vector(fields.awaited, 'awaited');
+  if (fields.was !== undefined) context.was = inField(fields.was, 'was', readFormerPlace);
   return context;
+}
+
+function readFormerPlace(fields: Fields): FormerPlace {
+  const { history, at, us, after, csns, left, nextUs, isLost } = fields;
+  return {
+    history: replicaId(history, 'history'), at: integer(at, 'at'), us: integer(us, 'us'),
+    after: vector(after, 'after', spaceId, 0),
+    ...(csns !== undefined && { csns: vector(csns, 'csns', spaceId) }),
+    ...(left !== undefined && { left: integer(left, 'left'), nextUs: integer(nextUs, 'nextUs') }),
+    ...(isLost === true && { isLost }),
+  };
 }
 
 function readNeeds(value: unknown, path: string): Needs {

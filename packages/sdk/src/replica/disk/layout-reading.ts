@@ -10,7 +10,6 @@ import {
   type CommitEntry, type KeyText, type LedgerLine, type PageRow, type ReplicaId, type Row,
   type Update,
 } from '../../protocol/index.js';
-import { entriesKeptMax } from '../../protocol/data/limits.js';
 import type { SpaceHead, StoredReplicaSpace } from './changes.js';
 import { readConflict, readUndo } from '../outcomes/conflict-text.js';
 import type { PersistOp } from '../primitives/outputs.js';
@@ -230,7 +229,7 @@ class Reading {
     return {
       pages, map, reached: listed.reached, entries, packs, olderPacks,
       // The whole commits stay on disk until the pages contain them, so both forms may be there.
-      older: older.filter(({ csn }) => csn < firstCsn && csn > head.csn - entriesKeptMax),
+      older: older.filter(({ csn }) => csn < firstCsn),
       trimmed: Math.max(firstCsn - 1, older.at(-1)?.csn ?? 0),
     };
   }

@@ -146,6 +146,8 @@ export class SpaceLayout implements ReplicaChanges {
   #csn: number;
   #reached: number;
   #trimmed: number;
+  /** Own commits up to this number are too old to be kept. */
+  #expired = 0;
   #nextPage = 1;
   readonly #added: Set<string>;
 
@@ -264,6 +266,7 @@ export class SpaceLayout implements ReplicaChanges {
   entriesTrimmed(throughCsn: number, older: readonly CommitEntry[]): void {
     for (const entry of older) if (entry.csn > this.#trimmed) this.#older.add(entry);
     this.#trimmed = Math.max(this.#trimmed, throughCsn);
+    this.#expired = (older[0]?.csn ?? throughCsn + 1) - 1;
     this.#dropEntries();
   }
 
@@ -296,8 +299,12 @@ export class SpaceLayout implements ReplicaChanges {
   }
 
   doubtedReplaced(former: readonly CommitEntry[], entries: readonly CommitEntry[]): void {
-    for (const { csn } of former) this.#set('meta', doubtedKey(this.#space, csn));
+    const [before, after] = [new Set(former), new Set(entries)];
+    for (const entry of former) {
+      if (!after.has(entry)) this.#set('meta', doubtedKey(this.#space, entry.csn));
+    }
     for (const entry of entries) {
+      if (before.has(entry)) continue;
       this.#set('meta', doubtedKey(this.#space, entry.csn), () => sealed(entryTextAlone(entry)));
     }
   }
@@ -449,7 +456,7 @@ export class SpaceLayout implements ReplicaChanges {
   #dropEntries(): void {
     const keys = [
       ...this.#entries.drop(Math.min(this.#trimmed, this.#reached)),
-      ...this.#older.drop(this.#csn - limits.entriesKeptMax),
+      ...this.#older.drop(this.#expired),
     ];
     for (const key of keys) this.#set('entries', key);
   }

@@ -12,7 +12,7 @@
  * | meta | space, `right` | the user's right, as a server has told it last (known-right.ts) |
  * | meta | space, `conflict`, replica, seq | an update that was not applied as the user asked |
  * | meta | space, `undo`, replica, seq | how to undo one committed update |
- * | meta | space, `doubted`, csn | an own commit that a restored server may have lost |
+ * | meta | space, `doubted`, csn | an own commit from before the rows were replaced or dropped |
  * | meta | space, `signed`, number | tentative updates as their authors have signed them |
  * | meta | space, `signed-commits` | the newest commits as the server has signed them |
  * | meta | space, `signed-commits`, csn | in a group: this signed commit, and earlier ones |

@@ -5,11 +5,14 @@
  */
 import { neededBy } from '../../model/index.js';
 import { byReplica, isSeatOf, updateKey } from '../../protocol/index.js';
-import type { Context, Needs, ReplicaId, SpaceId, Update, UpdateId } from '../../protocol/index.js';
+import type {
+  CommitEntry, Context, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId,
+} from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
 import type { ChangeLog, Ground } from '../log/ground.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
+import { isLost } from './own-commits.js';
 import type { OwnIds } from './own-ids.js';
 
 /** The part of `SpaceState` from which an update gets its id. */
@@ -23,21 +26,28 @@ interface Issuer {
   readonly context: Context;
   readonly committedLamport: number;
   readonly nextLamport: number;
+  readonly isLeaderTab: boolean;
+  readonly doubted: readonly CommitEntry[];
   lamport: number;
   nextSeq: number;
   knownSeq(replica: ReplicaId): number;
+  settledSeq(replica: ReplicaId): number;
 }
 
 /** The part of `SpaceInsides` that this file changes. */
 interface Space {
   readonly state: Issuer;
   readonly owner: { readonly changes: ReplicaChanges };
-  readonly settler: { readonly change: ChangeLog; forget(entries: readonly LogEntry[]): void };
+  readonly settler: {
+    readonly change: ChangeLog;
+    forget(entries: readonly LogEntry[]): void;
+    setDoubted(entries: readonly CommitEntry[]): void;
+  };
 }
 
 /**
  * Moves the profile to a new replica id. Own tentative updates keep their order, and come after all
- * other updates in the log.
+ * other updates in the log. In a recovery, the lost commits become pending again ahead of them.
  */
 export function reissue(space: Space, replica: ReplicaId): void {
   const { state, settler, owner: { changes } } = space;
@@ -45,6 +55,10 @@ export function reissue(space: Space, replica: ReplicaId): void {
   // Leave out updates that another tab has reissued already. They are in the log under the new ids.
   const old = ground.log.entries.filter(({ own, update: { id } }) =>
     own && !isSeatOf(replica, id.replica));
+  // Other tabs get these updates from the leader tab.
+  const returning = state.isLeaderTab ? state.doubted.filter(isLost) : [];
+  const all = [...returning.flatMap((commit) => pendingAgain(commit, state)), ...old];
+  settler.setDoubted(state.doubted.filter((commit) => !isLost(commit)));
   // Others may have built on the old ids, and the server would wait for these. Only those authors
   // can still bring both. So forget what they have built, or our own updates would wait, too.
   const gone = new Map<ReplicaId, number>();
@@ -66,15 +80,32 @@ export function reissue(space: Space, replica: ReplicaId): void {
     // send them again, even after the user has dismissed the conflict.
     const lost = state.conflicts.list.filter(({ outcome }) => outcome.kind === 'rolled-back')
       .flatMap(({ id, firstId = id }) => [id, firstId]);
-    const names = [...old.flatMap(({ update: { id }, firstId }) => [id, firstId]), ...lost];
+    const names = [...all.flatMap(({ update: { id }, firstId }) => [id, firstId]), ...lost];
     ids.noteAnew(names.map((id) => [id.replica, id.seq]));
     ids.lost = undefined;
     state.nextSeq = state.knownSeq(ids.replica) + 1;
     // Report the main record first. It has the new replica id, which shows that the next updates
     // are our own.
     changes.headChanged(state.head);
-    batch.insert(reissued(space, old));
+    batch.insert(reissued(space, all));
   });
+}
+
+/** The update of a lost commit. It is as old as that commit, whatever its author's clock said. */
+function pendingAgain({ id, lamport, at, parts, body }: CommitEntry, state: Issuer): LogEntry[] {
+  if (body === undefined) return [];
+  const { needs, ...call } = body;
+  // Its place says what it follows in other spaces.
+  let update: Update = { ...call, id, lamport, order: { follows: [] } };
+  for (const space of [state.space, ...Object.keys(parts ?? {})]) {
+    update = dated(update, { space, at });
+  }
+  if (needs !== undefined) {
+    // The needed updates that the server still has were applied, but it may no longer know that.
+    const isMissing = ({ replica, seq }: UpdateId): boolean => seq > state.settledSeq(replica);
+    update = { ...update, needs: needsAfter(needs, new Map(), isMissing) };
+  }
+  return [new LogEntry(update, true, state.user)];
 }
 
 /**
@@ -112,12 +143,14 @@ export function reissued(
   { state, owner }: Omit<Space, 'settler'>, entries: readonly LogEntry[],
   newIds = new Map<string, UpdateId>(), isUnheard: (entry: LogEntry) => boolean = () => false,
 ): LogEntry[] {
-  return entries.map((old) => {
+  return entries.map((old, i) => {
+    const nextUs = entries[i + 1]?.update.context.was?.us;
+    const rest = nextUs === undefined ? {} : { left: entries.length - 1 - i, nextUs };
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
     const { name, version, args, at, needs, app, order } = old.update;
     const update: Update = {
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
-      context: contextAfter(old.update.context, state), name, version, args, at, app,
+      context: contextAfter(old.update.context, state, rest), name, version, args, at, app,
       ...(formerly && { formerly }),
       ...(needs && { needs: needsAfter(needs, newIds) }), ...(order && { order }),
     };
@@ -137,12 +170,15 @@ export function reissued(
  * The context of a reissued update. It also says what the author knew when the update was made, so
  * that the update cannot write to a space that was deleted since.
  */
-function contextAfter(first: Context, { context, space }: Issuer): Context {
-  const { csn, aheadMs, spaces, dates } = first;
+function contextAfter(
+  first: Context, { context, space }: Issuer, rest: Pick<FormerPlace, 'left' | 'nextUs'>,
+): Context {
+  const { csn, aheadMs, spaces, dates, awaited, was } = first;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, ...(aheadMs !== undefined && { aheadMs }),
-    ...(known && { spaces: known }), ...(dates && { dates }),
+    ...(known && { spaces: known }), ...(dates && { dates }), ...(awaited && { awaited }),
+    ...(was && { was: { ...was, isLost: undefined, left: undefined, nextUs: undefined, ...rest } }),
   };
 }
 
@@ -150,19 +186,21 @@ function contextAfter(first: Context, { context, space }: Issuer): Context {
  * The update with the date of the last commit that this replica has. Call it before the update
  * meets another history, in which the number of that commit means nothing.
  */
-export function dated(update: Update, { space, at }: { space: SpaceId; at: number }): Update {
+export function dated(update: Update, { space, at }: { space: string; at: number }): Update {
   const { context } = update;
   if (at === 0) return update;
   return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
 }
 
 /** The same dependencies, after some of the updates got new ids. */
-function needsAfter(needs: Needs, newIds: ReadonlyMap<string, UpdateId>): Needs {
+function needsAfter(
+  needs: Needs, newIds: ReadonlyMap<string, UpdateId>, isKept = (_: UpdateId) => true,
+): Needs {
   const present = (id: UpdateId): UpdateId => newIds.get(updateKey(id)) ?? id;
   const seqs: Record<ReplicaId, number[]> = {};
   for (const needed of neededBy(needs)) {
     const { replica, seq } = present(needed);
-    (seqs[replica] ??= []).push(seq);
+    if (isKept(needed)) (seqs[replica] ??= []).push(seq);
   }
   const { policy, undoes } = needs;
   return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: present(undoes) };

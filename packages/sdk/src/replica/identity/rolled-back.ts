@@ -1,18 +1,21 @@
 /**
  * Finds updates of this user that a server has lost because it was restored from a backup. The
  * commits after the backup are gone there. The user was told that these updates are done, and
- * nothing would ever tell otherwise (etcd #16028: caches never notice a restore). They are not
- * repeated automatically, because only the user knows whether they are still wanted. So they go
- * into the list of conflicts.
+ * nothing would ever tell otherwise (etcd #16028: caches never notice a restore). A restore may be
+ * meant to undo them, so they go into the list of conflicts, unless the operator has asked for a
+ * recovery.
  */
-import { OxbowError } from '../../protocol/index.js';
-import type { CommitEntry, ReplicaId } from '../../protocol/index.js';
+import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
+import { OxbowError, updateKey } from '../../protocol/index.js';
+import type { CommitEntry, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { Ledger } from '../log/ledger.js';
 
 export interface RolledBack {
   /** One for each lost update that is still known here, in commit order. */
   readonly records: readonly ConflictRecord[];
+  /** The lost commits that are sent again instead. */
+  readonly returning: ReadonlySet<CommitEntry>;
   /** How many more updates were lost, of which we know only that they existed. */
   readonly forgotten: number;
 }
@@ -29,9 +32,18 @@ export interface Restored {
    */
   readonly isOwn: (replica: ReplicaId) => boolean;
   readonly user: string | null;
+  /** The rows after the restore. */
+  readonly tables?: Tables;
+  /** Set in a recovery: true if the update is sent again. */
+  readonly returns?: ((entry: CommitEntry) => boolean) | undefined;
 }
 
-export function rolledBack({ kept, before, after, isOwn, user }: Restored): RolledBack {
+export function rolledBack(restored: Restored): RolledBack {
+  const { kept, before, after, isOwn, user, tables, returns } = restored;
+  const isThere = isThereAfter(restored);
+  // Imported rows may come without a record of the updates that have made them (import-mark.ts).
+  const unknownUntil = Number(tables?.row('.import', keyText('import'))?.['unknownUntil'] ?? -1);
+  const returning = new Set<CommitEntry>();
   let forgotten = 0;
   for (const { replica, seq } of before.lines()) {
     if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));
@@ -41,15 +53,34 @@ export function rolledBack({ kept, before, after, isOwn, user }: Restored): Roll
     const { id, body } = entry;
     if (!isOwnCommit(entry, isOwn, user) || id.seq <= after.seqOf(id.replica)) continue;
     if (isOwn(id.replica)) forgotten--;
-    // A peer may have brought the update to the other side of a split, under its first id.
-    const first = body?.formerly;
-    const hasFirst = (ledger: Ledger): boolean =>
-      first !== undefined && first.seq <= ledger.seqOf(first.replica);
-    if (hasFirst(after) && !hasFirst(before)) continue;
     const record = recordOf(entry);
-    if (record !== undefined) records.push(record);
+    if (record === undefined || isThere(body?.formerly ?? id, record.askedAt)) continue;
+    if (entry.at <= unknownUntil) records.push({ ...record, outcome: { kind: 'unknown' } });
+    else if (returns?.(entry)) returning.add(entry);
+    else records.push(record);
   }
-  return { records, forgotten };
+  return { records, returning, forgotten };
+}
+
+/**
+ * Returns a test of whether new rows include an update that looks lost. A peer may have brought it
+ * under its first id, or it was committed under yet another one (the server's first-ids.ts).
+ */
+export function isThereAfter(
+  { before, after, tables, user }: Pick<Restored, 'before' | 'after' | 'tables' | 'user'>,
+): (first: UpdateId, madeAt: number) => boolean {
+  const reissued = new Set<string>();
+  for (const [, row] of tables?.rows(OUTCOME_TABLE) ?? []) {
+    if (!row['first'] || row['user'] !== user || (row['kind'] ?? 'rejected') === 'rejected') continue;
+    // reason: the server writes an id into this field.
+    reissued.add(`${updateKey(row['first'] as UpdateId)} ${String(row['madeAt'])}`);
+  }
+  return (first, madeAt) => {
+    const { replica, seq } = first;
+    const isNew = before.seqOf(replica) < seq && seq <= after.seqOf(replica);
+    return reissued.has(`${updateKey(first)} ${madeAt}`)
+      || (isNew && (tables && outcomeIn(tables, first))?.outcome.kind !== 'rejected');
+  };
 }
 
 /**

@@ -163,6 +163,8 @@ export class SyncLink {
   readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
   readonly sinceMs: number;
+  /** The history that the server has named with `access-ended`. */
+  refusingHistory: string | undefined;
   readonly #owner: SyncLinkOwner;
   readonly #exchanges: LinkExchanges;
   readonly #talks = new Map<SpaceId, Talk>();
@@ -459,6 +461,7 @@ export class SyncLink {
     // Without a pause it means that there is a new leader. Otherwise the server has already waited
     // for an election.
     else if (retryMs !== 0) this.#onLeaderless(space, { code, message });
+    if (code === 'access-ended') this.refusingHistory = history;
     if (code === 'forbidden') this.#renewSoon(talk);
     if (code === 'access-ended' && sendingOnly !== true && talk.space.forbidden?.code !== code) {
       talk.space.forbidden = talk.refusal;

@@ -5,7 +5,7 @@
  *
  * Large commits leave the log early, because they would fill the disk. But a restored server may
  * lose an own commit, and then this is the only record of what the user had asked. So own commits
- * stay behind, without their rows, until `limits.entriesKeptMax` newer commits have come.
+ * stay behind, without their rows, until many newer own ones have come (own-commits.ts).
  */
 import type { Written } from '../../model/index.js';
 import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
@@ -37,6 +37,11 @@ export class RecentLog {
     const from = this.#indexOf(csn + 1);
     if (from < 0) return 'trimmed';
     return this.#kept.slice(from, from + entriesMax).map(({ entry }) => entry);
+  }
+
+  /** The commit with this number, if it is still kept with its rows. */
+  at(csn: number): CommitEntry | undefined {
+    return this.#kept[this.#indexOf(csn)]?.entry;
   }
 
   /** The entries after `csn` that are still kept. */

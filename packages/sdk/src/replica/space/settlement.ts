@@ -6,7 +6,8 @@
 import type { AppDefinition } from '../../model/index.js';
 import { NO_READS, reissuedSeqIn, TRANSACT } from '../../model/index.js';
 import {
-  byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
+  byReplica, highest, isDroppedHistory, isRecoveringHistory, isRival, isSeatOf, ledgerLineOf,
+  OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
@@ -28,8 +29,10 @@ import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
 import {
-  forgottenError, isOwnCommit, rolledBack, type RolledBack,
-} from '../identity/rolled-back.js';
+  isLost, lastSurplus, lastToReturn, mayReturn, ownCommits, ownIn, placed, seenBefore, withoutRows,
+  withPlace,
+} from '../identity/own-commits.js';
+import { forgottenError, isThereAfter, rolledBack, type RolledBack } from '../identity/rolled-back.js';
 import type { FinalOutcome } from '../log/receipt.js';
 import { appliedAfter, SettledByBase } from './settled-by-base.js';
 import type { SpaceState } from './state.js';
@@ -96,12 +99,15 @@ export class Settler<A extends AppDefinition> {
    * ones among them stay without their rows (recent-log.ts).
    */
   trim(csn: number): void {
-    const { kept, ids, user, csn: head } = this.#state;
-    const dropped = kept.trim(csn);
-    if (dropped.length === 0) return;
-    const own = dropped.flatMap(({ entry }) =>
-      (isOwnCommit(entry, (id) => ids.wasOurs(id), user) ? { ...entry, effects: [] } : []));
-    kept.older = [...kept.older, ...own].filter((one) => one.csn > head - limits.entriesKeptMax);
+    const state = this.#state;
+    const { kept, doubted } = state;
+    if (kept.at(csn) === undefined) return;
+    const own = ownIn(state, kept.since(0).map(({ entry }) => entry));
+    const surplus = lastSurplus(state, [...doubted, ...kept.older, ...own]);
+    const dropped = own.flatMap((one) => (one.csn > csn ? [] : withoutRows(placed(state, one))));
+    kept.trim(csn);
+    kept.older = [...kept.older, ...dropped].filter((one) => one.csn > surplus);
+    this.setDoubted(doubted.filter((one) => one.csn > surplus));
     this.#owner.changes.entriesTrimmed(csn, kept.older);
   }
 
@@ -128,6 +134,8 @@ export class Settler<A extends AppDefinition> {
       (outcome.kind !== 'applied' && state.ids.isOurs(id.replica) ? id : []));
     state.byBase = { after: appliedAfter(state), others: [...state.byBase.others, ...others] };
     state.kept.dropBefore(csn);
+    state.erasedCsn = csn;
+    this.setDoubted(state.doubted.filter(isLost));
     this.forgetUndos(csn);
     this.#owner.changes.baseReplaced(this.snapshot());
   }
@@ -225,15 +233,13 @@ export class Settler<A extends AppDefinition> {
       tables, ledger, before, log: ground.log, appliedAfter: appliedAfter(state),
       isComplete: outcomesSince <= state.csn,
     });
-    for (const entry of isNewHistory ? ground.log.entries : []) {
-      if (!entry.isAwaited) continue;
-      entry.update = dated(entry.update, state);
-      this.#owner.changes.updateAdded({ update: entry.update });
-    }
+    const own = ownCommits(state);
+    if (isNewHistory) this.preparePending(base.history);
     state.history = base.history;
     state.csn = base.csn;
     state.at = base.at;
     state.deletedCsn = base.deletedCsn ?? 0;
+    state.erasedCsn = base.erasedCsn ?? state.deletedCsn;
     state.committedLamport = base.lamport;
     state.lamport = Math.max(state.lamport, base.lamport);
     // The server lists only replicas that wrote lately. So keep what we know about our former
@@ -243,17 +249,23 @@ export class Settler<A extends AppDefinition> {
     const ahead = ours.filter(({ replica, seq }) =>
       ledger.some((line) => line.replica === replica && line.seq < seq));
     state.ledger = new Ledger([...ours, ...ledger, ...ahead]);
-    const gone = isNewHistory ? rolledBackIn(state, before) : undefined;
+    const change = { before, after: state.ledger, tables, user: state.user };
+    const gone = !isNewHistory ? undefined : rolledBack({
+      ...change, kept: own, isOwn: (replica) => state.ids.wasOurs(replica),
+      returns: isRecoveringHistory(base.history) ? mayReturn : undefined,
+    });
     state.refusals = state.refusalsSince(told.unknown, () => []);
     state.byBase = told.summary;
     state.kept.dropBefore();
-    if (!isDroppedHistory(base.history)) this.setDoubted([]);
+    if (!isDroppedHistory(base.history)) this.#setAside(own, gone);
     ground.base = tables;
     // Store the pages as received. To divide the rows into pages again would take a third of the
     // time of a first load.
     const pages = base.pages.filter(({ rows }) => rows.length > 0);
     this.#owner.changes.baseReplaced({ ...this.#head, pages: () => pages.values() });
     this.#owner.changes.headChanged(state.head);
+    const isThere = isThereAfter(change);
+    this.#dropRolledBack(({ id, firstId = id, askedAt }) => isThere(firstId, askedAt));
     if (gone !== undefined) this.#rollBack(gone);
     // If updates that were read from a file have ids that belong to other updates now, they get new
     // ids here (identity/reissue.ts).
@@ -277,6 +289,45 @@ export class Settler<A extends AppDefinition> {
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));
   }
 
+  /** Notes in the pending updates what they follow, before they meet another history. */
+  preparePending(next: string): void {
+    const state = this.#state;
+    const { ground: { log }, ids, space, history } = state;
+    const last = lastToReturn(state, state.csn);
+    for (const entry of log.entries) {
+      if (!entry.isAwaited) continue;
+      const update = dated(entry.update, state);
+      let { context } = update;
+      const awaited = byReplica(context.vector).flatMap(([replica, seq]) =>
+        (ids.wasOurs(replica) ? [] : log.get({ replica, seq })?.firstId ?? []));
+      if (awaited.length > 0) {
+        context = { ...context, awaited: highest(awaited.map((id) => [id.replica, id.seq])) };
+      }
+      if (isRecoveringHistory(next) && context.was === undefined) {
+        const us = (state.at + 1) * 1_000;
+        const after = { ...context.spaces, [space]: last };
+        context = { ...context, was: { history: realHistory(history), at: state.at, us, after } };
+      }
+      entry.update = { ...update, context };
+      this.#owner.changes.updateAdded({ update: entry.update });
+    }
+  }
+
+  /** Keeps the own commits that the new rows include, and marks those that must return. */
+  #setAside(own: readonly CommitEntry[], gone: RolledBack | undefined): void {
+    const { ledger, csn, erasedCsn } = this.#state;
+    const oldest = Math.max(erasedCsn, lastSurplus(this.#state, own));
+    this.setDoubted(own.flatMap((entry) => {
+      const { id, body } = entry;
+      const was = body?.context.was;
+      const returns = gone?.returning.has(entry) ?? isLost(entry);
+      const isIncluded = !gone || (id.seq <= ledger.seqOf(id.replica) && entry.csn <= csn);
+      if (!returns && !(isIncluded && entry.csn > oldest)) return [];
+      const isMarked = was === undefined || returns === isLost(entry);
+      return withoutRows(isMarked ? entry : withPlace(entry, { ...was, isLost: returns }));
+    }));
+  }
+
   setDoubted(entries: readonly CommitEntry[]): void {
     this.#owner.changes.doubtedReplaced(this.#state.doubted, entries);
     this.#state.doubted = entries;
@@ -288,8 +339,9 @@ export class Settler<A extends AppDefinition> {
   }
 
   get #head(): Omit<BaseSnapshot, 'pages'> {
-    const { history, csn, at, committedLamport: lamport, deletedCsn, ledger } = this.#state;
-    return { history, csn, at, lamport, deletedCsn, ledger: ledger.lines() };
+    const { history, csn, at, committedLamport: lamport, ledger } = this.#state;
+    const { deletedCsn, erasedCsn } = this.#state;
+    return { history, csn, at, lamport, deletedCsn, erasedCsn, ledger: ledger.lines() };
   }
 
   /** Runs own updates again in the name of this user. */
@@ -421,8 +473,11 @@ export class Settler<A extends AppDefinition> {
     state.committedLamport = Math.max(state.committedLamport, entry.lamport);
     state.lamport = Math.max(state.lamport, entry.lamport);
     this.#enterLedger(ledgerLineOf(full));
-    state.kept.add({ entry: full, before });
-    return full;
+    const seen = own && (full.parts ?? state.runner.app.access)
+      && seenBefore(full, state, state.others?.() ?? []);
+    const toKeep = seen ? placed(state, full, seen) : full;
+    state.kept.add({ entry: toKeep, before });
+    return toKeep;
   }
 
   /** Stores how to undo an own update after its commit. */
@@ -654,12 +709,6 @@ const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
   'mutation-unknown',
   `The server does not know '${name}'. Restart it with this app, and raise the app's version for each new mutation.`,
 );
-
-function rolledBackIn<A extends AppDefinition>(state: SpaceState<A>, before: Ledger): RolledBack {
-  const isOwn = (replica: ReplicaId): boolean => state.ids.wasOurs(replica);
-  const kept = [...state.doubted, ...state.kept.entries()];
-  return rolledBack({ kept, before, after: state.ledger, isOwn, user: state.user });
-}
 
 /**
  * The commit as it is kept in memory and passed on. A rebase calls this for each commit, so it

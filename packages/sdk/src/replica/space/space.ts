@@ -33,7 +33,8 @@ import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js'
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
 import { adopt, reissue } from '../identity/reissue.js';
-import { isOwnCommit, spaceDeletedError } from '../identity/rolled-back.js';
+import { isLost, ownCommits, withoutRows } from '../identity/own-commits.js';
+import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { takeBack } from './taking-back.js';
@@ -482,10 +483,15 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * restored, and these commits may be the only record of the user's work. So they are set aside.
    */
   doubtOwnCommits(serverHistory: string): void {
-    const { history, doubted, kept, ids, user } = this.#state;
-    if (!isForeign(realHistory(history), serverHistory)) return;
-    const own = kept.entries().filter((entry) => isOwnCommit(entry, (id) => ids.wasOurs(id), user));
-    this.#settler.setDoubted([...doubted, ...own]);
+    const state = this.#state;
+    if (isForeign(realHistory(state.history), serverHistory)) {
+      this.#settler.preparePending(serverHistory);
+      this.#settler.setDoubted(ownCommits(state));
+    } else if (!state.isDropped) {
+      const oldestAt = state.at - (state.runner.app.access?.keepOwnUpdatesDays ?? 0) * 86_400_000;
+      const young = ownCommits(state).filter((entry) => entry.at > oldestAt || isLost(entry));
+      this.#settler.setDoubted(young.map(withoutRows));
+    }
   }
 
   /**
@@ -543,7 +549,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   }
 
   delays(link: Sending): Delays | undefined {
-    return this.#state.ground.neighbours?.delays(link);
+    return this.#state.delays?.(link) ?? this.#state.ground.neighbours?.delays(link);
   }
 
   snapshot(): BaseSnapshot {

@@ -14,6 +14,7 @@ import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';
 import type { PageEnd } from '../disk/page-ends.js';
+import type { Committer } from '../identity/own-commits.js';
 import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
 import { RecentLog } from '../log/recent-log.js';
@@ -71,10 +72,16 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly ground: Ground;
   readonly kept = new RecentLog();
   /**
-   * Own commits that outlast the dropped rows, because a restored server may have lost them. Only
-   * the rows of that server tell which ones, so they stay until the user may read the space again.
+   * Own commits from before the rows were last replaced or dropped, because a server may lose them.
+   * They are apart from `kept`, in which no own commit may be missing.
    */
   doubted: readonly CommitEntry[];
+  /** Set during a recovery (stored-spaces/recovery.ts). It includes `Neighbours.delays`. */
+  delays: Neighbours['delays'] | undefined;
+  /** Returns the replica's open spaces. */
+  others: (() => Iterable<Committer>) | undefined;
+  /** The commit with which the earlier ones were last erased, as far as this run has heard. */
+  erasedCsn = 0;
   readonly lifting: Lifting;
   readonly conflicts: Conflicts;
   readonly undos: Undos;

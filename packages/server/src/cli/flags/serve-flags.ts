@@ -105,6 +105,10 @@ const PRODUCTION = {
     takes: '<time>', help: 'how long the past of all rows can be read, such as 30d, or off (default: off; with --engine, as before)',
     limit: ['historyMs', durationOrOff],
   },
+  recoveryWait: {
+    takes: '<time>', help: 'for how long after a restore with --recover lost updates wait for earlier ones, or off (default: 24h)',
+    limit: ['recoveryWaitMs', durationOrOff],
+  },
   filesQuota: {
     takes: '<MB>', help: 'size of all files of one space (default: 10 GiB)',
     limit: ['spaceFileBytesMax', megabytes],

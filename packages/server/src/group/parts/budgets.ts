@@ -10,6 +10,7 @@ import { FailureLog } from './failure-log.js';
 import { PresenceRoom } from './presence-room.js';
 import { QueryRoom } from './query-room.js';
 import { UserTime } from './user-time.js';
+import { RecoveryPeriod } from './recovery-period.js';
 
 /** The spaces that one group has in memory. */
 export interface HeldSpaces {
@@ -39,6 +40,8 @@ export class NodeBudgets {
   /** Apart from `damage`, because any client can fill this list with false claims. */
   setBack = new DamageList();
   #history: string | undefined;
+  readonly #recoveryWaitMs: number;
+  #recovery: RecoveryPeriod | undefined;
   #groups: readonly HeldSpaces[] = [];
   /** The last group that had no room for a space. */
   #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;
@@ -46,6 +49,13 @@ export class NodeBudgets {
   constructor(limits: NodeLimits) {
     this.quotas = new UserQuotas(limits);
     this.queries = new QueryRoom(limits.queriesBytesMax);
+    this.#recoveryWaitMs = limits.recoveryWaitMs;
+  }
+
+  /** On a database, another history can begin while the node runs. */
+  recoveryOf(history: string, now: number): RecoveryPeriod {
+    if (this.#recovery?.history === history) return this.#recovery;
+    return this.#recovery = new RecoveryPeriod(history, now, this.#recoveryWaitMs);
   }
 
   /** On a database, a new history can begin while the node runs. */

@@ -105,7 +105,10 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
     const coverage = coverageEffect({
       since: outcomesSince, through: endCsn, ...(outcomesSince > 0 && { importCsn: endCsn }),
     });
-    add(actor, [actor.commitImport([importEffect({ id, items: from, endCsn }), coverage], now())]);
+    // Only the export of a group names its app, and only that one has a ledger.
+    const doubt = order.app === undefined && { unknownUntil: actor.atOf(now()) };
+    const ended = importEffect({ id, items: from, endCsn, ...doubt });
+    add(actor, [actor.commitImport([ended, coverage], now())]);
   } else if (step !== 'check' && mark === undefined) {
     throw new OxbowError('space-deleted', `'${actor.space}' was deleted during the import.`);
   }

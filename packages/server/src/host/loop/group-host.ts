@@ -7,7 +7,7 @@
  * and their updates share one entry of the log.
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError, type Hello, type SpaceId } from '@oxbow/sdk/protocol';
+import { isRecoveringHistory, OxbowError, type Hello, type SpaceId } from '@oxbow/sdk/protocol';
 import type { OrderResult, SpaceOrder } from '../../cluster/outputs.js';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
@@ -317,6 +317,7 @@ export class GroupHost {
     try {
       this.#parts.log.start({
         isInDoubt, base, timestampUs, slot: appliedSlot, cluster: isBound ? history : undefined,
+        ...(isRecoveringHistory(history) && { recovers: true }),
       }, this.#logEvents(appliedSlot));
     } catch (error) {
       this.#fail(error);

@@ -13,6 +13,7 @@ import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../../group/task
 import type { KeepAnswer, KeepOrder } from '../../keep/surroundings.js';
 import type { FileAnswer, FileOrder } from '../../space/file-orders.js';
 import type { NamesAsk, NamesFound } from '../../space/store/state-store.js';
+import type { RecoveryStatus } from '../../group/parts/recovery-period.js';
 
 export interface QuestionKind<Fields, Answer> {
   readonly patienceMs: (question: Fields) => number;
@@ -55,6 +56,8 @@ export const QUESTION_KINDS = {
   'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
   'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
   'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
+  /** `ends`: also end the waiting period of this history. */
+  'recovery': kind<{ history: string; ends: boolean }, RecoveryStatus>(SEARCH_MS),
   'damage': kind<object, readonly Damage[]>(SEARCH_MS),
   'reauthorize': kind<{ user: string }, readonly []>(REAUTHORIZE_MS),
   'reauthorize-all': kind<object, readonly []>(REAUTHORIZE_MS),

@@ -26,6 +26,7 @@ import type {
 import type { RecentLogBounds } from '../store/recent-log.js';
 import { LIFTER } from '../running/lift.js';
 import { FirstIds, isAboutFirstId } from './first-ids.js';
+import { erasureIn, type Deletion } from '../store/erasure.js';
 
 /**
  * The name of the commits that write these rows. Names of mutations contain no dot, so no mutation
@@ -54,6 +55,8 @@ interface Coverage {
    * number of the commit that ended the import.
    */
   readonly importCsn?: number;
+  /** The last erasure. It stands here because this row is written before its commit is trimmed. */
+  readonly erased?: Deletion;
 }
 
 interface Unseen {
@@ -108,6 +111,8 @@ export class Outcomes {
     const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
+    const erased = erasureIn(entries[0]) ?? stored?.erased;
+    if (erased !== undefined) this.#coverage = { ...this.#coverage, erased };
     const rows = [...tables.rows(OUTCOME_TABLE)]
       .filter(([key, row]) => key !== COVERAGE_KEY && !isAboutFirstId(row))
       // reason: all other rows of this table have these fields.
@@ -119,6 +124,11 @@ export class Outcomes {
       if (entry.csn > this.#coverage.through) this.note(entry, encodeEntry(entry).length);
       else this.firstIds.note(entry);
     }
+  }
+
+  /** When the space or its history was last erased. */
+  get erased(): Deletion | undefined {
+    return this.#coverage.erased;
   }
 
   /** The results of all updates that were committed after this commit are known. */
@@ -270,9 +280,13 @@ export const coverageEffect = (coverage: Coverage): Effect =>
   ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
 
 function coverageIn(row: Row | undefined): Coverage | undefined {
-  const { since, through, importCsn } = row ?? {};
+  const { since, through, importCsn, erased } = row ?? {};
   if (typeof since !== 'number' || typeof through !== 'number') return undefined;
-  return { since, through, ...(typeof importCsn === 'number' && { importCsn }) };
+  return {
+    since, through, ...(typeof importCsn === 'number' && { importCsn }),
+    // reason: only `Outcomes` writes this field.
+    ...(erased !== undefined && { erased: erased as Deletion }),
+  };
 }
 
 /** What `since` is for a client that counts this server's commits, and not a former group's. */

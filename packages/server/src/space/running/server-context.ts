@@ -9,12 +9,12 @@ export type Uptime = () => ServerContext['uptime'];
  * claims that are nested too deeply fail that rule instead of the server.
  */
 export function serverContext(
-  { space, serverNow, isBackend, uptime, history }: Omit<ServerContext, 'claims'>,
+  { space, serverNow, isBackend, uptime, history, recovered }: Omit<ServerContext, 'claims'>,
   payload: string | undefined,
 ): ServerContext {
   let claims: ServerContext['claims'];
   return {
-    space, serverNow, isBackend, uptime, history,
+    space, serverNow, isBackend, uptime, history, ...(recovered && { recovered }),
     get claims() {
       return (claims ??= claimsOf(payload));
     },

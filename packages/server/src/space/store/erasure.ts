@@ -74,6 +74,11 @@ export const ANY_USER = '*';
  */
 const ERASE = '.erase';
 
+/** An erasure is always the oldest commit that is kept. */
+export const erasureIn = (oldest: CommitEntry | undefined): Deletion | undefined =>
+  (oldest?.id.replica === LIFTER && oldest.body?.name === ERASE
+    ? { csn: oldest.csn, at: oldest.at } : undefined);
+
 export const encodeErasure = ({ space, what, at }: Erasure): Uint8Array =>
   encodeWord({ word: 'erase', what, space, at });
 

@@ -169,7 +169,9 @@ export class NamedFiles {
   /** True if an update or a conflict that was made in this space names the file. */
   isAwaitedIn(replica: SpaceReplica, id: FileId): boolean {
     const conflicts = replica.conflicts();
-    const { doubted } = replica.insides.state;
+    const { state } = replica.insides;
+    // While the rows are here, they tell which files of committed updates still matter.
+    const doubted = state.isDropped || state.ids.lost !== undefined ? state.doubted : [];
     return this.#isPendingIn(replica, id)
       || this.#isIn(id, conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]))
       || this.#isIn(id, doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]));

@@ -37,8 +37,9 @@ export const carrierView = (
   delays: (link) => {
     const mustWait = (update: Update): boolean =>
       !hasProved() || signed()?.updates.mustWait(update, now()) === true;
-    const { neighbours } = replica.insides.state.ground;
-    return neighbours?.delays(link, mustWait) ?? new DelayedUpdates(mustWait);
+    const { delays, ground: { neighbours } } = replica.insides.state;
+    return delays?.(link, mustWait) ?? neighbours?.delays(link, mustWait)
+      ?? new DelayedUpdates(mustWait);
   },
   snapshot: () => replica.snapshot(),
   receiveUpdates: (updates) => replica.receiveUpdates(updates),

@@ -11,7 +11,7 @@ import {
   invariant, isForeign, realHistory, type CommitEntry, type ReceivedBase, type Update,
 } from '../../../protocol/index.js';
 import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
-import { isOwnCommit } from '../../../replica/identity/rolled-back.js';
+import { ownIn, placed, withoutRows } from '../../../replica/identity/own-commits.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { SpaceReplica } from '../../../replica/space/space.js';
 
@@ -81,9 +81,8 @@ export function takeOlderCommits<A extends AppDefinition>(
   const stored = disk.insides.state;
   if (stored.history !== history) return;
   const firstCsn = kept.entries()[0]?.csn ?? csn + 1;
-  const lacking = stored.kept.entries().filter((entry) =>
-    entry.csn < firstCsn && isOwnCommit(entry, (id) => disk.wasOurs(id), stored.user));
-  kept.older = [...lacking.map((entry) => ({ ...entry, effects: [] })), ...kept.older];
+  const lacking = ownIn(stored, stored.kept.entries()).filter((entry) => entry.csn < firstCsn);
+  kept.older = [...lacking.map((entry) => withoutRows(placed(stored, entry))), ...kept.older];
 }
 
 /** Gives `behind` the commits that only `ahead` has. Both must have the same history. */

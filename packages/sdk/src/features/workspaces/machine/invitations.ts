@@ -3,7 +3,7 @@ import {
   mutation, reject, table, type MutationContext, type ReadTx, type Rejection,
   type ServerContext,
 } from '../../../model/index.js';
-import { OxbowError } from '../../../protocol/index.js';
+import { isRecoveringHistory, OxbowError } from '../../../protocol/index.js';
 import { fields, isName, isToken } from './fields.js';
 import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
 import {
@@ -56,10 +56,13 @@ const DAY_MS = 86_400_000;
  */
 export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id', rewind: false });
 
-/** A restore ends all invitations, because nobody knows which were used after the backup. */
+/**
+ * A restore ends all invitations, because nobody knows which were used after the backup. In a
+ * recovery, they still admit the guests who had accepted them before the loss.
+ */
 function hasEnded(invitation: InvitationRow<unknown>, context: ServerContext): boolean {
-  const { serverNow, history } = context;
-  return invitation.endsAt <= serverNow || (invitation.history ?? history) !== history;
+  const { history } = context.recovered ?? context;
+  return invitation.endsAt <= context.serverNow || (invitation.history ?? history) !== history;
 }
 
 /** Call it when a user stops managing, who could otherwise come back with a link. */
@@ -95,11 +98,14 @@ export function defineInvitations<Role extends string, AppTx>(
         tx.invitation.put({ id, role, by: tx.user, endsAt: tx.now + invitationDays * DAY_MS }),
       server: {
         after: (tx, { id }, context) => {
-          const { serverNow, history } = context;
-          const endsAt = serverNow + invitationDays * DAY_MS;
+          const { serverNow, recovered } = context;
+          const { history } = recovered ?? context;
+          const endsAt = Math.min(serverNow, recovered?.at ?? Infinity) + invitationDays * DAY_MS;
           tx.invitation.update(id, history === undefined ? { endsAt } : { endsAt, history });
+          const mayGuestsReturn = isRecoveringHistory(context.history ?? '');
           for (const old of tx.invitation.all()) {
-            if (hasEnded(old, context)) tx.invitation.delete(old.id);
+            const isUseless = mayGuestsReturn ? old.endsAt <= serverNow : hasEnded(old, context);
+            if (isUseless) tx.invitation.delete(old.id);
           }
           return tx.invitation.scan().count() > INVITATIONS_MAX ? reject('too-many-invitations') : undefined;
         },

@@ -5,7 +5,7 @@
  * The state machine tells the log who the members are. The log reports who the leader is. Messages
  * of the log itself (Paxos) are passed on without being read.
  */
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { recoveringHistory, invariant, OxbowError } from '@oxbow/sdk/protocol';
 import type { Contact } from '../../../clients/connection.js';
 import {
   controlFrame, decodeClusterMessage, encodeClusterMessage, type ClusterMessage,
@@ -133,6 +133,8 @@ export class ClusterHost {
   readonly #parts: ClusterHostParts;
   #machine: ClusterMachine | undefined;
   #log: GovernedLog | undefined;
+  /** See `AppliedState.recovers`. */
+  #recovers = false;
   #formed: ((joined: JoinedRecord) => void) | undefined;
   #portEvents: MemberPortEvents | undefined;
   #bulkEvents: BulkEvents | undefined;
@@ -210,8 +212,9 @@ export class ClusterHost {
    * Called when the log is empty. `done` is called when this server belongs to a cluster, and the
    * log can begin.
    */
-  form(slot: number, done: (joined: JoinedRecord) => void): void {
+  form(slot: number, done: (joined: JoinedRecord) => void, recovers = false): void {
     this.#formed = done;
+    this.#recovers = recovers;
     const note = this.#parts.notes.read();
     if (note?.kind === 'member' && note.isLogged) this.#parts.lost(logGone(note.cluster));
     else if (note?.kind === 'member') this.#start(memberDisk(this.#selfOf(note.id), note));
@@ -328,6 +331,7 @@ export class ClusterHost {
       newCluster: randomCluster(disk.kind === 'fresh' && disk.slot === 0),
       tellsTime: this.#parts.time !== undefined,
     };
+    if (this.#recovers) config.newCluster = recoveringHistory(config.newCluster);
     this.#machine = new ClusterMachine(config, this.#outputs());
     links?.start({
       linked: (name, channel) => this.#linked(name, channel, true),

@@ -35,14 +35,14 @@ const TABLES = ['space', 'commit', 'row', 'ledger', 'former', 'fence', 'partitio
 
 /** Errors: `data-not-empty`, `data-in-use`, `bad-snapshot`, `backup-failed`, `database-…`. */
 export async function restoreDatabase(
-  from: BackupInput, url: DatabaseUrl, progress?: Progress,
+  from: BackupInput, url: DatabaseUrl, progress?: Progress, history?: string,
 ): Promise<DatabaseRestore> {
   const backup = await BackupReader.open(from, progress);
   try {
     // A wrong host should not take as long as a large statement may.
     await Connection.using(url, prepare);
     return await Connection.using(
-      url, (filling) => fill(filling, backup), { silenceMs: LONG_SILENCE_MS });
+      url, (filling) => fill(filling, backup, history), { silenceMs: LONG_SILENCE_MS });
   } finally {
     await backup.close();
   }
@@ -57,7 +57,9 @@ async function prepare(connection: Connection): Promise<void> {
   if (state === 'empty') await connection.transaction(() => createTables(connection, url.schema));
 }
 
-function fill(connection: Connection, backup: BackupReader): Promise<DatabaseRestore> {
+function fill(
+  connection: Connection, backup: BackupReader, history: string | undefined,
+): Promise<DatabaseRestore> {
   const { url } = connection;
   const s = quoted(url.schema);
   return connection.transaction(async () => {
@@ -78,7 +80,7 @@ function fill(connection: Connection, backup: BackupReader): Promise<DatabaseRes
     const { highestUs } = filling;
     // Without statistics, the first statements of the nodes would scan whole tables.
     await connection.query(`analyze ${tables}`);
-    await finishSchema(connection, url.schema);
+    await finishSchema(connection, url.schema, history);
     await connection.query(`update ${s}.partition set us = $1`, [highestUs]);
     return { ...backup.report(), highestUs };
   });

@@ -1,0 +1,172 @@
+/**
+ * The leader tab's share of a recovery, beyond the reissue in each open space (reissue.ts).
+ *
+ * - It opens the closed spaces, because their commits may be lost as well.
+ * - It keeps a space open while the user has no right to it, because the invitation may return.
+ * - It sends only a few updates ahead, because the server refuses all of them if one has to wait.
+ * - It keeps the author's order between spaces, which the server does only while it still waits.
+ */
+import type { ReplicaHost } from '../../host/replica-host.js';
+import type { AppDefinition } from '../../model/index.js';
+import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
+import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
+import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
+import { mayReturn, ownIn } from '../../replica/identity/own-commits.js';
+import type { Extension } from '../../replica/machine.js';
+import type { OpenSpace } from '../../replica/space/open-space.js';
+import { readSummaries } from './stored.js';
+
+const AHEAD_MAX = 16;
+/** How many closed spaces are downloaded at a time. */
+const LOADING_MAX = 4;
+const RETRY_MS = 5_000;
+const DAY_MS = 86_400_000;
+
+export class Recovery<A extends AppDefinition> implements Extension {
+  readonly #host: ReplicaHost<A>;
+  /** The server's history, as it has last named it. */
+  #history = '';
+  /** When to go through the store again. */
+  #sweepAtMs = 0;
+  /** The stored spaces that must still be opened. */
+  #due: SpaceId[] = [];
+  #isReading = false;
+  /** True until every space with own commits has met the present history, or was refused. */
+  #isGathering = false;
+
+  constructor(host: ReplicaHost<A>) {
+    this.#host = host;
+    host.machine.extensions.push(this);
+  }
+
+  /** How many own commits of the space may have to go back to the server. */
+  unchecked({ replica: { insides: { state } } }: OpenSpace): number {
+    const history = this.#history;
+    if (!isRecoveringHistory(history) || !isForeign(realHistory(state.history), history)) return 0;
+    return [...state.doubted, ...ownIn(state, state.kept.entries())].filter(mayReturn).length;
+  }
+
+  isNeeded(open: OpenSpace): boolean {
+    return this.#host.isLeaderTab && this.unchecked(open) > 0;
+  }
+
+  endTurn(): void {
+    const { machine, isLeaderTab, isClosed } = this.#host;
+    if (!isLeaderTab || isClosed) return void (this.#sweepAtMs = 0);
+    this.#noteHistory();
+    const isRecovering = isRecoveringHistory(this.#history);
+    if (!isRecovering && !(this.#history && machine.app.access?.keepOwnUpdatesDays)) return;
+
+    const all = isRecovering ? [...machine.spaces.values()] : [];
+    const loading = all.filter((open) => this.isNeeded(open) && this.#isServed(open)).length;
+    if (!this.#isReading && machine.now >= this.#sweepAtMs) this.#listSpaces();
+    if (!this.#isReading && loading < LOADING_MAX) this.#openNext();
+    for (const open of all) this.#pace(open);
+
+    const wasGathering = this.#isGathering;
+    this.#isGathering = isRecovering && (this.#isReading || loading > 0);
+    if (!wasGathering || this.#isGathering) return;
+    for (const peer of machine.syncLinks.values()) for (const { space } of all) peer.changed(space);
+  }
+
+  #noteHistory(): void {
+    const { spaces, syncLinks } = this.#host.machine;
+    for (const peer of syncLinks.values()) {
+      for (const space of spaces.keys()) {
+        const history = peer.historyOf(space) || peer.refusingHistory;
+        if (!history) continue;
+        if (history !== this.#history) this.#sweepAtMs = 0;
+        this.#history = history;
+        return;
+      }
+    }
+  }
+
+  /** False if nothing moves in the space for now, so that other spaces must not wait for it. */
+  #isServed({ isDetached, forbidden }: OpenSpace): boolean {
+    return !isDetached && forbidden === undefined;
+  }
+
+  #listSpaces(): void {
+    const host = this.#host;
+    const history = this.#history;
+    this.#isReading = true;
+    this.#sweepAtMs = host.now + DAY_MS;
+    readSummaries(host, (read) => {
+      this.#due = [...read.ok ? read.value : []].flatMap(([space, { rows, hasOwnCommits }]) => {
+        const isBehind = isRecoveringHistory(history) && rows?.history !== history;
+        return (rows === undefined ? hasOwnCommits : isBehind) ? space : [];
+      });
+      if (!read.ok) this.#sweepAtMs = host.now + RETRY_MS;
+      this.#afterReading(read);
+    });
+  }
+
+  #openNext(): void {
+    const space = this.#due.pop();
+    if (space === undefined) return;
+    this.#isReading = true;
+    this.#host.want(space, (opened) => {
+      const open = this.#host.machine.spaces.get(space);
+      if (open !== undefined && this.#host.isLeaderTab) this.#dropExpired(open);
+      this.#afterReading(opened);
+    });
+  }
+
+  #afterReading(result: { ok: true } | { ok: false; error: OxbowError }): void {
+    const { isClosed, config, machine } = this.#host;
+    this.#isReading = false;
+    if (isClosed) return;
+    // If the store cannot be opened, `health.storage` says so already.
+    if (!result.ok && result.error.code !== 'store-unavailable') config.onReport?.(result.error);
+    machine.onHealth();
+  }
+
+  /** See `AccessRule.keepOwnUpdatesDays`. */
+  #dropExpired(open: OpenSpace<A>): void {
+    const { config: { app, clock }, machine } = this.#host;
+    const { state, settler } = open.replica.insides;
+    if (!state.isDropped || realHistory(state.history) !== this.#history) return;
+    const oldestAt = clock.now() - (app.access?.keepOwnUpdatesDays ?? 0) * DAY_MS;
+    const young = state.doubted.filter(({ at }) => at > oldestAt);
+    if (young.length === state.doubted.length) return;
+    settler.setDoubted(young);
+    // The files that only these commits have named go, too.
+    machine.dropRows(open);
+  }
+
+  #pace(open: OpenSpace<A>): void {
+    const { state } = open.replica.insides;
+    state.delays ??= (link, alsoWaits) => {
+      const mustWait = (update: Update): boolean =>
+        alsoWaits?.(update) === true || this.#mustWait(open, update);
+      return state.ground.neighbours?.delays(link, mustWait) ?? new DelayedUpdates(mustWait);
+    };
+  }
+
+  #mustWait(open: OpenSpace<A>, { id, context: { was } }: Update): boolean {
+    const { state } = open.replica.insides;
+    if (state.held(id)?.own !== true) return false;
+    const first = state.held({ ...id, seq: state.settledSeq(id.replica) + 1 })?.update;
+    if (first?.context.was && id.seq >= first.id.seq + AHEAD_MAX) return true;
+    const { joint, spaces } = this.#host.machine;
+    if (was === undefined || joint === undefined) return false;
+    return this.#isGathering || [...spaces.values()].some((other) =>
+      other !== open && this.#isServed(other) && hasEarlier(other, was));
+  }
+}
+
+/** True if the space may have the only record of work that the server has lost. */
+export const awaitsRecovery = (
+  { extensions }: { readonly extensions: readonly Extension[] }, open: OpenSpace,
+): boolean => extensions.some((one) => one instanceof Recovery && one.isNeeded(open));
+
+/** True if a lost update waits in this space that came before `place` in a space of both. */
+function hasEarlier({ replica }: OpenSpace, place: FormerPlace): boolean {
+  for (const { own, update: { context: { was } } } of replica.insides.state.ground.log.entries) {
+    if (!own) continue;
+    if (was?.csns === undefined || (place.csns !== undefined && was.us >= place.us)) return false;
+    if (Object.keys(was.csns).some((space) => Object.hasOwn(place.after, space))) return true;
+  }
+  return false;
+}

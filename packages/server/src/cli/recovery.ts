@@ -1,0 +1,33 @@
+/** `oxbow recovery`: follows the return of lost work after `--recover`, and ends the waiting. */
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { Command } from 'commander';
+import { recoveryText, type RecoveryReport } from '../admin/recovery-doctor.js';
+import type { Answer } from './asking/answer.js';
+import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
+import { say } from './program/terminal.js';
+
+type Flags = NodeFlags & { readonly json?: boolean };
+
+export function recoveryCommand(): Command {
+  const part = (name: string, description: string): Command => new Command(name)
+    .description(description)
+    .requiredOption(URL_FLAG, 'a running server, any node: http://127.0.0.1:8787')
+    .option('--admin-token-file <file>', 'the token of its operators')
+    .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token')
+    .option('--json', 'prints JSON');
+  return new Command('recovery')
+    .description('Follows how devices bring lost work back after --recover.')
+    .addCommand(part('status', 'Shows how many lost updates have come back, wait, or were rejected.')
+      .action((flags: Flags) => ask(flags, { path: '/cluster/recovery' })))
+    .addCommand(part('end', 'Ends the waiting period, so that updates no longer wait for missing devices.')
+      .action((flags: Flags) => ask(flags, { path: '/cluster/recovery/end', method: 'POST' })));
+}
+
+async function ask(flags: Flags, request: Parameters<typeof askNode>[1]): Promise<void> {
+  const report = await askNode<RecoveryReport | Answer>(flags, request);
+  if ('code' in report) throw new OxbowError(report.code, report.message);
+  const spaces = report.spaces.map(([space, count]) => `  ${count} wait in ${space}`);
+  say(flags.json === true ? JSON.stringify(report) : [recoveryText(report), ...spaces].join('\n'));
+  if (report.unanswered.length === 0) return;
+  throw new OxbowError('node-unreachable', `These nodes did not answer: ${report.unanswered.join(', ')}. Run the command again when they are back.`);
+}

@@ -1,0 +1,44 @@
+/** What the groups of a node share during a recovery: its waiting period, and the counts. */
+
+export class RecoveryPeriod {
+  readonly history: string;
+  /** In milliseconds since 1970. */
+  endsAt: number;
+  returned = 0;
+  rejected = 0;
+
+  /**
+   * The id of a history is a UUID of version 7, which begins with its time. So all nodes agree on
+   * the end, and a restart does not move it.
+   */
+  constructor(history: string, now: number, waitMs: number) {
+    const [, high, low] = /^([0-9a-f]{8})-([0-9a-f]{4})-7/.exec(history) ?? [];
+    const beganAt = high === undefined ? now : Number.parseInt(`${high}${low}`, 16);
+    this.history = history;
+    this.endsAt = Math.min(beganAt, now) + waitMs;
+  }
+}
+
+/** How far a recovery has come. The counts begin at 0 when a node starts. */
+export interface RecoveryStatus {
+  /** When the waiting period ends, in milliseconds since 1970. Undefined: there is no recovery. */
+  readonly endsAt: number | undefined;
+  readonly returned: number;
+  readonly rejected: number;
+  readonly waiting: number;
+  /** The spaces in which most updates wait. */
+  readonly spaces: readonly (readonly [space: string, waiting: number])[];
+}
+
+const SPACES_MAX = 20;
+
+export function totalOf(parts: readonly Partial<RecoveryStatus>[]): RecoveryStatus {
+  const sum = (name: 'returned' | 'rejected' | 'waiting'): number =>
+    parts.reduce((total, part) => total + (part[name] ?? 0), 0);
+  const ends = parts.flatMap(({ endsAt }) => endsAt ?? []);
+  const spaces = parts.flatMap((part) => part.spaces ?? []).sort(([, a], [, b]) => b - a);
+  return {
+    endsAt: ends.length === 0 ? undefined : Math.max(...ends), spaces: spaces.slice(0, SPACES_MAX),
+    returned: sum('returned'), rejected: sum('rejected'), waiting: sum('waiting'),
+  };
+}

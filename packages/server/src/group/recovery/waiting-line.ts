@@ -1,0 +1,86 @@
+/**
+ * Which devices wait with a lost update, and for which old place. The updates stay on the devices,
+ * which ask again every few seconds. So a new leader soon knows the same, and nothing is stored.
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+
+/** The next lost update of one replica in one home, as one of its spaces sees it. */
+export interface Waiter {
+  readonly who: string;
+  readonly space: SpaceId;
+  /** See `FormerPlace`. */
+  us: number;
+  after: number;
+  /** How many updates it stands for. They are counted only in their home. */
+  count: number;
+  readonly sinceMs: number;
+  untilMs: number;
+}
+
+/** More waiters than these are not remembered, so the others do not let them go first. */
+const WAITERS_MAX = 100_000;
+const SWEEP_MS = 10_000;
+
+export class WaitingLine {
+  /** By the space that has the rights, because an invitation must go before the guest's work. */
+  readonly #lines = new Map<string, Map<string, Waiter>>();
+  readonly #lineOf: (space: SpaceId) => string;
+  #size = 0;
+  #sweptMs = 0;
+
+  constructor(lineOf: (space: SpaceId) => string) {
+    this.#lineOf = lineOf;
+  }
+
+  find(space: SpaceId, who: string): Waiter | undefined {
+    return this.#lines.get(this.#lineOf(space))?.get(`${space} ${who}`);
+  }
+
+  enter(space: SpaceId, who: string, nowMs: number): Waiter {
+    if (nowMs - this.#sweptMs > SWEEP_MS) this.#sweep(nowMs);
+    const known = this.find(space, who);
+    if (known !== undefined) return known;
+    const waiter = { who, space, us: Infinity, after: 0, count: 0, sinceMs: nowMs, untilMs: nowMs };
+    if (this.#size >= WAITERS_MAX) return { ...waiter, sinceMs: -Infinity };
+    const name = this.#lineOf(space);
+    const line = this.#lines.get(name) ?? new Map<string, Waiter>();
+    this.#lines.set(name, line.set(`${space} ${who}`, waiter));
+    this.#size += 1;
+    return waiter;
+  }
+
+  hasEarlier({ who, space, us, after }: Waiter, nowMs: number): boolean {
+    for (const other of this.#lines.get(this.#lineOf(space))?.values() ?? []) {
+      if (other.who === who || other.untilMs <= nowMs) continue;
+      if (other.us === us ? other.space === space && other.after < after : other.us < us) return true;
+    }
+    return false;
+  }
+
+  /** How many updates wait in each space. */
+  counts(nowMs: number): Map<SpaceId, number> {
+    const counts = new Map<SpaceId, number>();
+    for (const line of this.#lines.values()) {
+      for (const { space, count, untilMs } of line.values()) {
+        if (count > 0 && untilMs > nowMs) counts.set(space, (counts.get(space) ?? 0) + count);
+      }
+    }
+    return counts;
+  }
+
+  clear(): void {
+    this.#lines.clear();
+    this.#size = 0;
+  }
+
+  /** A device on a bad link must not begin its wait anew each time, so it is remembered longer. */
+  #sweep(nowMs: number): void {
+    this.#sweptMs = nowMs;
+    for (const [name, line] of this.#lines) {
+      for (const [key, { untilMs }] of line) {
+        if (nowMs > untilMs + 60 * SWEEP_MS && line.delete(key)) this.#size -= 1;
+      }
+      if (line.size === 0) this.#lines.delete(name);
+    }
+  }
+}
