@@ -71,6 +71,20 @@ test('the keys of jobs from `transact` differ between calls, and stay the same i
   expect(await keysOf(restored, 'keys/a', 'may', ['mail', 'pay', 'pay'])).toEqual(first);
 });
 
+test('a job never gets the key of another user’s job if the work finds other rows after a restore', async () => {
+  async function keysOf(replica: Replica<typeof app>, users: readonly string[]) {
+    await replica.transact(['keys/c'], { id: 'refunds' }, (tx) => {
+      for (const user of users) enqueue(tx.in('keys/c'), 'refund', { user, due: new Date(tx.in('keys/c').now + 5) });
+    });
+    const jobs = await replica.read(['keys/c'], (tx) => tx.in('keys/c').oxbowJobArgs.all(), { timeoutMs });
+    return Object.fromEntries(jobs.map(({ key, args }) => [Object(args).user, key]));
+  }
+  const before = await keysOf(await signIn('backend'), ['ann', 'ben']);
+  const after = await keysOf(await small.signIn('backend'), ['ben', 'cid']);
+  expect(after['ben']).toBe(before['ben']);
+  expect(Object.values(before)).not.toContain(after['cid']);
+});
+
 test('handlers that throw, hang or are missing fail with their codes, and other jobs go on', async () => {
   const space = await open('faults');
   for (const kind of ['throws', 'hangs', 'constructor', 'works']) space.mutate.add({ kind, args: { kind } });

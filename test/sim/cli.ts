@@ -38,6 +38,7 @@
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --text 1 (--world text): clients edit a shared text, and watch tables (clients/typist.ts).
+ * --world recovery: the devices bring a lost day back after `restore --recover` (recovery/).
  * --world train: large transfers over a slow link that never stops breaking (train/).
  * --train '{"bytesPerMs":12}': the same, with some values of the ride fixed (train/draw.ts).
  * --world set-back: the server goes back to old or empty disks, which an operator accepts (set-back/).

@@ -45,6 +45,8 @@ import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
 import { Traveller, TRAVELLER_TABS } from './offline/traveller.js';
 import { Askers } from './queries/askers.js';
+import { LostDay } from './recovery/day.js';
+import { drawDisaster } from './recovery/draw.js';
 import type { Step } from './regrouping.js';
 import { Devices } from './serverless/devices.js';
 import { Move } from './serverless/move.js';
@@ -137,6 +139,13 @@ function newRun(seed: number, world: World, random: Random, scene: Scene | undef
     const days = new Days(world, random);
     const figures = { deeds: days.deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
     return { figures, play: () => days.play(), checkIdleLinks: () => undefined };
+  }
+  if (scene?.recovery !== undefined) {
+    const disaster = { ...drawDisaster(random.fork('disaster')), ...scene.recovery };
+    world.trace(`disaster ${JSON.stringify(disaster)}`);
+    const deeds = { [`days with a second restore: ${disaster.again}`]: 1, [`days with a straggler: ${disaster.straggler}`]: 1 };
+    const figures = { deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
+    return { figures, play: () => new LostDay(world, random, disaster).play(), checkIdleLinks: () => undefined };
   }
   const swarm = drawSwarm(random.fork('swarm'), scene);
   world.trace(`swarm ${JSON.stringify(swarm)}`);

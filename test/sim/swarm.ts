@@ -17,6 +17,7 @@ import { AROUND, drawUploads, ONLY_UPLOADS, type FileSwarm } from './files/draw.
 import { drawServerless, GROUP_MONEY, type Serverless } from './serverless/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
+import type { Disaster } from './recovery/draw.js';
 import type { Ride } from './train/draw.js';
 import { drawKeep, type KeepSwarm } from './keep/draw.js';
 import { drawMesh, type Mesh } from './mesh.js';
@@ -89,6 +90,8 @@ export interface Scene extends SharingScene {
   readonly keep?: number;
   /** If set, the run is a train ride with these values, and no other field counts (train/). */
   readonly train?: Partial<Ride>;
+  /** The same for a lost day and its recovery (recovery/). */
+  readonly recovery?: Partial<Disaster>;
   /** 1: there is no server, and a device is the primary (serverless/). */
   readonly serverless?: number;
   /**
@@ -919,7 +922,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'idle' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'recovery' | 'idle' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

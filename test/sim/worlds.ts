@@ -55,6 +55,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },
+  recovery: { recovery: {} },
   train: { train: {} },
   calls: { combined: 1, calls: 1 },
   serverless: { serverless: 1, reads: 1 },

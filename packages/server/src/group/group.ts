@@ -778,6 +778,7 @@ export class Group {
       if (isLoading || this.#transactions?.isHeld(erasure.space) === true) continue;
       // Each space can have only one such request at a time.
       if (asked.isUnderWay) continue;
+      if (this.oldOrder !== undefined) this.#beginIfEmpty(asked);
       if (erasure.what === 'history') this.#keepFirstIds(asked);
       if (!this.spaces.mayErase(erasure.space, code, message)) continue;
       asked.isUnderWay = true;
@@ -796,6 +797,13 @@ export class Group {
     for (const { entry, chars } of this.spaces.actor(space)?.keepFirstIds(now) ?? []) {
       this.#pipeline.add(space, entry, chars, now);
     }
+  }
+
+  /** Erasing an unknown space leaves no trace, but in a recovery a device may bring it back. */
+  #beginIfEmpty(asked: AskedErasure): void {
+    asked.isRead ||= this.spaces.preload(asked.erasure.space);
+    const actor = this.spaces.actor(asked.erasure.space);
+    if (actor?.nextCsn === 1) this.add(actor, [actor.step(this.#node.turn.now)]);
   }
 
   #erased(slot: number, { space, what }: Erasure): void {

@@ -21,7 +21,9 @@ export interface Call {
    * Only in `transact`. Returns a name for the next job of this kind. Other work never gets that
    * name, and the same work gets it again whenever it runs.
    */
-  readonly nameJob?: (kind: string) => string;
+  readonly nameJob?: (kind: string, args: unknown) => string;
+  /** Only in `transact`: collects the results of `tx.id()`. */
+  readonly drawn?: Set<string>;
 }
 
 /** Finds the transactions of other spaces that belong to the same execution. */

@@ -36,7 +36,9 @@ export class TxCore {
   }
 
   id(): string {
-    return this.#transaction.chance().id();
+    const id = this.#transaction.chance().id();
+    this.#transaction.callNow().drawn?.add(id);
+    return id;
   }
 
   random(): number {

@@ -101,7 +101,9 @@ export function work<A extends AppDefinition, R>(
   // reason: any text can be a replica id.
   const update = { id: { replica: `transact/${home} ${id}` as ReplicaId, seq: 1 }, at };
   const others = new OtherSpaces({ home, rowsOf: (space) => rows.get(space) });
-  const transaction = new Transaction(reader, { update, user, nameJob: jobNames(home, id) }, dev);
+  const drawn = new Set<string>();
+  const nameJob = jobNames(home, id, drawn);
+  const transaction = new Transaction(reader, { update, user, nameJob, drawn }, dev);
   transaction.others = others;
   others.name(transaction, () => spaces, undefined);
   transaction.enter('writing');
@@ -123,15 +125,25 @@ export function work<A extends AppDefinition, R>(
 /**
  * The home and the id identify the work. `tx.id()` would not do: it lacks the home, and it depends
  * on the time, which is another one when the work is done again after a restore.
+ * The work may find other rows then, so the arguments tell its jobs apart.
  */
-function jobNames(home: SpaceId, id: string): (kind: string) => string {
+function jobNames(home: SpaceId, id: string, drawn: ReadonlySet<string>) {
   const counts = new Map<string, number>();
-  return (kind) => {
-    const count = counts.get(kind) ?? 0;
-    counts.set(kind, count + 1);
-    return JSON.stringify([home, id, kind, count]);
+  return (kind: string, args: unknown): string => {
+    const about = args === undefined ? '' : lastingText(args, drawn);
+    const count = counts.get(`${kind} ${about}`) ?? 0;
+    counts.set(`${kind} ${about}`, count + 1);
+    return JSON.stringify([home, id, kind, count]) + about;
   };
 }
+
+const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
+/** A date as JSON has it, or a number that is a time between 2001 and 2096 in milliseconds. */
+const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z|[:,[][1-3]\d{12}(?=[,\]}])/g;
+
+/** The arguments of a job without what differs from run to run: times, and newly drawn ids. */
+const lastingText = (args: unknown, drawn: ReadonlySet<string>): string =>
+  encodeRow(['', { args }]).replace(TIME, '').replace(UUID, (id) => (drawn.has(id) ? '' : id));
 
 function resultOf<A extends AppDefinition, R>(
   fn: (tx: SpacesTx<Tx<A>>) => R, spaces: readonly string[], transaction: Transaction, tx: TxCore,

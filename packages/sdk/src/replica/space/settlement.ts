@@ -234,6 +234,8 @@ export class Settler<A extends AppDefinition> {
       isComplete: outcomesSince <= state.csn,
     });
     const own = ownCommits(state);
+    const { csn: knownCsn, at: knownAt } = state;
+    const pending = [...ground.log.entries];
     if (isNewHistory) this.preparePending(base.history);
     state.history = base.history;
     state.csn = base.csn;
@@ -274,6 +276,7 @@ export class Settler<A extends AppDefinition> {
     const orphans = ground.log.entries
       .filter((entry) => this.#outlive(entry, { isNewHistory, forked, told, causes }));
     causes.noteRefused(ground.log.entries);
+    this.#keepUnseen(pending, knownCsn, knownAt);
     ground.log.insert(reissued({ state, owner: this.#owner }, orphans));
     this.parted.endCommitted();
     const rerunOthers = ground.neighbours?.replaced(base.csn, isNewHistory);
@@ -326,6 +329,24 @@ export class Settler<A extends AppDefinition> {
       const isMarked = was === undefined || returns === isLost(entry);
       return withoutRows(isMarked ? entry : withPlace(entry, { ...was, isLost: returns }));
     }));
+  }
+
+  /**
+   * Keeps the own updates whose commits the new rows have skipped. They came some time after the
+   * commit `csn` of the date `at`, which is all that is known of their places.
+   */
+  #keepUnseen(pending: readonly LogEntry[], csn: number, at: number): void {
+    const { space, history, user, doubted, erasedCsn, csn: head } = this.#state;
+    if (csn < erasedCsn) return;
+    const was = { history, at, us: (at + 1) * 1_000, after: { [space]: csn }, csns: {} };
+    const unseen = pending.flatMap((held): CommitEntry | [] => {
+      const { final, update: { id, lamport, context } } = held;
+      if (!final || final.kind === 'unknown' || final.kind === 'rolled-back' || csn >= head) return [];
+      const body = bodyToKeep(held);
+      const entry = { csn: ++csn, at, id, lamport, user, outcome: final, effects: [], body };
+      return context.was?.csns ? entry : withPlace(entry, was);
+    });
+    this.setDoubted([...doubted, ...unseen]);
   }
 
   setDoubted(entries: readonly CommitEntry[]): void {

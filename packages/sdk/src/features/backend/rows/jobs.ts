@@ -152,7 +152,7 @@ export function enqueue(
   // An older client can draw the same `tx.id()` in two homes. And an author has some
   // influence on that id, so it must never replace another job.
   let key: string;
-  do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
+  do key = keyOf(nameJob?.(kind, args) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
   const state = dueAt === undefined ? 'ready' : 'planned';
   add(tx, { key, kind, state, dueAt: dueAt ?? serverContext?.serverNow ?? calledAt(update) }, args);
 }

@@ -1,0 +1,11 @@
+/** Simulates lost days. `npm run sim -- --world recovery --seeds A..B` runs more seeds. */
+import { expect, test } from 'vitest';
+import { simulate } from './bundled.js';
+import { mustHold } from './sweep.js';
+
+test('the devices bring a lost day back', () => mustHold(1, 30, { recovery: {} }));
+
+test('a lost day has the same trace again', async () => {
+  const day = () => simulate(1, { scene: { recovery: {} } });
+  expect((await day()).traceHash).toBe((await day()).traceHash);
+});

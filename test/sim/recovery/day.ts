@@ -1,0 +1,330 @@
+/**
+ * A lost day (`--world recovery`). Three people found a workspace, invite and remove each other and
+ * write in several spaces. Then the server is restored with `--recover`, and they come back in any
+ * order, with most spaces closed and with work that they have done offline.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { recoveringHistory } from '@oxbow/sdk/protocol';
+import { invitationId, workspaceId } from '../../../packages/sdk/src/features/workspaces/machine/spaces.js';
+import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
+import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { Violation } from '../checks/checkers.js';
+import { awaited } from '../train/cast.js';
+import { Network, QUIET_NETWORK } from '../world/network.js';
+import type { Random } from '../world/random.js';
+import { EPOCH_MS, type World } from '../world/world.js';
+import { Device, Server, type app, type Word, type WordRow } from './cast.js';
+import { STEPS, type Disaster } from './draw.js';
+
+const WORKSPACE = workspaceId('home/ann', 'nonce');
+const [MEMBERS, TEAM, DIARY] = [`{${WORKSPACE}}`, `{${WORKSPACE}}/team`, 'open/diary'];
+const OPEN = ['open/a', 'open/b'];
+const WITH_WORDS = [TEAM, ...OPEN];
+const SETTLE_MS = 180_000;
+
+type Backup = ReturnType<Server['backUp']>;
+
+interface Said {
+  readonly by: Device;
+  readonly space: string;
+  readonly word: string;
+}
+
+export class LostDay {
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #disaster: Disaster;
+  readonly #network: Network;
+  readonly #server: Server;
+  readonly #devices: readonly [Device, Device, Device];
+  readonly #members = new Set<Device>();
+  /** In the order in which they were made. */
+  readonly #said: Said[] = [];
+  /** The words of the open spaces, in their order before the loss. */
+  readonly #orders = new Map<string, readonly string[]>();
+  #restores = 0;
+
+  constructor(world: World, random: Random, disaster: Disaster) {
+    this.#world = world;
+    this.#random = random.fork('day');
+    this.#disaster = disaster;
+    this.#network = new Network(world, { random: random.fork('network'), faults: QUIET_NETWORK });
+    const scenery = { world, random, disaster, network: this.#network };
+    this.#server = new Server(scenery);
+    this.#devices = [new Device('ann', scenery), new Device('bob', scenery), new Device('cid', scenery)];
+  }
+
+  play(): void {
+    const { straggler, again, keptEntries, isDeaf, erasure } = this.#disaster;
+    const backups = this.#work();
+    const before = this.#rows();
+    for (const space of OPEN) this.#orders.set(space, this.#words(space).map(({ word }) => word));
+    const applied = this.#said.filter((one) => this.#rowOf(one));
+    const rejected = this.#said.filter((one) => !this.#rowOf(one));
+    this.#server.crash();
+    const offline = this.#workOffline();
+
+    this.#restore(backups.same);
+    const order = this.#devices.map((device) => ({ device, key: this.#random.unit() })).sort((a, b) => a.key - b.key)
+      .map(({ device }) => device);
+    const away = straggler === 'none' ? undefined : order.pop();
+    const againAfter = this.#random.pick(order);
+    for (const device of order) {
+      device.switchOn();
+      this.#suffer();
+      if (again === 'no' || device !== againAfter) continue;
+      const backup = again === 'recovering' ? this.#server.backUp() : backups[again];
+      this.#suffer();
+      this.#restore(backup);
+    }
+    // A device that got all rows at once cannot know that the commit before its own stays lost.
+    const hasGaps = away !== undefined || keptEntries < STEPS || isDeaf || again !== 'no' || erasure !== 'none';
+    if (!this.#settles(30_000)) {
+      if (!hasGaps) throw new Violation('nobody waits once all devices are back', this.#state);
+      this.#server.endWaiting();
+    }
+    this.#settle();
+    if (straggler === 'late') {
+      this.#server.endWaiting();
+      away?.switchOn();
+      this.#settle();
+    }
+
+    this.#checkWords(rejected);
+    this.#checkDevices([...applied, ...offline]);
+    if (away !== undefined || isDeaf) return;
+    const after = this.#rows(offline);
+    if (!isDeepStrictEqual(after, before)) {
+      const space = Object.keys(before).find((name) => !isDeepStrictEqual(before[name], after[name])) ?? '';
+      throw new Violation('a recovery brings the rows back as they were', JSON.stringify({ space, before: before[space], after: after[space] }));
+    }
+    const failed = offline.find((one) => !this.#rowOf(one));
+    if (failed) throw new Violation('offline work waits for the lost commits that it builds on', failed.word);
+  }
+
+  // The day.
+
+  #work(): Record<'same' | 'later', Backup> {
+    const [ann, bob, cid] = this.#devices;
+    const { backupAt, isDeaf } = this.#disaster;
+    const backups = { same: this.#server.backUp(), later: this.#server.backUp() };
+    const invite = ({ user }: Device): void => this.#commit(ann, MEMBERS, 'createInvitation', { id: invitationId(user), role: 'member' });
+    const join = (guest: Device): void => {
+      this.#commit(guest, `home/${guest.user}`, 'acceptInvitation', { workspace: WORKSPACE, secret: guest.user, memberName: guest.user });
+      this.#members.add(guest);
+    };
+    const events: Record<number, () => void> = {
+      0: () => {
+        this.#commit(ann, 'home/ann', 'foundWorkspace', { nonce: 'nonce', name: 'Crew', memberName: 'ann' });
+        this.#members.add(ann);
+      },
+      2: () => invite(cid), 4: () => join(cid), 8: () => invite(bob), 14: () => join(bob),
+      20: () => this.#missCommits(this.#random.pick(this.#devices), isDeaf),
+      24: () => void (backups.later = this.#server.backUp()),
+      30: () => {
+        this.#open(ann, TEAM);
+        this.#settle();
+        this.#commit(ann, MEMBERS, 'removeMember', { user: 'cid' });
+        this.#members.delete(cid);
+      },
+    };
+    for (const device of this.#devices) device.switchOn();
+    for (let step = 0; step < STEPS; step++) {
+      if (step === backupAt) backups.same = this.#server.backUp();
+      events[step]?.();
+      this.#say(this.#random.pick(this.#devices));
+    }
+    this.#settle();
+    this.#erase();
+    return backups;
+  }
+
+  /** While one device is away or deaf, the others write more than a short log keeps. */
+  #missCommits(device: Device, isDeaf: boolean): void {
+    const [space = ''] = OPEN;
+    this.#say(device, space);
+    this.#settle();
+    if (isDeaf) {
+      device.stopEars(true);
+      this.#say(device, space);
+    } else device.switchOff();
+    for (let i = 0; i < 8; i++) this.#say(this.#random.pick(this.#devices.filter((one) => one !== device)), space);
+    this.#pass(200);
+    device.stopEars(false);
+    device.switchOn();
+    this.#open(device, space);
+    this.#settle();
+  }
+
+  #erase(): void {
+    const { erasure, missesErasure } = this.#disaster;
+    if (erasure === 'none') return;
+    const [ann, bob] = this.#devices;
+    for (const device of [ann, bob]) this.#commit(device, DIARY, 'say', { word: `secret of ${device.user}` });
+    this.#pass(2_000);
+    bob.switchOff();
+    this.#commit(ann, DIARY, 'clear', null);
+    this.#server.erase(erasure, DIARY);
+    if (!missesErasure) {
+      for (let i = this.#random.pick([0, 8]); i > 0; i--) this.#commit(ann, DIARY, 'say', { word: `harmless ${i}` });
+      bob.switchOn();
+      this.#open(bob, DIARY);
+    }
+    this.#settle();
+  }
+
+  #workOffline(): Said[] {
+    const from = this.#said.length;
+    for (const device of this.#devices) {
+      device.switchOn();
+      const by = { by: device, space: this.#random.pick(OPEN), word: `${this.#said.length} ${device.user} offline` };
+      const replica = this.#open(device, by.space);
+      this.#mutate(replica, 'say', { word: by.word, needs: this.#lastWord(replica) } satisfies Word);
+      this.#said.push(by);
+      this.#pass(1_000);
+      device.switchOff();
+    }
+    return this.#said.slice(from);
+  }
+
+  #say(by: Device, space = this.#random.pick(this.#members.has(by) ? [TEAM, ...WITH_WORDS] : OPEN)): void {
+    const random = this.#random;
+    const word = `${this.#said.length} ${by.user}`;
+    const other = random.chance(0.2) ? random.pick(OPEN.filter((name) => name !== space)) : undefined;
+    if (other !== undefined) this.#open(by, other);
+    const replica = this.#open(by, space);
+    const last = this.#lastWord(replica);
+    if (other !== undefined) this.#mutate(replica, 'sayInBoth', { word, other });
+    else this.#mutate(replica, 'say', { word, ...last && random.pick([{}, {}, { needs: last }, { needs: last }, { unless: last }]) });
+    this.#said.push({ by, space, word });
+    this.#pass(random.pick([30, 100]));
+  }
+
+  #lastWord(replica: SpaceReplica<typeof app>): string | undefined {
+    return replica.query((tx) => tx.word.all(), { view: 'committed' }).toSorted((a, b) => b.position - a.position)[0]?.word;
+  }
+
+  #open({ hosts }: Device, space: string): SpaceReplica<typeof app> {
+    return awaited(this.#world, (done) => this.#random.pick(hosts).open(space, done));
+  }
+
+  #mutate(replica: SpaceReplica<typeof app>, name: string, args: unknown): Receipt {
+    this.#world.trace(`${replica.insides.state.user} in ${replica.insides.state.space}: ${name} ${JSON.stringify(args)}`);
+    return replica.mutate(name, args, EPOCH_MS + this.#world.now);
+  }
+
+  #commit(device: Device, space: string, name: string, args: unknown): void {
+    const receipt = this.#mutate(this.#open(device, space), name, args);
+    for (const endMs = this.#world.now + SETTLE_MS; receipt.stage !== 'committed'; this.#pass(20)) {
+      if (this.#world.now > endMs) throw new Violation('everything settles once the faults are over', this.#state);
+    }
+  }
+
+  // The day after.
+
+  #restore(backup: Backup): void {
+    const { erasure, missesErasure } = this.#disaster;
+    this.#world.trace('the server is restored');
+    this.#server.restore(backup, recoveringHistory(`after${++this.#restores}`));
+    if (erasure !== 'none' && missesErasure) this.#server.erase(erasure, DIARY);
+    this.#server.listen();
+  }
+
+  #suffer(): void {
+    const random = this.#random;
+    for (let faults = this.#disaster.crashes ? 4 : 0; faults > 0; faults--) {
+      this.#pass(random.exponential(120));
+      const fault = random.pick(['server', 'links', 'tab', 'tab'] as const);
+      const device = random.pick(this.#devices.filter(({ isOn }) => isOn));
+      if (fault === 'server') this.#server.restart();
+      else if (fault === 'links') this.#network.cutWhere(() => true, 'a tunnel');
+      else {
+        device.crashOldestTab();
+        device.switchOn();
+      }
+    }
+    this.#pass(random.pick([50, 300, 3_000, 15_000]));
+  }
+
+  #pass(ms: number): void {
+    this.#world.run(this.#world.now + ms);
+  }
+
+  /** What the devices still wait for, except in spaces to which their users have no right. */
+  get #state(): string {
+    return this.#devices.flatMap(({ user, hosts }) => hosts.flatMap((host) => host.machine.spaceIds.flatMap((space) => {
+      const { pending = 0, behind, stalled, links = [] } = host.facts(space) ?? {};
+      const isLive = links.every(({ state }) => state === 'live');
+      const isDone = isLive && (stalled?.code === 'access-ended' || (pending === 0 && !behind && stalled === undefined));
+      return isDone ? [] : `${user} in ${space}: ${pending} pending, ${stalled?.message}`;
+    }))).join('; ');
+  }
+
+  #settles(withinMs: number): boolean {
+    const endMs = this.#world.now + withinMs;
+    for (let calm = 0; calm < 3; calm = this.#state === '' ? calm + 1 : 0) {
+      if (this.#world.now > endMs) return false;
+      this.#pass(400);
+    }
+    return true;
+  }
+
+  #settle(): void {
+    if (!this.#settles(SETTLE_MS)) throw new Violation('everything settles once the faults are over', this.#state);
+  }
+
+  // The checks.
+
+  #words(space: string): WordRow[] {
+    return (this.#server.rows(space, 'word') as unknown as WordRow[]).toSorted((a, b) => a.position - b.position);
+  }
+
+  #rowOf({ space, word }: Said): WordRow | undefined {
+    return this.#words(space).find((row) => row.word === word);
+  }
+
+  /** Offline work may come between lost updates that its author had not seen. */
+  #rows(leftOut: readonly Said[] = []): Record<string, unknown> {
+    const isKept = ({ word }: WordRow): boolean => !leftOut.some((one) => one.word === word);
+    return Object.fromEntries([
+      ...[MEMBERS, ...this.#devices.map(({ user }) => `home/${user}`)].map((space) => [space, this.#server.rows(space)]),
+      ...WITH_WORDS.map((space) => [space, this.#words(space).filter(isKept).map(({ word, drawn }) => `${word} ${drawn}`)]),
+    ]);
+  }
+
+  #checkWords(rejected: readonly Said[]): void {
+    const twice = WITH_WORDS.flatMap((space) => this.#words(space)).find(({ times }) => times > 1);
+    if (twice) throw new Violation('no request is applied twice', twice.word);
+    const revived = rejected.find((one) => this.#rowOf(one));
+    if (revived) throw new Violation('a rejected update stays rejected', revived.word);
+    if (this.#server.text(DIARY).includes('secret')) throw new Violation('no erased data comes back from a device', this.#server.text(DIARY));
+    // Work in a space without a right cannot keep its place, and a late device has lost its own.
+    const present = this.#disaster.straggler === 'never' && !this.#disaster.crashes && this.#disaster.again === 'no' && !this.#disaster.isDeaf;
+    for (const [space, order] of this.#orders) {
+      const words = this.#words(space).map(({ word }) => word).filter((word) => order.includes(word)
+        && this.#said.some((one) => one.word === word && one.space !== TEAM));
+      for (const user of [...this.#devices.map((device) => device.user), ...present ? [''] : []]) {
+        const own = words.filter((word) => word.includes(user));
+        if (isDeepStrictEqual(own, order.filter((word) => own.includes(word)))) continue;
+        throw new Violation(user ? 'lost updates return in the order of their author' : 'waiting updates run in their old order', `${space}: ${own.join()}`);
+      }
+    }
+  }
+
+  #checkDevices(wanted: readonly Said[]): void {
+    const present = this.#devices.filter(({ isOn }) => isOn);
+    const missing = wanted.filter((one) => one.by.isOn && !this.#rowOf(one));
+    const opened = present.flatMap((device) => WITH_WORDS.map((space) => ({ device, space, replica: this.#open(device, space) })));
+    this.#settle();
+    for (const { device, space, replica } of opened) {
+      const isWaiting = device.hosts[0]?.unfinished?.some((one) => one.space === space && one.lost);
+      const listed = replica.conflicts().map(({ args }) => (args as Word).word);
+      const silent = missing.find((one) => one.by === device && one.space === space && !listed.includes(one.word));
+      if (silent && !isWaiting) throw new Violation('lost work returns, or its author is told', `${silent.word} in ${space}`);
+      const shown = replica.query((tx) => tx.word.all());
+      if (replica.isLoaded && !isWaiting && !isDeepStrictEqual(shown, this.#server.rows(space, 'word'))) {
+        throw new Violation('no current client is healthy with rows that the server lacks', `${device.user} in ${space}`);
+      }
+    }
+  }
+}
