@@ -13,7 +13,7 @@ import { printMail, smtpSender } from './mail.ts';
 import { createWebServer } from './web.ts';
 
 const { PORT = '3000', HOST = 'localhost', DATA = '.data' } = process.env;
-const { ENGINE, SECRET, SMTP_URL, MAIL_FROM, PROXIES } = process.env;
+const { ENGINE, SECRET, SMTP_URL, MAIL_FROM, PROXIES, ADMIN_TOKEN } = process.env;
 const ORIGIN = process.env.ORIGIN ?? `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}`;
 
 async function start(): Promise<void> {
@@ -37,7 +37,7 @@ async function start(): Promise<void> {
   const sync = createServer({
     app,
     ...(ENGINE ? { engine: ENGINE } : { data: join(DATA, 'sync') }),
-    port: 0,
+    ...(ADMIN_TOKEN ? { port: 8787, adminToken: ADMIN_TOKEN } : { port: 0 }),
     auth: { authorize },
     backendToken: token,
     calls: true,

@@ -11,7 +11,8 @@ export const base = {
   name: 'oxbow-app',
   tables: { ...workspaces.tables, ...coordination.tables },
   mutations: { ...workspaces.mutations, ...coordination.mutations },
-  access: workspaces.access,
+  // After a restore, even a removed member's device can then send their recent work again.
+  access: { ...workspaces.access, keepOwnUpdatesDays: 7 },
   files: { bytesMax: 10_000_000 },
 };
 

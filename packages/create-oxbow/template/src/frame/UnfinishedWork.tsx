@@ -4,6 +4,7 @@ import { useConflicts, useSpace, useUnfinished } from '@oxbow/sdk/react';
 import { Suspense } from 'react';
 import type { Session } from '../session.ts';
 import { countOf, Notice } from './Notice.tsx';
+import { isRecovering, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
 
 type Replica = Session['replica'];
 
@@ -13,6 +14,7 @@ const REASONS: Record<string, string> = {
   'managers-only': 'Only an admin can do that.',
   'last-manager': 'The workspace needs another admin first.',
   'space-deleted': 'The workspace was deleted.',
+  'text-missing': 'The text that you edited is no longer there.',
 };
 
 export function UnfinishedWork({ replica }: { replica: Replica }) {
@@ -26,6 +28,7 @@ export function UnfinishedWork({ replica }: { replica: Replica }) {
           <Conflicts replica={replica} name={space} />
         </Suspense>
       ))}
+      <Recovering spaces={spaces.filter((space) => isRecovering(space) && !space.lost)} />
       {lost.length > 0 && <LostWork replica={replica} lost={lost} />}
     </>
   );
@@ -33,16 +36,36 @@ export function UnfinishedWork({ replica }: { replica: Replica }) {
 
 function Conflicts({ replica, name }: { replica: Replica; name: string }) {
   const conflicts = useConflicts(useSpace(replica, name));
-  return conflicts.map((conflict) => (
-    <Notice key={`${conflict.id.replica}/${conflict.id.seq}`} onClick={() => conflict.dismiss()}>
-      {explain(conflict.outcome)}
-    </Notice>
-  ));
+  const rolledBack = conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back');
+  const uncertain = conflicts.filter(({ outcome }) => isUncertain(outcome));
+  // Each keystroke is a change, so changes with the same explanation share a notice.
+  const texts = new Set(conflicts.flatMap(({ outcome }) => explain(outcome) ?? []));
+
+  function dismiss(text: string) {
+    for (const conflict of conflicts) if (explain(conflict.outcome) === text) conflict.dismiss();
+  }
+
+  return (
+    <>
+      <RolledBack changes={rolledBack} />
+      <Uncertain changes={uncertain} />
+      {[...texts].map((text) => (
+        <Notice key={text} onClick={() => dismiss(text)}>
+          {text}
+        </Notice>
+      ))}
+    </>
+  );
 }
 
-function explain(outcome: FinalOutcome): string {
-  if (outcome.kind === 'unknown') return 'The result of one of your changes is unknown.';
-  if (outcome.kind !== 'rejected') return 'Your change was merged with somebody else’s.';
+const isUncertain = (outcome: FinalOutcome) =>
+  outcome.kind === 'unknown' || (outcome.kind === 'rejected' && outcome.code === 'maybe-applied');
+
+/** Returns undefined for the outcomes that RestoredWork.tsx explains. */
+function explain(outcome: FinalOutcome): string | undefined {
+  if (outcome.kind === 'merged') return 'Your change was merged with somebody else’s.';
+  if (outcome.kind === 'alternative') return 'Your first choice was taken, so you got another.';
+  if (outcome.kind !== 'rejected' || isUncertain(outcome)) return undefined;
   const { code, detail } = outcome;
   const reason = typeof detail === 'string' ? detail : REASONS[code];
   return `Your change was undone. ${reason ?? `Reason: ${code}.`}`;
@@ -62,6 +85,8 @@ function LostWork({ replica, lost }: { replica: Replica; lost: UnfinishedSpace[]
   return (
     <Notice button="Discard" onClick={discard}>
       {changes} cannot be sent to a workspace that you can no longer edit.
+      {lost.some(isRecovering) &&
+        ' The server is getting lost work back, so wait: your access may return.'}
     </Notice>
   );
 }

@@ -11,10 +11,30 @@ type Conflict = ConflictOf<Inspections>;
 const keyOf = (conflict: Conflict | undefined): string =>
   `${conflict?.id.replica}/${conflict?.id.seq}/${conflict?.askedAt}`;
 
+const isUncertain = ({ outcome }: Conflict): boolean =>
+  outcome.kind === 'unknown' || (outcome.kind === 'rejected' && outcome.code === 'maybe-applied');
+
 export function Refusals({ of }: { of: Space<Inspections> | Across<Inspections> }) {
-  const conflicts = useConflicts(of);
+  const all = useConflicts(of);
+  const lost = all.filter(({ outcome }) => outcome.kind === 'rolled-back');
+  const uncertain = all.filter(isUncertain);
+  const conflicts = all.filter((one) => one.outcome.kind !== 'rolled-back' && !isUncertain(one));
   return (
     <>
+      {lost.length > 0 && (
+        <p role="alert" className="notice">
+          <span>
+            The server was restored from a backup and has lost {lost.length} of your changes.
+          </span>
+          <button onClick={() => lost.forEach((one) => one.retry())}>Send again</button>
+          <button onClick={() => lost.forEach((one) => one.dismiss())}>Discard</button>
+        </p>
+      )}
+      {uncertain.length > 0 && (
+        <Notice words={undefined} onDismiss={() => uncertain.forEach((one) => one.dismiss())}>
+          The server cannot confirm {uncertain.length} of your changes. Please check your work.
+        </Notice>
+      )}
       {/* Each edit of a note is a conflict of its own. A passage has the words of many. */}
       {passagesOf(conflicts).map(({ kind, code = '', text, conflicts: [first], accept }) => (
         <Notice key={`${keyOf(first)} ${text}`} words={text} onDismiss={accept}>

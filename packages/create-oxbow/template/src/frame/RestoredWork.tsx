@@ -1,0 +1,59 @@
+/** Tells the user about changes that a server has lost because it was restored from a backup. */
+import type { UnfinishedSpace } from '@oxbow/sdk';
+import { countOf, Notice } from './Notice.tsx';
+
+interface Change {
+  retry(): unknown;
+  dismiss(): void;
+}
+
+/** The changes must be in their old order, because later ones build on earlier ones. */
+export function RolledBack({ changes }: { changes: readonly Change[] }) {
+  if (changes.length === 0) return null;
+  const count = countOf(changes.length, 'change');
+
+  function sendAgain() {
+    try {
+      for (const change of changes) change.retry();
+    } catch (error) {
+      alert(String(error));
+    }
+  }
+
+  function discard() {
+    if (!confirm(`Permanently discard ${count}?`)) return;
+    for (const change of changes) change.dismiss();
+  }
+
+  return (
+    <p role="alert" className="wrapping">
+      <span>The server was restored from a backup and has lost {count} of yours.</span>
+      <button onClick={sendAgain}>Send again</button>
+      <button onClick={discard}>Discard</button>
+    </p>
+  );
+}
+
+/** These changes may be there, so sending them again could apply them twice. */
+export function Uncertain({ changes }: { changes: readonly Change[] }) {
+  if (changes.length === 0) return null;
+  return (
+    <Notice onClick={() => changes.forEach((change) => change.dismiss())}>
+      The server cannot confirm {countOf(changes.length, 'change')} of yours. Please check your
+      recent work.
+    </Notice>
+  );
+}
+
+export const isRecovering = ({ stalled }: UnfinishedSpace) => stalled?.code === 'recovery-waits';
+
+export function Recovering({ spaces }: { spaces: readonly UnfinishedSpace[] }) {
+  const count = spaces.reduce((sum, { pending }) => sum + pending, 0);
+  if (count === 0) return null;
+  return (
+    <p role="alert">
+      The server is getting lost work back. This device keeps {countOf(count, 'change')} of yours
+      until earlier work of your teammates has arrived.
+    </p>
+  );
+}

@@ -1,0 +1,64 @@
+/** What devices do with their work when the server is restored, with and without `--recover`. */
+import { writeFileSync } from 'node:fs';
+import { defineApp, memory, mutation, table, unchecked } from '@oxbow/sdk/node';
+import { openText, textMutation, textOf, textTable } from '@oxbow/sdk/text';
+import { expect, test } from 'vitest';
+import { PATIENT, Stage } from '../stage/stage.js';
+
+const tables = { count: table<{ id: string; times: number }>()({ key: 'id' }), body: textTable() };
+const app = defineApp({
+  name: 'restores', version: 1, tables,
+  mutations: {
+    count: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.count.put({ id, times: (tx.count.get(id)?.times ?? 0) + 1 }) }),
+    write: textMutation<typeof tables>()({ table: 'body', allow: () => true }),
+  },
+});
+
+test('a recovery brings closed spaces back, but neither erased ones nor what an import may contain', async () => {
+  const stage = await Stage.start(app);
+  const storage = memory();
+  const before = await stage.device('ann', { storage });
+  await (await before.open('open')).mutate.count('a').until('committed');
+  const backup = await stage.backUp();
+  for (const name of ['closed', 'erased', 'imported']) await (await before.open(name)).mutate.count('a').until('committed');
+  await before.close();
+
+  await stage.restore(backup, '--recover');
+  await stage.oxbow('space', 'delete', 'erased', '--yes', ...stage.accessFlags);
+  writeFileSync(stage.path('rows.jsonl'), '{"table":"count","row":{"id":"a","times":1}}\n');
+  await stage.oxbow('space', 'import', stage.path('rows.jsonl'), '--space', 'imported', ...stage.accessFlags);
+  const [ann, bob] = [await stage.device('ann', { storage }), await stage.device('bob')];
+  await ann.open('open');
+
+  const timesIn = async (name: string) => (await bob.open(name)).read((tx) => tx.count.get('a')?.times);
+  await expect.poll(() => timesIn('closed'), PATIENT).toBe(1);
+  await expect.poll(() => ann.unfinished?.map(({ conflicts }) => conflicts), PATIENT).toEqual([1, 1]);
+  expect((await ann.open('erased')).conflicts).toMatchObject([{ outcome: { code: 'space-deleted' } }]);
+  expect((await ann.open('imported')).conflicts).toMatchObject([{ outcome: { kind: 'unknown' } }]);
+  expect([await timesIn('open'), await timesIn('erased'), await timesIn('imported')]).toEqual([1, undefined, 1]);
+});
+
+test('after a restore that loses nothing, an edit waits for the pending edit that it builds on', async () => {
+  const stage = await Stage.start(app);
+  const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
+  const [hers, his] = [await ann.open('notes'), await bob.open('notes')];
+  const type = (space: typeof hers, words: string) => {
+    const text = openText(space, 'write', 'plan');
+    text.splice(text.length, 0, words);
+    return text.flush();
+  };
+  await type(hers, 'Buy')?.until('committed');
+  await his.read(() => undefined);
+  ann.goOffline();
+  bob.goOffline();
+  await type(hers, ' milk')?.until('saved');
+  await his.importBundle(await hers.exportBundle());
+  const edit = type(his, ' and bread');
+
+  await stage.restore(await stage.backUp());
+  bob.goOnline();
+  await expect.poll(() => his.conflicts[0]?.outcome ?? his.health.stalled?.code, PATIENT).toBe('update-waits');
+  ann.goOnline();
+  expect(await edit?.until('committed')).toEqual({ kind: 'applied' });
+  expect(await his.read((tx) => textOf(tx.body, 'plan'))).toBe('Buy milk and bread');
+});
