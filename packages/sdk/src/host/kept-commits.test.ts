@@ -105,13 +105,13 @@ describe('the commits that a device keeps', () => {
     expect(restart(author).space.receipt(id)?.outcome).toMatchObject({ kind: 'rejected', code: 'gone' });
   });
 
-  it('lose an own update only when it is too old', () => {
+  it('lose an own update only after many newer own ones', () => {
     const { clock, device, save } = devices();
     const [author, other] = [device(), device()];
     save(author.space, 1, 'own');
     save(other.space, 30);
     expect(storedText(author.storage)).toContain('"own"');
-    for (let i = 0; i < entriesKeptMax; i++) other.space.mutate('remove', { id: 'none' }, clock.now());
+    for (let i = 0; i < entriesKeptMax; i++) author.space.mutate('remove', { id: 'none' }, clock.now());
     clock.pass(3 * checkpointIdleMs);
     expect(storedText(author.storage)).not.toContain('"own"');
   });
