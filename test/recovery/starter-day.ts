@@ -93,7 +93,7 @@ export class StarterDay {
 
   async #hasPhoto(backend: Replica<typeof app>): Promise<boolean> {
     const all = files(await backend.open(teamSpace(this.workspace)));
-    return all.status(this.#photo).state === 'stored';
+    return all.state(this.#photo).server === 'stored';
   }
 
   async rows(backend: Replica<typeof app>): Promise<unknown> {

@@ -36,6 +36,7 @@ import { TAB_BUGS } from './tabs.js';
 import { SET_BACK_BUGS } from './set-back.js';
 import { TEXT_BUGS } from './text.js';
 import { TIME_BUGS } from './time.js';
+import { RECOVERY_BUGS } from './recovery.js';
 import { TRAIN_BUGS } from './train.js';
 import { TRANSACTION_BUGS } from './transactions.js';
 
@@ -45,7 +46,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS, ...SET_BACK_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
-  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS,
+  ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS, ...RECOVERY_BUGS,
 ];
 
 /**

@@ -295,17 +295,17 @@ export class Settler<A extends AppDefinition> {
   /** Notes in the pending updates what they follow, before they meet another history. */
   preparePending(next: string): void {
     const state = this.#state;
-    const { ground: { log }, ids, space, history } = state;
+    const { ground: { log }, space, history } = state;
     const last = lastToReturn(state, state.csn);
+    const awaited = new Map<ReplicaId, number>();
     for (const entry of log.entries) {
-      if (!entry.isAwaited) continue;
+      if (!entry.isAwaited) {
+        if (awaited.size < limits.needsMax) awaited.set(entry.firstId.replica, entry.firstId.seq);
+        continue;
+      }
       const update = dated(entry.update, state);
       let { context } = update;
-      const awaited = byReplica(context.vector).flatMap(([replica, seq]) =>
-        (ids.wasOurs(replica) ? [] : log.get({ replica, seq })?.firstId ?? []));
-      if (awaited.length > 0) {
-        context = { ...context, awaited: highest(awaited.map((id) => [id.replica, id.seq])) };
-      }
+      if (awaited.size > 0) context = { ...context, awaited: highest(awaited) };
       if (isRecoveringHistory(next) && context.was === undefined) {
         const us = (state.at + 1) * 1_000;
         const after = { ...context.spaces, [space]: last };

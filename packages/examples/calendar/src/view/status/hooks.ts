@@ -8,6 +8,7 @@ import { useMemo, useState } from 'react';
 import { rowOfAgenda } from '../../agenda-id.js';
 import type { Booking, Engagement, Person, Room } from '../../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
+import { withLostWork } from './lost-work.js';
 import {
   cancelledNotice, invitedNotice, missedNotice, movedNotice, noticeOf, type MissedDate, type Names,
 } from '../../session/notices.js';
@@ -122,7 +123,8 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
       ...mishaps.map((one) => ({ id: one.id, notice: mishapNotice(team, one, names) })).reverse(),
       ...conflicts.flatMap((each, index) => noticesOf(each, missed[index], names)).reverse(),
     ];
-    return gathered(all, names);
+    const lostIds = conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back').map(noticeId);
+    return gathered(withLostWork(all, lostIds), names);
   }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, written, clock]);
 }
 

@@ -62,6 +62,9 @@ export function warningOf(
   if (stalled !== undefined && REFUSALS.has(stalled.code)) {
     return `You aren’t allowed to change this calendar (${stalled.code}). Your changes haven’t been sent.`;
   }
+  if (stalled?.code === 'recovery-waits') {
+    return 'The server is getting lost work back. Your changes are kept here until earlier ones of your teammates have arrived.';
+  }
   if (stalled?.code === 'no-progress') {
     return 'You are connected, but no data is arriving (no-progress). What you see may be out of date, and your changes are waiting.';
   }
