@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { defineApp, memory, mutation, table, unchecked } from '@oxbow/sdk/node';
 import { openText, textMutation, textOf, textTable } from '@oxbow/sdk/text';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 const tables = { count: table<{ id: string; times: number }>()({ key: 'id' }), body: textTable() };
@@ -19,11 +19,12 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
   const storage = memory();
   const before = await stage.device('ann', { storage });
   await (await before.open('open')).mutate.count('a').until('committed');
-  const backup = await stage.backUp();
+  const snapshot = await stage.copyData();
   for (const name of ['closed', 'erased', 'imported']) await (await before.open(name)).mutate.count('a').until('committed');
   await before.close();
 
-  await stage.restore(backup, '--recover');
+  await stage.restartOn(snapshot);
+  await stage.accept('--recover');
   await stage.oxbow('space', 'delete', 'erased', '--yes', ...stage.accessFlags);
   writeFileSync(stage.path('rows.jsonl'), '{"table":"count","row":{"id":"a","times":1}}\n');
   await stage.oxbow('space', 'import', stage.path('rows.jsonl'), '--space', 'imported', ...stage.accessFlags);
@@ -61,4 +62,28 @@ test('after a restore that loses nothing, an edit waits for the pending edit tha
   ann.goOnline();
   expect(await edit?.until('committed')).toEqual({ kind: 'applied' });
   expect(await his.read((tx) => textOf(tx.body, 'plan'))).toBe('Buy milk and bread');
+});
+
+test('a removed member’s device keeps its own updates only for `keepOwnUpdatesDays`', async () => {
+  const guarded = defineApp({
+    name: 'restores', version: 1, tables,
+    mutations: { note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.count.put({ id, times: 1 }) }) },
+    access: { from: (space) => space, right: (tx, user) => (tx.count.has(`no ${user}`) ? undefined : 'rw'), keepOwnUpdatesDays: 1 },
+  });
+  const stage = await Stage.start(guarded, { rightsOf: () => ({ '*': 'ask' }) });
+  const storage = memory();
+  const [ann, bob] = [await stage.device('ann'), await stage.device('bob', { storage })];
+  const his = await bob.open('team');
+  await his.mutate.note('work').until('committed');
+  (await ann.open('team')).mutate.note('no bob');
+  await expect.poll(() => his.health.stalled?.code, PATIENT).toBe('access-ended');
+  expect([his.query((tx) => tx.count.all()), await bob.stored()]).toEqual([[], ['team']]);
+  await bob.close();
+
+  const { now } = Date;
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 2 * 86_400_000);
+  onTestFinished(() => clock.mockRestore());
+  const later = await stage.device('bob', { storage });
+  await later.open('team');
+  await expect.poll(() => later.stored(), PATIENT).toEqual([]);
 });

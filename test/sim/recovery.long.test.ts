@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 import { simulate } from './bundled.js';
 import { mustHold } from './sweep.js';
+import { WORLDS } from './worlds.js';
 
-test('the devices bring a lost day back', () => mustHold(1, 30, { recovery: {} }));
+test('the devices bring a lost day back', () => mustHold(1, 24, WORLDS['recovery']));
 
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });

@@ -19,7 +19,6 @@ const SLACK_ITEMS = 20;
 export async function mustHold(
   from: number, to: number, scene: Scene = {}, busy: readonly CountedCheck[] = [],
 ): Promise<void> {
-  const flags = scene.train ? ` --train '${JSON.stringify(scene.train)}'`
   const world = Object.keys(WORLDS).find((name) => WORLDS[name] === scene);
   const flags = world ? ` --world ${world}` : scene.train ? ` --train '${JSON.stringify(scene.train)}'`
     : Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');

@@ -125,7 +125,7 @@ const bugs: readonly ListedBug[] = [
     breaks: 'backends work once the faults are over',
     faults: onlyBackends({ roles: ['jobs'] }, 80),
     file: `${folder}/rows/jobs.ts`,
-    find: 'do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
+    find: 'do key = keyOf(nameJob?.(kind, args) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
     put: 'key = tx.id();',
     // Only older clients draw the same id in two spaces.
     without: SAME_TIMES,
@@ -143,7 +143,7 @@ const bugs: readonly ListedBug[] = [
     breaks: 'a job has one key, which no other job has',
     faults: { ...onlyBackends({ roles: ['jobs'] }), turmoilMs: 8_000, restore: { backupAtMs: 1_500, restoreAfterMs: 3_000, deaf: 0 } },
     file: `${folder}/rows/jobs.ts`,
-    find: 'nameJob?.(kind) ?? ',
+    find: 'nameJob?.(kind, args) ?? ',
     put: '',
   },
 ];

@@ -286,8 +286,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'own commits outlast the trimming of the log',
     faults: { keptChars: 2_000 },
     file: `${sdk}/replica/space/settlement.ts`,
-    find: '[...kept.older, ...own]',
-    put: '[...own]',
+    find: '[...kept.older, ...dropped]',
+    put: '[...dropped]',
   },
   {
     name: 'older-commits-unsaved',

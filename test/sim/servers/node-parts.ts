@@ -97,7 +97,7 @@ export function nodePartsOf(
       },
     },
     limits: {
-      ...nodeLimits,
+      ...nodeLimits, recoveryWaitMs: 20_000,
       payloadBytesMax: payloadBytesMaxOf(swarm),
       keptEntriesMax: swarm.keptEntries,
       keptCharsMax: keptCharsMaxOf(swarm),

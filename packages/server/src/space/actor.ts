@@ -89,6 +89,7 @@ export interface Trial {
 export interface ActorBounds extends AdmissionBounds, LedgerBounds, RecentLogBounds, SizeBounds {
   /** The size of one commit that the server makes itself. */
   readonly liftCharsMax: number;
+  readonly recoveryWaitMs?: number;
 }
 
 export interface ActorConfig extends DeciderConfig<SpaceActor> {
@@ -380,8 +381,10 @@ export class SpaceActor {
    */
   #awaitsAuthors({ context: { awaited } }: Update, { outcome }: Decided, now: number): boolean {
     if (!awaited || outcome.kind !== 'rejected' || outcome.code !== 'text-missing') return false;
-    if (byReplica(awaited).every(([replica, seq]) => this.standingOf({ replica, seq }))) return false;
-    return Math.abs(now - (this.#awaitsAuthorsAt ??= now)) < AUTHORS_MS;
+    const isMissing = byReplica(awaited)
+      .some(([replica, seq]) => this.standingOf({ replica, seq }) === undefined);
+    const waitMs = Math.min(AUTHORS_MS, this.#config.limits.recoveryWaitMs ?? Infinity);
+    return isMissing && Math.abs(now - (this.#awaitsAuthorsAt ??= now)) < waitMs;
   }
 
   // Updates over several spaces.

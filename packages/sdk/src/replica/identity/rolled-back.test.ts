@@ -266,3 +266,21 @@ test('an update from before a restore cannot be undone after its space was delet
   one.space.receiveBase({ history: 'restored', csn: 3, deletedCsn: 3, at: 99, lamport: 9, ledger, pages: [] });
   expect(() => one.space.undo(id, 0)).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
 });
+
+test('a conflict goes when downloaded rows show that a peer has brought its update after a split', () => {
+  const restored = new Restored();
+  const { one, primary } = restored;
+  restored.put('before');
+  restored.sync();
+  restored.put('carried');
+  const carried = one.space.tentative;
+  restored.restore(1);
+  restored.sync();
+  restored.restore(1);
+  expect(one.space.conflicts()).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
+
+  primary.receive(carried);
+  while (primary.commit(0));
+  one.space.receiveBase(primary.base());
+  expect(one.space.conflicts()).toEqual([]);
+});

@@ -52,7 +52,8 @@ export class WaitingLine {
   hasEarlier({ who, space, us, after }: Waiter, nowMs: number): boolean {
     for (const other of this.#lines.get(this.#lineOf(space))?.values() ?? []) {
       if (other.who === who || other.untilMs <= nowMs) continue;
-      if (other.us === us ? other.space === space && other.after < after : other.us < us) return true;
+      if (other.us < us) return true;
+      if (other.us === us && other.space === space && other.after < after) return true;
     }
     return false;
   }
