@@ -72,8 +72,8 @@ it('useQuery does not replace the value from the server by older rows, nor show 
   const { seen, element } = probe(({ text }: { text: string }) =>
     useQuery(ann, 'search', { spaces: ['may'], args: { text }, server: ['may', 'new'] }).value?.join());
   const page = newPage();
+  ann.goOnline();
   await page.show(element({ text: 'printer' }));
-  await settled(() => ann.goOnline());
   await settled(() => site.settle());
   expect([...new Set(seen.splice(0))]).toEqual(['may,new']);
   await page.show(element({ text: 'may' }));
