@@ -25,6 +25,7 @@ interface AppParts {
 export const appSource = (
   { version = 1, fields = '', table = '', tables = '', names = ['add'] }: AppParts = {},
 ): string => `import { defineApp, mutation, table } from '@oxbow/sdk';
+import { query } from '@oxbow/sdk/queries';
 import { z } from 'zod';
 import { mark } from './mark';
 
@@ -37,6 +38,7 @@ export default defineApp({
   name: 'notes', version: ${version}, files: {},
   tables: { note: table({ schema: Note, key: 'id', ${table} }), ${tables} },
   mutations: { ${names.map((name) => `${name}: write()`).join(', ')} },
+  queries: { mark: query({ description: 'The mark.', run: () => [mark] }) },
 });
 `;
 
@@ -110,4 +112,12 @@ export async function mustPassFiles(url: string): Promise<void> {
   expect((await client.download(file.id)).equals(file.bytes)).toBe(true);
   const forged = new FileClient(url, { ...client.ticket, key: 'wrong' });
   expect(await refusalOf(forged.post(file.id, 0, file.chunks[0]))).toBe('401 ticket-invalid');
+}
+
+/** Asks for the mark over HTTP, on a connection that `fetch` keeps between calls. */
+export async function askMark(url: string): Promise<unknown> {
+  const response = await fetch(`${url.replace(/^ws/, 'http')}/query/mark`, {
+    method: 'POST', body: '{"spaces":["home"]}', headers: { authorization: 'Bearer dev:ann', 'content-type': 'application/json' },
+  });
+  return response.json();
 }

@@ -3,7 +3,8 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { appSource, backendSource, markSource, mustPassFiles, newProject, newVite, startVite } from './project.js';
+import { freePort } from '../bench/free-ports.js';
+import { appSource, askMark, backendSource, markSource, mustPassFiles, newProject, newVite, startVite } from './project.js';
 
 const write = { args: unchecked<{ id: string }>() };
 /** The app of a page that is ahead of the server: it also has `pin`. */
@@ -86,6 +87,26 @@ test('a backend ends and starts again at each change, and its mistakes stop no p
   await expect.poll(ids).toEqual([
     'a', 'one ends with first', 'one starts with first', 'two ends with first', 'two starts with first', 'two starts with second',
   ]);
+});
+
+test('a call over HTTP waits for the saved code, or is told of its mistake', async () => {
+  const { root, save } = newProject();
+  const { sync } = await startVite(root, { calls: true });
+  save('mark.ts', 'export const mark = ;');
+  expect(await askMark(sync)).toMatchObject({ code: 'app-invalid' });
+  save('mark.ts', markSource('second'));
+  expect(await askMark(sync)).toMatchObject({ value: ['second'] });
+});
+
+test('in middleware mode the plugin serves on its own port, where calls wait for saved code too', async () => {
+  const { root, save } = newProject();
+  const port = await freePort();
+  await newVite(root, { port, calls: true }, { server: { middlewareMode: true, ws: false } });
+  const url = `ws://127.0.0.1:${port}/sync`;
+  expect(await askMark(url)).toMatchObject({ value: ['first'] });
+  expect(await (await client(url)).run('add', 'a')).toEqual(APPLIED);
+  save('mark.ts', markSource('second'));
+  expect(await askMark(url)).toMatchObject({ value: ['second'] });
 });
 
 test('files go through Vite, and the routes for operators do not', async () => {

@@ -1,10 +1,5 @@
 /** `oxbow dev`: the dev loop on a port of its own, until SIGTERM or SIGINT. */
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
 import { resolve } from 'node:path';
-import { invariant } from '@oxbow/sdk/protocol';
-import { listenError } from '../admin/http.js';
-import { urlOf } from '../host/client-port.js';
 import { complain, say } from './program/terminal.js';
 import type { ServeFlags } from './flags/serve-flags.js';
 import { authOf, portOf, type AuthFlags } from './serve.js';
@@ -32,27 +27,16 @@ export async function dev(app: string, flags: DevFlags): Promise<void> {
     },
     terminal: { info: (text) => say(`oxbow: ${text}`), warn, error: warn },
   });
-  const gate = createServer({ noDelay: true }, (client) => server.accept(client));
-  const url = await listen(gate, { host, port: portOf(flags.port) });
+  const url = await server.listen({ host, port: portOf(flags.port) });
   try {
     await server.start();
     say(`oxbow: clients connect to ${url}${hasAuth ? '' : ' with a token like dev:ann'}`);
     await signalled();
   } finally {
-    gate.close();
     await server.close();
   }
   // The app may have left timers or connections behind.
   process.exit(0);
-}
-
-async function listen(gate: Server, place: { host: string; port: number }): Promise<string> {
-  await once(gate.listen(place), 'listening').catch((error: Error) => {
-    throw listenError(error, place);
-  });
-  const address = gate.address();
-  invariant(typeof address === 'object' && address !== null, 'a TCP port has an address');
-  return urlOf({ address });
 }
 
 /** A second signal ends the process at once. */

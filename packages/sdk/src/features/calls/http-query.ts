@@ -61,7 +61,7 @@ export async function httpQuery(
   };
   let body: Readonly<Record<string, unknown>>;
   try {
-    const response = await fetch(url, request);
+    const response = await fetchAgainIfCut(url, request);
     const isJson = response.headers.get('Content-Type')?.startsWith('application/json') === true;
     if (!isJson) throw new Error(`the answer is not JSON, and has the status ${response.status}`);
     body = Object(await response.json());
@@ -72,4 +72,18 @@ export async function httpQuery(
   if (typeof code === 'string') throw new OxbowError(code, String(message));
   if (!('value' in body) || !applyTypes(body, types)) throw unavailable('the answer has no value');
   return body['value'];
+}
+
+const ATTEMPTS = 3;
+
+/** A server that restarts cuts the connections that `fetch` keeps. A query is safe to repeat. */
+async function fetchAgainIfCut(url: string, request: RequestInit): Promise<Response> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await fetch(url, request);
+    } catch (error) {
+      const isCut = /^(UND_ERR_SOCKET|ECONNRESET|EPIPE)$/.test(Object(error).cause?.code);
+      if (!isCut || attempt === ATTEMPTS) throw error;
+    }
+  }
 }

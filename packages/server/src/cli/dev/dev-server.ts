@@ -7,15 +7,20 @@
  * reaches a server whose app differs from the files on disk. While a server starts, or the app has
  * a mistake, new connections wait at the gate. Refusing them would make clients back off.
  */
+import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { connect, Server } from 'node:net';
 import { join } from 'node:path';
 import { duplexPair, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { listenError, pathOf } from '../../admin/http.js';
+import { isCallPath } from '../../calls/call-routes.js';
+import { urlOf } from '../../host/client-port.js';
 import { createServer } from '../../host/create-server.js';
+import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
 import { finishDeletion, identityOfState } from './deleted-data.js';
@@ -55,6 +60,9 @@ const SETTLE_MS = 30;
 /** If more connections wait, the oldest is cut. Its client tries again. */
 const WAITING_MAX = 256;
 const WAITING_BYTES_MAX = 64 * 1024;
+/** How long a restart waits for the calls over HTTP that are under way. */
+const CALLS_END_MS = 1_000;
+const CALL_START = Buffer.from('POST /sync/');
 /** A change of the app or of its data cures these errors. Others end the first start. */
 const OF_THE_APP = ['app-invalid', 'app-older', 'bad-migration', 'rows-outdated', 'data-other-app'];
 
@@ -77,6 +85,10 @@ export class DevServer {
   readonly #upgrades = new WeakMap<Duplex, IncomingMessage>();
   /** Each connection that was let through, with its connection to the server. */
   readonly #passed = new Map<Duplex, Duplex>();
+  /** The calls that came through Vite's HTTP server: those that wait, and those under way. */
+  readonly #waitingCalls = new Set<ServerResponse>();
+  readonly #passedCalls = new Set<ServerResponse>();
+  #port: Server | undefined;
   #isClosed = false;
   #loop: Promise<void> = Promise.resolve();
   #stopSurviving: (() => void) | undefined;
@@ -119,6 +131,17 @@ export class DevServer {
     this.#loop = this.#watch();
   }
 
+  /** Gives the gate a port of its own, and returns the URL for clients. */
+  async listen(place: { host: string; port: number }): Promise<string> {
+    const port = this.#port = new Server({ noDelay: true }, (client) => this.accept(client));
+    await once(port.listen(place), 'listening').catch((error: Error) => {
+      throw listenError(error, place);
+    });
+    const address = port.address();
+    invariant(typeof address === 'object' && address !== null, 'a TCP port has an address');
+    return urlOf({ address });
+  }
+
   /** Takes the connection of a client. `sent`: the bytes that were already read from it. */
   accept(client: Duplex, sent: Buffer = Buffer.alloc(0)): void {
     client.on('error', () => client.destroy());
@@ -141,11 +164,28 @@ export class DevServer {
     this.accept(client, head);
   }
 
+  /** Takes a request that another HTTP server has read. Returns false if it is not for Oxbow. */
+  request(request: IncomingMessage, response: ServerResponse): boolean {
+    if (!this.#options.calls || !isCallPath(pathOf(request))) {
+      return this.#server?.handleRequest(request, response) ??
+        mountedRequest(undefined, undefined, request, response);
+    }
+    response.on('close', () => {
+      this.#waitingCalls.delete(response);
+      this.#passedCalls.delete(response);
+    });
+    const [oldest] = this.#waitingCalls.add(response);
+    if (this.#waitingCalls.size > WAITING_MAX) oldest?.destroy();
+    this.#letThrough();
+    return true;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#port?.close();
     await this.#loop;
     await this.#stop();
-    for (const client of this.#waiting.keys()) client.destroy();
+    for (const client of [...this.#waiting.keys(), ...this.#waitingCalls]) client.destroy();
     this.#stopSurviving?.();
   }
 
@@ -157,6 +197,7 @@ export class DevServer {
         await Promise.all([this.#backend.stop(), sleep(SETTLE_MS)]);
         await this.#backend.start(this.#url, this.#files);
       }
+      this.#refuseCalls();
       await sleep(POLL_MS);
     }
   }
@@ -174,6 +215,9 @@ export class DevServer {
     const server = this.#server;
     this.#server = undefined;
     for (const client of this.#passed.keys()) client.destroy();
+    for (let ms = 0; this.#passedCalls.size > 0 && ms < CALLS_END_MS; ms += SETTLE_MS) {
+      await sleep(SETTLE_MS);
+    }
     // The backend needs the server to give its locks back.
     await this.#backend?.stop();
     await server?.close();
@@ -234,7 +278,7 @@ export class DevServer {
     for (const [client, sent] of this.#waiting) {
       const request = this.#upgrades.get(client);
       const server = request ? upgraded(running, request) : connect({ ...address, noDelay: true });
-      server.on('close', () => client.end());
+      server.on('close', () => this.#passed.get(client) === server && client.end());
       server.on('error', () => client.destroy());
       server.on('drain', () => client.resume());
       server.write(sent);
@@ -242,9 +286,34 @@ export class DevServer {
       this.#passed.set(client, server);
     }
     this.#waiting.clear();
+    for (const response of this.#waitingCalls) {
+      this.#passedCalls.add(response);
+      running.handleRequest(response.req, response);
+    }
+    this.#waitingCalls.clear();
+  }
+
+  /** A page whose rendering waits for a call could not show the mistake in its overlay. */
+  #refuseCalls(): void {
+    if (this.#mistake === undefined || this.#files.hasChanged) return;
+    const body = JSON.stringify({ code: 'app-invalid', message: this.#mistake.message });
+    for (const response of this.#waitingCalls) {
+      response.writeHead(503, { 'Content-Type': 'application/json' }).end(body);
+    }
+    this.#waitingCalls.clear();
+  }
+
+  /** Callers keep their connections, so a call after a save may come on one that has passed. */
+  #holdAgain(client: Duplex): void {
+    const server = this.#passed.get(client);
+    if (server === undefined || !this.#files.hasChanged) return;
+    this.#passed.delete(client);
+    this.#waiting.set(client, Buffer.alloc(0));
+    server.unpipe(client).destroy();
   }
 
   #received(client: Duplex, bytes: Buffer): void {
+    if (CALL_START.equals(bytes.subarray(0, CALL_START.length))) this.#holdAgain(client);
     const sent = this.#waiting.get(client);
     if (sent !== undefined && sent.length + bytes.length <= WAITING_BYTES_MAX) {
       this.#waiting.set(client, Buffer.concat([sent, bytes]));

@@ -32,6 +32,11 @@ export interface OxbowPluginOptions extends DevServerOptions {
   readonly backend?: string;
   /** The folder for the server's data, relative to Vite's root. Default: `.oxbow`. */
   readonly data?: string;
+  /**
+   * A port on 127.0.0.1 where the sync server listens as well, like `oxbow dev`. You need it if a
+   * framework such as Nuxt runs Vite in middleware mode, where Vite receives no WebSockets.
+   */
+  readonly port?: number;
 }
 
 /** The Vite plugin. Its `api.server` gives your own routes access to the sync server. */
@@ -54,7 +59,7 @@ export interface OxbowPlugin extends Plugin {
  * });
  * ```
  */
-export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions): OxbowPlugin {
+export function oxbow({ app, data = '.oxbow', port, ...options }: OxbowPluginOptions): OxbowPlugin {
   // When Vite restarts, it configures the new server, closes the old one, and starts the new one.
   let vite: ViteDevServer | undefined;
   let running: DevServer | undefined;
@@ -77,8 +82,7 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
     configureServer(server) {
       vite = server;
       server.middlewares.use((request, response, next) => {
-        const sync = running?.server;
-        const isTaken = sync?.handleRequest(request, response) ??
+        const isTaken = running?.request(request, response) ??
           mountedRequest(undefined, undefined, request, response);
         if (!isTaken) next();
       });
@@ -86,14 +90,21 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
     async buildStart() {
       invariant(vite !== undefined, 'Vite configures its server before it starts it');
       const { httpServer, config } = vite;
-      if (httpServer === null) {
-        config.logger.warn('[oxbow] Vite has no port in middleware mode, so /sync is not served. Run `oxbow dev` beside it.');
+      if (httpServer === null && port === undefined) {
+        config.logger.warn('[oxbow] Vite has no port in middleware mode, so /sync is not served. Give the plugin a `port`.');
         return;
       }
-      const dev = devServerIn(vite, { ...options, app, data });
-      await dev.start();
-      running = dev;
-      httpServer.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+      // Nuxt starts a second Vite with the same plugins, to render on the server.
+      if (running !== undefined) return;
+      const dev = running = devServerIn(vite, { ...options, app, data });
+      try {
+        if (port !== undefined) await dev.listen({ host: '127.0.0.1', port });
+        await dev.start();
+      } catch (error) {
+        running = undefined;
+        throw error;
+      }
+      httpServer?.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
         if (request.url?.split('?')[0] === SYNC_PATH) dev.upgrade(request, socket, head);
       });
     },
