@@ -19,7 +19,7 @@ const rooms = (folder, names, ground = '^$', source = 'packages/sdk/src') => nam
 const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages/server/src');
 
 const sdkFolders = [
-  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', 'parts', '.', '(react|tanstack|inspector)',
+  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', 'parts', '.', 'bindings', '(react|vue|svelte|tanstack|inspector)',
 ];
 
 const serverFolders = [
@@ -66,7 +66,7 @@ module.exports = {
     },
     {
       name: 'bindings-stand-on-the-public-side', severity: 'error',
-      from: { path: '^packages/sdk/src/(react|tanstack)/', pathNot: test },
+      from: { path: '^packages/sdk/src/(bindings|react|vue|svelte|tanstack)/', pathNot: test },
       to: { path: '^packages/sdk/src/drivers/' },
     },
     {
@@ -113,7 +113,7 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '(/dist/|/dist-app/|^packages/create-oxbow/template/)' },
+    exclude: { path: '(/dist/|/dist-app/|^packages/create-oxbow/template/|^packages/examples/(nextjs|sveltekit)/)' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.test.json' },
     enhancedResolveOptions: { conditionNames: ['oxbow-source', 'import', 'require', 'node', 'default', 'types'], exportsFields: ['exports'] },

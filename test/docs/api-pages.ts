@@ -43,6 +43,8 @@ const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>
   '@oxbow/sdk/text/codemirror': ['Edit a shared text in CodeMirror', 'text.md'],
   '@oxbow/sdk/text/prosemirror': ['Edit a shared text in ProseMirror or Tiptap', 'text.md'],
   '@oxbow/sdk/react': ['Use Oxbow from React components', 'frameworks.md'],
+  '@oxbow/sdk/vue': ['Composables for Vue', 'frameworks.md'],
+  '@oxbow/sdk/svelte': ['Hooks for Svelte', 'frameworks.md'],
   '@oxbow/sdk/tanstack': ['Use spaces as TanStack DB collections', 'frameworks.md'],
   '@oxbow/sdk/inspector': ['See what a replica holds and does', 'dev-loop.md'],
   '@oxbow/server': ['Run the sync server inside your own program', 'server.md'],

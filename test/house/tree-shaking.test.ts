@@ -36,7 +36,7 @@ test('a page that only defines an app contains no replica', async () => {
 });
 
 test('the React hooks and TanStack collections do not contain another copy of the core', async () => {
-  expect(await foldersIn("export * from '@oxbow/sdk/react'")).toEqual(['features', 'model', 'protocol', 'react']);
+  expect(await foldersIn("export * from '@oxbow/sdk/react'")).toEqual(['bindings', 'features', 'model', 'protocol', 'react']);
   expect(await foldersIn("export * from '@oxbow/sdk/tanstack'")).toEqual(['api', 'features', 'model', 'protocol', 'replica', 'tanstack']);
 });
 

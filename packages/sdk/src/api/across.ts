@@ -9,6 +9,7 @@ import type {
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import type { Waiting } from '../host/closing.js';
+import type { Withdrawal } from '../host/withdrawal.js';
 import { Runner } from '../replica/log/runner.js';
 import { newListeners, type Listeners, type Report } from '../replica/primitives/listeners.js';
 import type { Stall } from '../replica/primitives/stall.js';
@@ -83,6 +84,7 @@ export interface AcrossConfig<A extends AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
   readonly report: Report;
+  readonly withdrawal: Withdrawal;
   /** Loads the feature, and returns the function that begins to open the spaces. */
   readonly load: () => Promise<(parts: AcrossParts<A>) => ListedSpaces<A>>;
 }
@@ -110,8 +112,12 @@ export class Across<A extends AppDefinition> {
   #spaces: ListedSpaces<A> | undefined;
   /** Why queries fail: the feature could not be loaded, or this object was closed. */
   #error: OxbowError | undefined;
+  /** Like `space.withdrawal`. @internal */
+  readonly withdrawal: Withdrawal;
 
-  constructor(given: readonly string[] | LiveNames, { app, dev, report, load }: AcrossConfig<A>) {
+  constructor(given: readonly string[] | LiveNames, config: AcrossConfig<A>) {
+    const { app, dev, report, load } = config;
+    this.withdrawal = config.withdrawal;
     const first = isLive(given) ? given.get() : given;
     mustBeList(first, "replica.across(['a', 'b'])");
     const names = [...new Set(first)];

@@ -75,6 +75,7 @@ export class Replica<A extends AppDefinition> {
     parts.page.onEnd = () => {
       this.#closing.begin();
       this.#closing.end();
+      this.#closing.withdrawal.begin(parts.onReport);
     };
     parts.page.onDropped = ({ space, replica }) => {
       if (this.#used.has(space)) this.#used.set(space, seenIn(replica));
@@ -174,7 +175,7 @@ export class Replica<A extends AppDefinition> {
     this.#closing.check();
     const { app, page, features, onReport: report } = this.#parts;
     return new Across(names, {
-      app, report, dev: page.present.machine.dev,
+      app, report, dev: page.present.machine.dev, withdrawal: this.#closing.withdrawal,
       load: () => features.across().then(({ listedSpaces }) => (parts) =>
         listedSpaces(this.#callParts(), (name, waiting) => this.open(name, waiting), parts)),
     });
@@ -423,7 +424,8 @@ export class Replica<A extends AppDefinition> {
   }
 
   #close(): Promise<void> {
-    this.#closing.writeDrafts();
+    // The store may have been deleted, and then nothing can be written.
+    if (this.#closing.isOpen) this.#closing.writeDrafts();
     this.#closing.begin();
     this.#parts.onClose();
     return promised<void>((done) => this.#parts.page.close((closed) => {

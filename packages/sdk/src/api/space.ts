@@ -18,6 +18,7 @@ import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { presenceMissing, spaceClosed } from '../host/host-errors.js';
 import type { Page } from '../host/page.js';
+import type { Withdrawal } from '../host/withdrawal.js';
 import { queryEmpty } from './empty-query.js';
 import { INSIDES } from './insides.js';
 import type { Presence } from './presence.js';
@@ -159,6 +160,11 @@ export class Space<A extends AppDefinition> {
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
     mustBeFunction(fn, 'space.query((tx) => …)');
     return this.#parts.replica.query(fn, options);
+  }
+
+  /** Tells hooks when to stop showing the rows. @internal */
+  get withdrawal(): Withdrawal {
+    return this.#parts.closing.withdrawal;
   }
 
   /** Runs `fn` as if the space had no rows. For hooks, after the space was closed. @internal */

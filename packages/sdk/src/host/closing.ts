@@ -4,6 +4,7 @@
  * for the save still succeeds.
  */
 import { OxbowError } from '../protocol/index.js';
+import { Withdrawal } from './withdrawal.js';
 
 /** Lets you stop waiting for an asynchronous call. */
 export interface Waiting {
@@ -43,6 +44,7 @@ export class Closing {
   #phase: 'open' | 'closing' | 'ended' = 'open';
   /** Each function writes input that a feature has collected, such as the last keystrokes. */
   readonly drafts = new Set<() => void>();
+  readonly withdrawal = new Withdrawal();
 
   /** Call this before a step that must see all input, such as closing a space or leaving it. */
   writeDrafts(): void {

@@ -1,4 +1,5 @@
 /** React hooks. docs/frameworks.md shows how to connect other view libraries. */
+export { useReplica } from './use-replica.js';
 export { useSpace } from './opened.js';
 export type { Opening } from './opened.js';
 export { useAcross } from './use-across.js';
@@ -16,5 +17,5 @@ export type { UndoState } from './use-undo.js';
 export { useRight } from './use-right.js';
 export { useUnfinished } from './use-unfinished.js';
 export { useHealth } from './use-health.js';
-export type { HealthState, Watched } from './use-health.js';
+export type { HealthState, Watched } from '../bindings/health-store.js';
 export type { ServerValue } from './use-store.js';

@@ -1,11 +1,12 @@
 /** `useAcross`: many spaces that a component reads like one. */
-import { useInsertionEffect, useLayoutEffect, useMemo } from 'react';
+import { useInsertionEffect, useMemo } from 'react';
 import { sameValue, type AppDefinition } from '../model/index.js';
 import type { Across, LiveNames } from '../api/across.js';
 import type { Replica } from '../api/replica.js';
-import { afterLinger, useOpened, type Opening } from './opened.js';
-import { NOTHING, storeOf, unlessClosed, type Store } from './store.js';
-import { useStore } from './use-store.js';
+import { afterLinger } from '../bindings/shared-spaces.js';
+import { useOpened, type Opening } from './opened.js';
+import { NOTHING, storeOf, unlessClosed, type Store } from '../bindings/store.js';
+import { useLayoutEffectInBrowser, useStore } from './use-store.js';
 
 type Names = readonly string[] | LiveNames;
 
@@ -43,7 +44,7 @@ export function useAcross<A extends AppDefinition>(
       : storeOf(() => [across.names, across.missing, across.loading], (fn) => across.subscribe(fn));
     return { list, across, state };
   }, [opened]);
-  useLayoutEffect(() => list.show(names), [list, names]);
+  useLayoutEffectInBrowser(() => list.show(names), [list, names]);
   // Other effects are undone while Suspense or `Activity` hides a component that keeps its state.
   useInsertionEffect(() => () => void afterLinger(() => list.rest()), [list]);
   useStore(state);

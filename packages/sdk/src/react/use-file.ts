@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { FINAL, followUrl } from '../features/files/follow-url.js';
 import type { FileState, Files } from '../files.js';
 import type { AppDefinition } from '../model/index.js';
-import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from './store.js';
+import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from '../bindings/store.js';
 import { useStore } from './use-store.js';
 
 /** The result of {@link useFile}. */

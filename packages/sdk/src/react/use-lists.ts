@@ -5,11 +5,7 @@ import type { Across } from '../api/across.js';
 import type { ConflictOf } from '../api/conflict.js';
 import type { PendingUpdate, Space } from '../api/space.js';
 import { useOpened, type Opening } from './opened.js';
-import { NEVER, unlessClosed, type Store } from './store.js';
-
-type Lists<A extends AppDefinition> = Pick<Space<A>, 'pending' | 'conflicts' | 'subscribe'>;
-
-const NOTHING: readonly never[] = [];
+import { conflictsOf, emptyList, listStore, pendingOf, type Lists } from '../bindings/list-store.js';
 
 /**
  * Returns `space.pending()`: the updates that the server has not committed yet, both the user's and
@@ -47,22 +43,10 @@ export function useConflicts<A extends AppDefinition>(
   return useList<A, ConflictOf<A>>(useOpened(space), conflictsOf);
 }
 
-const pendingOf = <A extends AppDefinition>(space: Lists<A>): readonly PendingUpdate[] =>
-  space.pending();
-const conflictsOf = <A extends AppDefinition>(space: Lists<A>): readonly ConflictOf<A>[] =>
-  space.conflicts;
-
-/**
- * The space returns the same array until something changes. Every new array renders the component
- * again, even if it looks equal: the receipts in it may have advanced.
- */
 function useList<A extends AppDefinition, T>(
   space: Lists<A> | undefined, read: (space: Lists<A>) => readonly T[],
 ): readonly T[] {
-  const store = useMemo((): Store<readonly T[]> => ({
-    get: () => (space === undefined ? NOTHING : unlessClosed(() => read(space), () => NOTHING)),
-    subscribe: (fn) => unlessClosed(() => space?.subscribe(fn) ?? NEVER(), NEVER),
-  }), [space, read]);
+  const store = useMemo(() => listStore(space, read), [space, read]);
   // The server's page and the first render in the browser must be equal.
-  return useSyncExternalStore(store.subscribe, store.get, () => NOTHING);
+  return useSyncExternalStore(store.subscribe, store.get, emptyList);
 }

@@ -1,12 +1,12 @@
 /** `useLive`: the current result of a query. */
-import { useMemo } from 'react';
+import { useEffect, useMemo, useRef } from 'react';
 import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
 import type { Across } from '../api/across.js';
 import type { Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
-import { LiveStore, type Kept, type Queried } from './live-store.js';
+import { LiveStore, type Kept, type Queried } from '../bindings/live-store.js';
 import { useOpened, type Opening } from './opened.js';
-import { NOTHING, type Store } from './store.js';
+import { NOTHING, untilWithdrawn, type Store } from '../bindings/store.js';
 import { useStore, type ServerValue } from './use-store.js';
 
 /** The options of {@link useLive}. */
@@ -23,7 +23,8 @@ export interface LiveOptions<R> extends ServerValue<R> {
  *   undefined), or the result of `useAcross` or `replica.across`.
  * - `deps` lists the values that the query uses, as for `useMemo`. Without `deps`, an inline query
  *   runs on every render, which is correct but slower.
- * - The option `server` is the result to use during server rendering and hydration.
+ * - The option `server` is the result to use during server rendering and hydration, and until the
+ *   component first has a space.
  *
  * If the space is closed, the last result stays, and a query that has not run yet sees no rows. An
  * error that the query throws goes to the nearest error boundary.
@@ -72,10 +73,15 @@ export function useLive<T, R>(
   const opened = useOpened(space);
   const { view = 'tentative', ...server } = options;
   const kept = useMemo((): Kept<R> => ({}), [opened, view, ...deps ?? []]);
-  const store = useMemo(
-    (): Store<R | undefined> =>
-      opened === undefined ? NOTHING : new LiveStore({ space: opened, query, view, kept }),
-    [kept, deps === undefined && query],
-  );
-  return useStore(store, server);
+  const store = useMemo((): Store<R | undefined> => {
+    if (opened === undefined) return NOTHING;
+    const live = new LiveStore({ space: opened, query, view, kept });
+    return untilWithdrawn(opened.withdrawal, () => opened.queryEmpty(query), live);
+  }, [kept, deps === undefined && query]);
+  const result = useStore(store, server);
+  const hadSpace = useRef(false);
+  useEffect(() => {
+    hadSpace.current ||= opened !== undefined;
+  }, [opened]);
+  return opened === undefined && !hadSpace.current ? options.server : result;
 }

@@ -4,7 +4,7 @@ import type { Presence } from '../api/presence.js';
 import type { Space } from '../api/space.js';
 import type { AppDefinition, PresenceIn } from '../model/index.js';
 import { useOpened, type Opening } from './opened.js';
-import { unlessClosed, type Store } from './store.js';
+import { unlessClosed, type Store } from '../bindings/store.js';
 
 /** The result of {@link usePresence}: the other tabs, and how many there are in total. */
 export type PresenceState<A> = Pick<Presence<A>, 'others' | 'total'>;

@@ -1,7 +1,7 @@
 /** `useReceipt`: the progress of an own update. */
 import { useMemo } from 'react';
 import type { Receipt } from '../api/receipt.js';
-import { NOTHING, storeOf, type Store } from './store.js';
+import { NOTHING, storeOf, type Store } from '../bindings/store.js';
 import { useStore } from './use-store.js';
 
 /**

@@ -1,7 +1,7 @@
-/** Connects a store (store.ts) to React. */
-import { useEffect, useState, useSyncExternalStore } from 'react';
+/** Connects a store (bindings/store.ts) to React. */
+import { useEffect, useLayoutEffect, useState, useSyncExternalStore } from 'react';
 import { sameResult } from '../model/index.js';
-import type { Store } from './store.js';
+import type { Store } from '../bindings/store.js';
 
 /** The option that hooks take for server-side rendering. */
 export interface ServerValue<T> {
@@ -27,3 +27,7 @@ export function useStore<T>(store: Store<T>, options: ServerValue<T> = {}): T {
 }
 
 const fixed = <T>(value: T) => (): T => value;
+
+/** React 18 warns of each layout effect that it meets on a server. */
+export const useLayoutEffectInBrowser: typeof useEffect = (effect, deps) =>
+  (typeof window === 'undefined' ? useEffect : useLayoutEffect)(effect, deps);

@@ -5,7 +5,7 @@ import type { AppDefinition, PresenceOf } from '../model/index.js';
 import { openText } from '../text.js';
 import type { CursorOptions, OpenTextOptions, SharedText, TextMutationName } from '../text.js';
 import { useOpened, type Opening } from './opened.js';
-import { NOTHING, unlessClosed } from './store.js';
+import { NOTHING, unlessClosed } from '../bindings/store.js';
 
 /**
  * Opens a text while the component is mounted, and closes it afterwards. The result is undefined

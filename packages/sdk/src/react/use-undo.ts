@@ -1,7 +1,7 @@
 /** `useUndo`: the state of an undo stack, for buttons and menus. */
 import { useMemo } from 'react';
 import type { UndoneStep, UndoStack } from '../features/undo/undo-stack.js';
-import { NEVER, storeOf } from './store.js';
+import { NEVER, storeOf } from '../bindings/store.js';
 import { useStore } from './use-store.js';
 
 /** The result of {@link useUndo}. */

@@ -4,7 +4,7 @@ import type { Replica } from '../api/replica.js';
 import type { AppDefinition } from '../model/index.js';
 import type { UnfinishedSpace } from '../replica/health.js';
 import { useOpened, type Opening } from './opened.js';
-import { NEVER, type Store } from './store.js';
+import { NEVER, type Store } from '../bindings/store.js';
 
 const NONE: readonly UnfinishedSpace[] = [];
 

@@ -55,6 +55,9 @@ export function tabs(options: TabsOptions = {}): Tabs {
   };
 }
 
+/** True if `tabs()` works with this storage on this platform. */
+export const canShare = (storage: Storage): boolean => isShared(storage) && webTabs() !== undefined;
+
 type Shared = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
 
 const isShared = (storage: Storage): storage is Shared =>

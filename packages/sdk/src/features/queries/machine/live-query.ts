@@ -37,7 +37,8 @@ export interface LiveQueryCall {
   readonly report: Report;
   /**
    * True if the page shows a value that it got from the server in another way. The rows of an open
-   * space may be older than that, so they count only once they have reached the first answer.
+   * space may be older than that, so they count only once they have reached the first answer, or
+   * if no server can answer.
    */
   readonly startsAtServer?: boolean;
 }
@@ -72,6 +73,11 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     this.name = call.name;
     this.args = call.args;
     this.startsAtServer = call.startsAtServer === true;
+  }
+
+  get mayAnswer(): boolean {
+    const links = this.#queries?.machine.links ?? [];
+    return links.some(({ state, leaderless }) => UNDER_WAY.has(state) && !leaderless);
   }
 
   get live(): LiveInsides {

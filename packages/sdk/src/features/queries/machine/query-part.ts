@@ -21,6 +21,8 @@ export interface PartOwner {
   readonly args: EncodedValue;
   /** See `LiveQueryCall`. */
   readonly startsAtServer: boolean;
+  /** True while a link is connecting, or leads to a server that can answer. */
+  readonly mayAnswer: boolean;
   /** Something that the app can see has changed. */
   changed(): void;
   /** The query has a mistake, which the app's developer should hear of. */
@@ -145,7 +147,10 @@ export class QueryPart implements PartFacts {
 
   #mayTakeOver(replica: SpaceReplica): boolean {
     const { history, csn } = this.#seen;
-    if (this.#owner.startsAtServer && !this.#hadResult) return replica.unsettledCount > 0;
+    if (this.#owner.startsAtServer && !this.#hadResult) {
+      // Without a server, the page may have come from a cache, and be much older than the rows.
+      return replica.unsettledCount > 0 || !this.#owner.mayAnswer || this.stall !== undefined;
+    }
     if (this.#result === undefined || csn === 0) return true;
     const own = replica.summary();
     // After a restore the numbers say nothing. A server that answers knows the present history.

@@ -5,6 +5,7 @@
  * live query that was opened during such a render would never be closed. So before the first
  * listener the query runs once, and again only when rows have changed.
  */
+import type { Withdrawal } from '../host/withdrawal.js';
 import { sameResult } from '../model/index.js';
 import type { LiveQuery, View } from '../replica/space/live.js';
 import type { QueryOptions, ViewOptions } from '../replica/space/space.js';
@@ -13,6 +14,7 @@ import { NEVER, unlessClosed, type Store } from './store.js';
 /** A `Space` or an `Across`. `T` is the `tx` of its queries. */
 export interface Queried<T> {
   readonly revision: number;
+  readonly withdrawal: Withdrawal;
   query<R>(fn: (tx: T) => R, options: QueryOptions): R;
   queryEmpty<R>(fn: (tx: T) => R): R;
   live<R>(fn: (tx: T) => R, options: ViewOptions): LiveQuery<R>;

@@ -1,11 +1,12 @@
 /**
- * A current value that React can watch. A live query is such a store already. `storeOf` makes a
+ * A current value that a hook can watch. A live query is such a store already. `storeOf` makes a
  * store of other parts of a space, such as its list of conflicts.
  *
  * React reads a store while it renders, and subscribes only when the render is shown. It may throw
  * the render away in between without saying so. So a store must not open anything, such as a live
  * query, before somebody subscribes. `get` returns the same reference until the value has changed.
  */
+import type { Withdrawal } from '../host/withdrawal.js';
 import { sameValue } from '../model/index.js';
 
 export interface Store<T> {
@@ -25,6 +26,20 @@ export function storeOf<T>(read: () => T, subscribe: Store<T>['subscribe']): Sto
     return last.value;
   };
   return { get, subscribe };
+}
+
+/** Shows `empty()` instead of the store's value once the rows must leave the screen. */
+export function untilWithdrawn<T>(
+  withdrawal: Withdrawal, empty: () => NoInfer<T>, store: Store<T>,
+): Store<T> {
+  let last: { readonly value: T } | undefined;
+  return {
+    get: () => (withdrawal.hasBegun ? (last ??= { value: empty() }).value : store.get()),
+    subscribe: (fn) => {
+      const stops = withdrawal.hasBegun ? [] : [store.subscribe(fn), withdrawal.subscribe(fn)];
+      return () => stops.forEach((stop) => stop());
+    },
+  };
 }
 
 const CLOSED = /^(space-not-open|(live|replica)-closed)$/;

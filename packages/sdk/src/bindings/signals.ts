@@ -1,0 +1,165 @@
+/**
+ * The hooks for frameworks that track which state a function reads, such as Vue and Svelte. Each
+ * hook takes getters and returns one.
+ *
+ * Queries run in effects, and not when their result is read. One query often reads the result of
+ * another, which would then start inside it and fail with `query-in-query`.
+ */
+import type { ConflictOf } from '../api/conflict.js';
+import type { ReplicaHealth } from '../api/health.js';
+import type { Replica } from '../api/replica.js';
+import type { Space } from '../api/space.js';
+import type { Client } from '../client.js';
+import { sameResult, type AppDefinition } from '../model/index.js';
+import type { ViewOptions } from '../replica/space/space.js';
+import { healthStore, type HealthState, type Watched } from './health-store.js';
+import { conflictsOf, listStore, type Lists } from './list-store.js';
+import type { Queried } from './live-store.js';
+import { askedFor, retain } from './shared-spaces.js';
+import { NOTHING, unlessClosed, type Store } from './store.js';
+
+export type Get<T> = () => T;
+export type OnCleanup = (cleanup: () => void) => void;
+
+/** What the hooks need from a framework. On a server, no effect runs and nothing is mounted. */
+export interface Signals {
+  /** State that is tracked as a whole, and whose contents get no proxies. */
+  cell<T>(value: T): { value: T };
+  /** A cached value, which counts as changed only if it is another one. */
+  derived<T>(get: Get<T>): Get<T>;
+  /** Runs now, and before the next render if something that it has read has changed. */
+  effect(run: (onCleanup: OnCleanup) => void): void;
+  onMounted(fn: () => void): void;
+}
+
+export function replicaSignal<A extends AppDefinition>(
+  signals: Signals, client: Client<A>, getUser: Get<string | null | undefined>,
+): Get<Replica<A> | undefined> {
+  // Hydration must render what the server has rendered, even if the replica is open already.
+  const isMounted = signals.cell(false);
+  signals.onMounted(() => { isMounted.value = true; });
+  const user = signals.derived(() => (isMounted.value ? getUser() : undefined));
+  const { track, trigger } = newTrigger(signals);
+  const fail = newFailure(signals);
+  signals.effect((onCleanup) => {
+    const id = user();
+    if (!id) return;
+    onCleanup(client.subscribe(trigger));
+    onCleanup(client.follow(id, fail));
+  });
+  return signals.derived(() => {
+    track();
+    return client.replicaOf(user());
+  });
+}
+
+export function spaceSignal<A extends AppDefinition>(
+  signals: Signals, getReplica: Get<Replica<A> | undefined>, getName: Get<string>,
+): Get<Space<A> | undefined> {
+  const [replica, name] = [signals.derived(getReplica), signals.derived(getName)];
+  const opened = signals.cell<{ of: Replica<A>; space: Space<A> } | undefined>(undefined);
+  const fail = newFailure(signals);
+  signals.effect((onCleanup) => {
+    opened.value = undefined;
+    const of = replica();
+    if (of === undefined) return;
+    const asked = askedFor(of, name());
+    let isWanted = true;
+    onCleanup(retain(asked));
+    onCleanup(() => { isWanted = false; });
+    const show = (space: Space<A>): void => {
+      if (isWanted) opened.value = { of, space };
+    };
+    if (asked.space.status === 'fulfilled') show(asked.space.value);
+    else asked.space.then(show, (error: unknown) => isWanted && fail(error));
+  });
+  return signals.derived(() => {
+    const { of, space } = opened.value ?? {};
+    return of === replica() && space?.id === name() ? space : undefined;
+  });
+}
+
+export function liveSignal<T, R>(
+  signals: Signals, getSpace: Get<Queried<T> | undefined>, query: (tx: T) => R,
+  getOptions: Get<ViewOptions>,
+): Get<R | undefined> {
+  const space = signals.derived(getSpace);
+  const last = signals.cell<{ of: Queried<T>; result: R } | undefined>(undefined);
+  const { track, trigger } = newTrigger(signals);
+  signals.effect((onCleanup) => {
+    track();
+    const of = space();
+    const options = { ...getOptions() };
+    if (of === undefined) return;
+    const show = (tx: T): void => { last.value = { of, result: query(tx) }; };
+    if (of.withdrawal.hasBegun) return of.queryEmpty(show);
+    onCleanup(of.withdrawal.subscribe(trigger));
+    unlessClosed(() => {
+      // The framework cannot see what a query reads when the space runs it. So a second run only
+      // says that rows have changed, and this effect then runs the query in a new live query.
+      let runs = 0;
+      const live = of.live((tx) => (runs++ === 0 ? show(tx) : runs), options);
+      onCleanup(() => live.close());
+      live.subscribe(trigger, { isPrompt: true });
+      live.get();
+    }, () => of.queryEmpty(show));
+  });
+  return whileEqual(signals, () => (last.value?.of === space() ? last.value?.result : undefined));
+}
+
+export function healthSignal<H extends ReplicaHealth>(
+  signals: Signals, getWatched: Get<Watched<H> | undefined>,
+  select: (health: HealthState<H>) => unknown = (health) => health,
+): Get<unknown> {
+  const state = storeSignal<Watched<H>, HealthState<H> | undefined>(
+    signals, getWatched, (of) => (of === undefined ? NOTHING : healthStore(of.health)));
+  return whileEqual(signals, () => {
+    const health = state();
+    return health && select(health);
+  });
+}
+
+export function conflictsSignal<A extends AppDefinition>(
+  signals: Signals, getSpace: Get<Lists<A> | undefined>,
+): Get<readonly ConflictOf<A>[]> {
+  return storeSignal(signals, getSpace, (space) => listStore(space, conflictsOf<A>));
+}
+
+function storeSignal<S, T>(
+  signals: Signals, getSource: Get<S | undefined>, storeFor: (source: S | undefined) => Store<T>,
+): Get<T> {
+  const source = signals.derived(getSource);
+  const state = signals.cell(storeFor(undefined).get());
+  signals.effect((onCleanup) => {
+    const store = storeFor(source());
+    const read = (): void => { state.value = store.get(); };
+    onCleanup(store.subscribe(read));
+    read();
+  });
+  return () => state.value;
+}
+
+/** Keeps the same object for as long as the contents are equal. */
+function whileEqual<T>(signals: Signals, get: Get<T>): Get<T | undefined> {
+  let shown: T | undefined;
+  return signals.derived(() => {
+    const value = get();
+    if (!sameResult(shown, value)) shown = value;
+    return shown;
+  });
+}
+
+/** `trigger` makes each function run again that has called `track`. */
+export function newTrigger(signals: Signals): { track(): unknown; trigger(): void } {
+  const cell = signals.cell({});
+  return { track: () => cell.value, trigger: () => { cell.value = {}; } };
+}
+
+/** Returns a function that hands an error to the framework's error boundaries. */
+function newFailure(signals: Signals): (error: unknown) => void {
+  const failure = signals.cell<{ readonly error: unknown } | undefined>(undefined);
+  signals.effect(() => {
+    if (failure.value !== undefined) throw failure.value.error;
+  });
+  return (error) => { failure.value = { error }; };
+}

@@ -1,0 +1,313 @@
+/**
+ * A client owns the replica of the signed-in user. Calling `openReplica` at the top of a module is
+ * not enough in a framework, where that module also runs on the web server, runs again after each
+ * save, and outlives a login.
+ */
+import { mustBeOptions } from './api/arguments.js';
+import { INSIDES } from './api/insides.js';
+import type { Replica } from './api/replica.js';
+import { reportOnConsole } from './drivers/console-report.js';
+import { indexedDb } from './drivers/storage/storage-indexeddb.js';
+import type { Storage } from './drivers/storage/storage.js';
+import { fetchToken } from './drivers/transport/token-route.js';
+import {
+  isNothing, untilCounted, workOn, type UnsentWork,
+} from './features/stored-spaces/unsent-work.js';
+import { destroyStorage } from './features/tabs/destroy-storage.js';
+import { canShare, tabs } from './features/tabs/tabs.js';
+import { replicaClosed } from './host/closing.js';
+import { mustBeApp, sameValue, type AppDefinition } from './model/index.js';
+import { openReplica, type OpenOptions } from './open-replica.js';
+import { OxbowError } from './protocol/index.js';
+import { newListeners } from './replica/primitives/listeners.js';
+import { server } from './server-transport.js';
+
+/** The options of {@link defineClient}. Those that it shares with `openReplica` are passed on. */
+export interface ClientOptions<A extends AppDefinition>
+  extends Omit<OpenOptions<A>, 'user' | 'storage' | 'sync' | 'signal' | 'virtual'> {
+  /** The URL of the sync server, or the URLs of a cluster's nodes, as for {@link server}. */
+  readonly url?: string | readonly string[] | undefined;
+  /**
+   * A route of your web server that answers a POST request with the user's token as text. It is
+   * called for each connection, and again when the token has expired.
+   */
+  readonly tokenUrl?: string;
+  /** Returns the user's token. Pass this instead of `tokenUrl` to get the token yourself. */
+  readonly token?: (user: string) => string | Promise<string>;
+  /** Returns the user's store. The default is the IndexedDB store `NAME-USER`. */
+  readonly storage?: (user: string) => Storage;
+  /** Returns more ways to sync, such as `[peers()]`, in addition to the server and `tabs()`. */
+  readonly sync?: (user: string) => NonNullable<OpenOptions<A>['sync']>;
+  /** Tells several clients of one app apart. Default: the name of the app. */
+  readonly name?: string;
+}
+
+/** The result of `client.signOut`. If it was refused, nothing was closed or deleted. */
+export type SignOutResult =
+  | { readonly kind: 'signed-out' }
+  | ({ readonly kind: 'refused' } & UnsentWork);
+
+interface Login<A extends AppDefinition> {
+  readonly user: string;
+  readonly storage: Storage;
+  readonly opening: Promise<Replica<A>>;
+  replica?: Replica<A>;
+}
+
+/** A mounted component that wants the replica of a user. */
+interface Follower {
+  readonly user: string;
+  readonly failed: (error: unknown) => void;
+}
+
+/**
+ * How long an app gets to end its session after a sign-out. A component that mounts on the old
+ * page in that time would otherwise download the user's data again.
+ */
+const SESSION_END_MS = 5_000;
+
+const clients = new Map<string, unknown>();
+
+/**
+ * Defines the client of an app, which keeps one replica open for whoever is signed in. It opens
+ * nothing yet, so you can import it anywhere, even on a server that renders your pages. See
+ * docs/sign-in.md.
+ *
+ * If a hot reload defines the client again, you get the same object with the new options. Its
+ * replica is replaced if `app` or `url` has changed.
+ *
+ * Errors: `bad-argument`, `bad-app`.
+ *
+ * @example
+ * ```ts
+ * export const client = defineClient({ app, url: '/sync', tokenUrl: '/token' });
+ * ```
+ */
+export function defineClient<A extends AppDefinition>(options: ClientOptions<A>): Client<A> {
+  mustBeOptions(options, 'defineClient({ app, url, tokenUrl })');
+  mustBeApp(options.app);
+  for (const option of ['token', 'storage', 'sync'] as const) {
+    if (options[option] === undefined || typeof options[option] === 'function') continue;
+    throw new OxbowError('bad-argument', `A client serves many users, so write ${option}: (user) => ….`);
+  }
+  const { name = options.app.name } = options;
+  // reason: from here on, the client of this name has this app.
+  const client = clients.get(name) as Client<A> | undefined ?? new Client(options);
+  clients.set(name, client);
+  client.redefine(options);
+  return client;
+}
+
+/** Opens and closes the replica of the signed-in user. {@link defineClient} returns it. */
+export class Client<A extends AppDefinition> {
+  #options: ClientOptions<A>;
+  #login: Login<A> | undefined;
+  /** The last step of opening, closing or deleting. They must not overlap on one store. */
+  #lastStep: Promise<unknown> = Promise.resolve();
+  /** The user who has signed out, while components that showed their data are still mounted. */
+  #signedOut: string | undefined;
+  readonly #followers = new Set<Follower>();
+  readonly #listeners = newListeners();
+
+  constructor(options: ClientOptions<A>) {
+    this.#options = options;
+  }
+
+  /**
+   * Opens the user's replica, or returns the same promise as before if it is open or opening. The
+   * replica of any other user is closed first, and keeps its unsent work on the device.
+   *
+   * Errors: those of `openReplica`, `bad-server-url`, `platform-unsupported` on a server, and
+   * `replica-closed` if another user was opened in the meantime.
+   */
+  open(user: string): Promise<Replica<A>> {
+    const known = this.#login;
+    const isClosed = known?.replica?.[INSIDES].closing.isOpen === false;
+    if (known !== undefined && known.user === user && !isClosed) return known.opening;
+    let storage: Storage;
+    try {
+      storage = this.#storageOf(user);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    this.#leave();
+    this.#signedOut = undefined;
+    const login: Login<A> = { user, storage, opening: this.#inTurn(() => this.#start(login)) };
+    this.#login = login;
+    this.#listeners.call(this.#report);
+    return login.opening;
+  }
+
+  /**
+   * Closes the user's replica in all tabs, and deletes their data from this device. It works
+   * offline, and doesn't end the session in your login system, so do that afterwards.
+   *
+   * If work would be lost, the result is `refused` and says how much, unless you pass `discard`.
+   *
+   * Errors: those of `destroyStorage`. The replica is closed by then, and you can try again.
+   *
+   * @example
+   * ```ts
+   * const result = await client.signOut(user);
+   * if (result.kind === 'refused' && confirm('Lose your unsent changes?')) {
+   *   await client.signOut(user, { discard: true });
+   * }
+   * ```
+   */
+  signOut(user: string, options: { readonly discard?: boolean } = {}): Promise<SignOutResult> {
+    return this.#inTurn(async () => {
+      const login = this.#login?.user === user ? this.#login : undefined;
+      const storage = login?.storage ?? this.#storageOf(user);
+      let replica = login?.replica;
+      if (options.discard !== true) {
+        replica ??= await this.#openReplica(user, storage).catch(this.#report);
+        if (replica !== undefined) await untilCounted(replica);
+        // Nothing may be awaited between this count and closing, or a write could slip in.
+        const work = workOn(replica);
+        if (!isNothing(work)) {
+          if (replica !== login?.replica) await replica?.close();
+          return { kind: 'refused', ...work };
+        }
+      }
+      this.#end(user);
+      // The user has given up whatever could not be saved.
+      await Promise.allSettled([replica?.close()]);
+      await destroyStorage(storage);
+      return { kind: 'signed-out' };
+    });
+  }
+
+  /** Returns the user's replica if the client has it open, and never opens one. */
+  replicaOf(user: string | null | undefined): Replica<A> | undefined {
+    return this.#login?.user === user ? this.#login?.replica : undefined;
+  }
+
+  /**
+   * Calls `fn` when the result of `replicaOf` may have changed, which includes a sign-out in
+   * another tab. Returns a function that unsubscribes.
+   */
+  subscribe(fn: () => void): () => void {
+    return this.#listeners.add(fn);
+  }
+
+  /** Opens the replica for a component, which calls the result when it unmounts. @internal */
+  follow(user: string, failed: (error: unknown) => void): () => void {
+    // The user may have logged in again, after their token was refused.
+    const replica = this.#isFollowed(user) ? undefined : this.replicaOf(user);
+    if (replica?.health.online === false) replica.wake();
+    const follower = { user, failed };
+    this.#followers.add(follower);
+    const open = (): void => this.#openFor(user, (error) => {
+      if (this.#followers.has(follower)) failed(error);
+    });
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    if (this.#signedOut !== user) open();
+    else timer = setTimeout(() => this.#signedOut === user && open(), SESSION_END_MS);
+    return () => {
+      clearTimeout(timer);
+      this.#followers.delete(follower);
+      if (this.#signedOut === user && !this.#isFollowed(user)) this.#signedOut = undefined;
+    };
+  }
+
+  /** @internal */
+  redefine(options: ClientOptions<A>): void {
+    const { app, url } = this.#options;
+    this.#options = options;
+    const user = this.#login?.user;
+    if (user === undefined || (app === options.app && sameValue(url, options.url))) return;
+    this.#leave();
+    this.#openFor(user, (error) => {
+      this.#report(error);
+      for (const follower of this.#followers) if (follower.user === user) follower.failed(error);
+    });
+  }
+
+  /** It is no failure if another user is opened in the meantime, or another tab signs out. */
+  #openFor(user: string, failed: (error: OxbowError) => void): void {
+    this.open(user).catch((error: OxbowError) => {
+      if (error.code !== 'replica-closed' && error.code !== 'store-deleted') failed(error);
+    });
+  }
+
+  async #start(login: Login<A>): Promise<Replica<A>> {
+    const { user, storage } = login;
+    if (this.#login !== login) throw replicaClosed();
+    const replica = await this.#openReplica(user, storage).catch((error: OxbowError) => {
+      if (this.#login !== login) throw replicaClosed();
+      if (error.code === 'store-deleted') this.#end(user);
+      else this.#login = undefined;
+      throw error;
+    });
+    if (this.#login !== login) {
+      await replica.close();
+      throw replicaClosed();
+    }
+    login.replica = replica;
+    // Another tab has signed out.
+    replica[INSIDES].closing.withdrawal.subscribe(() => this.#login === login && this.#end(user));
+    this.#listeners.call(this.#report);
+    return replica;
+  }
+
+  /** A replica that knows its user sends nothing on a link whose token names somebody else. */
+  async #openReplica(user: string, storage: Storage): Promise<Replica<A>> {
+    const options = this.#options;
+    const sync = [...options.sync?.(user) ?? []];
+    // An environment variable that is not set must not turn syncing off.
+    if ('url' in options) sync.push(server(options.url ?? 'undefined', this.#tokenOf(user)));
+    if (canShare(storage)) sync.push(tabs());
+    return openReplica({ ...options, user, storage, sync, onReport: this.#report });
+  }
+
+  #tokenOf(user: string): { readonly token?: () => string | Promise<string> } {
+    const { token, tokenUrl } = this.#options;
+    if (token !== undefined) return { token: () => (this.#options.token ?? token)(user) };
+    if (tokenUrl === undefined) return {};
+    return { token: () => fetchToken(this.#options.tokenUrl ?? tokenUrl) };
+  }
+
+  #storageOf(user: string): Storage {
+    if (typeof user !== 'string' || user === '') {
+      throw new OxbowError('bad-argument', "Pass the user's ID as a string, as it is in their token.");
+    }
+    const { app, name = app.name, storage } = this.#options;
+    if (storage !== undefined) return storage(user);
+    if ('indexedDB' in globalThis || 'document' in globalThis) return indexedDb(`${name}-${user}`);
+    throw new OxbowError(
+      'platform-unsupported',
+      'This is not a browser. Use httpQuery to render on a server, or give the client a storage.',
+    );
+  }
+
+  #end(user: string): void {
+    if (this.#isFollowed(user)) this.#signedOut = user;
+    if (this.#login?.user !== user) return;
+    this.#leave();
+    this.#listeners.call(this.#report);
+  }
+
+  #leave(): void {
+    const replica = this.#login?.replica;
+    this.#login = undefined;
+    if (replica === undefined) return;
+    const closed = replica.close().catch(this.#report);
+    void this.#inTurn(() => closed);
+    replica[INSIDES].closing.withdrawal.begin(this.#report);
+  }
+
+  #isFollowed(user: string): boolean {
+    for (const follower of this.#followers) if (follower.user === user) return true;
+    return false;
+  }
+
+  #inTurn<T>(step: () => Promise<T>): Promise<T> {
+    const result = this.#lastStep.then(step);
+    this.#lastStep = Promise.allSettled([result]);
+    return result;
+  }
+
+  readonly #report = (error: OxbowError): undefined => {
+    (this.#options.onReport ?? reportOnConsole)(error);
+  };
+}

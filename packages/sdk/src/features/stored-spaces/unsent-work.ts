@@ -1,0 +1,55 @@
+/**
+ * Counts what deleting a store would lose. Just after the start, a replica has not read its closed
+ * spaces yet, so its health shows zeros that prove nothing.
+ */
+import { INSIDES } from '../../api/insides.js';
+import type { Replica } from '../../api/replica.js';
+import type { AppDefinition } from '../../model/index.js';
+
+/** The work that exists only on this device, in all spaces and tabs. */
+export interface UnsentWork {
+  /** How many updates nobody else has. */
+  readonly updates: number;
+  /** How many files have not been uploaded. */
+  readonly files: number;
+  /** How many conflicts are unread. Each may hold the only copy of what the user wrote. */
+  readonly conflicts: number;
+  /** False if the store could not be read, in which case there may be more. */
+  readonly isCounted: boolean;
+}
+
+const COUNT_MS_MAX = 5_000;
+
+export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
+  if (replica?.[INSIDES].closing.isOpen !== true) {
+    return { updates: 0, files: 0, conflicts: 0, isCounted: false };
+  }
+  replica[INSIDES].closing.writeDrafts();
+  const { unsynced, files, conflicts = 0, storage } = replica.health;
+  return {
+    updates: unsynced, files: files?.unsynced ?? 0, conflicts,
+    isCounted: hasCounts(replica) && storage.status !== 'memory',
+  };
+}
+
+export const isNothing = ({ updates, files, conflicts, isCounted }: UnsentWork): boolean =>
+  isCounted && updates + files + conflicts === 0;
+
+/** Resolves when the replica has read its store, or has had enough time for that. */
+export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
+  return new Promise((resolve) => {
+    if (hasCounts(replica)) return resolve();
+    const end = (): void => {
+      stop();
+      cancel();
+      resolve();
+    };
+    const stop = replica.health.subscribe(() => hasCounts(replica) && end());
+    const cancel = replica[INSIDES].clock.after(COUNT_MS_MAX, end);
+  });
+}
+
+function hasCounts<A extends AppDefinition>(replica: Replica<A>): boolean {
+  const { conflicts, files } = replica.health;
+  return conflicts !== undefined && (files !== undefined || !replica[INSIDES].app.files);
+}

@@ -1,0 +1,56 @@
+/** `server`: the connection to a sync server, over the platform's own WebSocket. */
+import type { ReadBinary } from './drivers/transport/inflate.js';
+import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
+import type { Transport } from './drivers/transport/transport.js';
+import { OxbowError } from './protocol/index.js';
+
+/**
+ * Syncs with a server over WebSocket. `urls` is the server's URL, or the URLs of all nodes of a
+ * cluster. They are tried in random order, so it doesn't matter if some nodes are down.
+ *
+ * If the connection is lost, the replica reconnects automatically, to another node if necessary. It
+ * tries immediately when the browser reports that the network is back. A node may redirect the
+ * replica to a node that is not in your list, but never from an encrypted connection (wss) to an
+ * unencrypted one.
+ *
+ * This function needs a global `WebSocket`, which browsers and Node 22 have. In older versions of
+ * Node, import `server` from `@oxbow/sdk/node` instead.
+ *
+ * Errors: `bad-server-url`.
+ *
+ * @example
+ * ```ts
+ * async function token() {
+ *   const response = await fetch('/token');
+ *   return response.text();
+ * }
+ *
+ * // One server:
+ * server('wss://sync.example/sync', { token });
+ *
+ * // The nodes of a cluster:
+ * server(['wss://a.example/sync', 'wss://b.example/sync'], { token });
+ * ```
+ */
+export function server(
+  urls: string | readonly string[], options: ServerOptions = {},
+): Transport {
+  return socketTransport(urls, options, (to, protocol) => {
+    if (typeof WebSocket === 'undefined') {
+      throw new OxbowError('no-websocket', "There is no WebSocket here: import server from '@oxbow/sdk/node'.");
+    }
+    return new WebSocket(to, protocol);
+  }, typeof DecompressionStream === 'function' ? readerOnDemand : undefined);
+}
+
+/**
+ * `openReplica` loads this part while the socket connects. If that fails, the link ends, and the
+ * next one asks for plain frames.
+ */
+function readerOnDemand(): ReadBinary {
+  let reader: Promise<ReadBinary> | undefined;
+  return async (frame) => {
+    reader ??= import('./parts/offline.js').then(({ streamReader }) => streamReader());
+    return (await reader)(frame);
+  };
+}

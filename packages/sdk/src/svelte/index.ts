@@ -1,0 +1,165 @@
+/** `@oxbow/sdk/svelte`: hooks for components of Svelte 5. See docs/frameworks.md. */
+import type { Across } from '../api/across.js';
+import type { ConflictOf } from '../api/conflict.js';
+import type { ReplicaHealth } from '../api/health.js';
+import type { Replica } from '../api/replica.js';
+import type { Space } from '../api/space.js';
+import type { HealthState, Watched } from '../bindings/health-store.js';
+import type { Queried } from '../bindings/live-store.js';
+import { querySignal } from '../bindings/query-signal.js';
+import type { AnyQueryOptions, UseQueryOptions } from '../bindings/query-store.js';
+import {
+  conflictsSignal, healthSignal, liveSignal, replicaSignal, spaceSignal, type Signals,
+} from '../bindings/signals.js';
+import type { Client } from '../client.js';
+import type { QueryState } from '../features/queries/machine/live-query.js';
+import type { WithQueryArgs } from '../features/queries/query-call.js';
+import type { QueryArgs, QueryName, QueryValue } from '../model/define/query.js';
+import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
+import type { Value } from '../protocol/index.js';
+import type { ViewOptions } from '../replica/space/space.js';
+import { runes } from './runes.svelte.js';
+
+/** What the hooks return. */
+export interface Reactive<T> {
+  /** The present value. Svelte tracks it like any other state. */
+  readonly current: T;
+}
+
+/** What the hooks accept: a value, a function that returns it, or the result of another hook. */
+export type MaybeReactive<T> = T | (() => T) | Reactive<T>;
+
+/** A server renders once, and may load this package without compiling its runes. */
+const ON_SERVER: Signals = {
+  cell: (value) => ({ value }), derived: (get) => get,
+  effect: () => undefined, onMounted: () => undefined,
+};
+const signals = (): Signals => (typeof document === 'undefined' ? ON_SERVER : runes);
+
+function getter<T>(source: MaybeReactive<T>): () => T {
+  // reason: no value that a hook takes is a function or has a field `current`.
+  if (typeof source === 'function') return source as () => T;
+  return () => ('current' in Object(source) ? (source as Reactive<T>).current : source as T);
+}
+
+const reactive = <T>(get: () => T): Reactive<T> => ({
+  get current() {
+    return get();
+  },
+});
+
+/**
+ * Opens the user's replica once the component is mounted. The result is undefined on a server,
+ * without a user, while the replica opens, and after the user has signed out in any tab. If opening
+ * fails, the error goes to the nearest `<svelte:boundary>`.
+ *
+ * @example
+ * ```ts
+ * const replica = useReplica(client, () => data.user);
+ * ```
+ */
+export function useReplica<A extends AppDefinition>(
+  client: Client<A>, user: MaybeReactive<string | null | undefined>,
+): Reactive<Replica<A> | undefined> {
+  return reactive(replicaSignal(signals(), client, getter(user)));
+}
+
+/**
+ * Opens a space. The result is undefined until the space is open, and the space is closed five
+ * seconds after the last component that uses it has unmounted.
+ *
+ * @example
+ * ```ts
+ * const team = useSpace(replica, () => `team/${data.id}`);
+ * ```
+ */
+export function useSpace<A extends AppDefinition>(
+  replica: MaybeReactive<Replica<A> | undefined>, name: MaybeReactive<string>,
+): Reactive<Space<A> | undefined> {
+  return reactive(spaceSignal(signals(), getter(replica), getter(name)));
+}
+
+/**
+ * Returns the result of `query`, or undefined without a space. The query runs again before the next
+ * render if rows or reactive state that it has read have changed. A result with equal contents
+ * keeps its identity. `space` can also be the result of `replica.across`.
+ *
+ * @example
+ * ```ts
+ * const jobs = useLive(team, (tx) =>
+ *   tx.job.all().filter((job) => job.title.includes(search)),
+ * );
+ * ```
+ */
+export function useLive<A extends AppDefinition, R>(
+  space: MaybeReactive<Space<A> | undefined>, query: (tx: ReadTx<A>) => R,
+  options?: MaybeReactive<ViewOptions>,
+): Reactive<R | undefined>;
+export function useLive<A extends AppDefinition, R>(
+  spaces: MaybeReactive<Across<A> | undefined>, query: (tx: AcrossTx<A>) => R,
+  options?: MaybeReactive<ViewOptions>,
+): Reactive<R | undefined>;
+export function useLive<T, R>(
+  space: MaybeReactive<Queried<T> | undefined>, query: (tx: T) => R,
+  options: MaybeReactive<ViewOptions> = {},
+): Reactive<R | undefined> {
+  return reactive(liveSignal(signals(), getter(space), query, getter(options)));
+}
+
+/**
+ * Returns the state of a named query, like `openQuery`. Pass the options as a getter if they can
+ * change. Invalid arguments and space names show up in `error` instead of being thrown.
+ *
+ * @example
+ * ```ts
+ * const found = useQuery(replica, 'search', () => ({
+ *   spaces: ['archive'],
+ *   args: { text: search },
+ * }));
+ * ```
+ */
+export function useQuery<A extends AppDefinition, N extends QueryName<A>>(
+  replica: MaybeReactive<Replica<A> | undefined>, name: N,
+  options: MaybeReactive<
+    UseQueryOptions<NoInfer<QueryValue<A, N>>> & WithQueryArgs<QueryArgs<A, N>>
+  >,
+): Reactive<QueryState<QueryValue<A, N>>>;
+export function useQuery(
+  replica: MaybeReactive<Replica<AppDefinition> | undefined>, name: string,
+  options: MaybeReactive<AnyQueryOptions>,
+): Reactive<QueryState<Value>> {
+  return reactive(querySignal(signals(), getter(replica), name, getter(options)));
+}
+
+/**
+ * Returns the health of a replica or a space, or undefined while `of` is undefined. Pass `select`
+ * to pick out one part, so that the result changes only with that part.
+ *
+ * @example
+ * ```ts
+ * const problem = useHealth(team, (health) => health.stalled?.message);
+ * ```
+ */
+export function useHealth<H extends ReplicaHealth, S = HealthState<H>>(
+  of: MaybeReactive<Watched<H> | undefined>, select?: (health: HealthState<H>) => S,
+): Reactive<S | undefined>;
+export function useHealth<H extends ReplicaHealth>(
+  of: MaybeReactive<Watched<H> | undefined>, select?: (health: HealthState<H>) => unknown,
+): Reactive<unknown> {
+  return reactive(healthSignal(signals(), getter(of), select));
+}
+
+/**
+ * Returns `space.conflicts`: the user's updates that didn't turn out as they asked. The list is
+ * empty without a space.
+ *
+ * @example
+ * ```ts
+ * const conflicts = useConflicts(team);
+ * ```
+ */
+export function useConflicts<A extends AppDefinition>(
+  space: MaybeReactive<Space<A> | Across<A> | undefined>,
+): Reactive<readonly ConflictOf<A>[]> {
+  return reactive(conflictsSignal<A>(signals(), getter(space)));
+}

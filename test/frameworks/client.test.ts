@@ -1,0 +1,129 @@
+/** `defineClient` with a real server. device.ts changes globalThis into a simulated browser. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { defineApp, defineClient, openReplica, type Client } from '@oxbow/sdk';
+import { files } from '@oxbow/sdk/files';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { newDevice } from './device.js';
+import { app, ids, newApp, type Todos } from './todo-app.js';
+
+const home = async (client: Client<Todos>, user: string) => (await client.open(user)).open('home');
+const SIGNED_OUT = { kind: 'signed-out' };
+const refused = (work: object) => ({ kind: 'refused', updates: 0, files: 0, conflicts: 0, isCounted: true, ...work });
+
+describe('a client', () => {
+  test('keeps one replica open, however fast the users change', async () => {
+    const { newTab, openReplicas } = await newDevice();
+    const client = newTab();
+    expect(client.open('ann')).toBe(client.open('ann'));
+    const overtaken = [client.open('ann')];
+    await Promise.resolve();
+    overtaken.push(client.open('ben'));
+    expect(await client.open('ann')).toBe(client.replicaOf('ann'));
+    for (const opening of overtaken) await expect(opening).rejects.toMatchObject({ code: 'replica-closed' });
+    expect([client.replicaOf('ben'), client.replicaOf(undefined)]).toEqual([undefined, undefined]);
+    await expect.poll(openReplicas).toBe(1);
+  });
+
+  test("never sends one user's work with the token of the next, and sends it when she is back", async () => {
+    const { newTab, reports } = await newDevice();
+    let session = 'ben';
+    const client = newTab({ token: () => session });
+    const anns = await home(client, 'ann');
+    anns.mutate.add('milk');
+    await expect.poll(() => reports).toContain('store-other-user');
+    const bens = await home(client, 'ben');
+    expect(() => anns.mutate.add('late')).toThrow('closed');
+    expect(await bens.read(ids)).toEqual([]);
+    session = 'ann';
+    const again = await home(client, 'ann');
+    await expect.poll(() => again.read((tx) => tx.todo.all())).toEqual([{ id: 'milk', by: 'ann' }]);
+  });
+
+  test('replaces its replica after a hot reload only if the app has changed, and loses no write', async () => {
+    const { newTab, openReplicas } = await newDevice();
+    const client = newTab({ name: 'reloaded' });
+    const first = await client.open('ann');
+    expect(await newTab({ name: 'reloaded' }).open('ann')).toBe(first);
+    (await first.open('home')).mutate.add('milk');
+    for (let save = 0; save < 10; save++) newTab({ name: 'reloaded', app: newApp() });
+    expect(await client.open('ann')).not.toBe(first);
+    expect((await home(client, 'ann')).query(ids)).toEqual(['milk']);
+    await expect.poll(openReplicas).toBe(1);
+  });
+
+  test('posts to its token route, and takes no login page for a token', async () => {
+    const { stage } = await newDevice();
+    let answer = '<!doctype html>';
+    const web = createServer(({ method }, response) => response.writeHead(method === 'POST' ? 200 : 405).end(answer));
+    await once(web.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void web.close());
+    const tokenUrl = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
+    const replica = await defineClient({ app, url: stage.url, tokenUrl, onReport: () => undefined }).open('ann');
+    onTestFinished(() => replica.close());
+    await expect.poll(() => replica.health.links[0]?.reason).toContain('has answered with a web page');
+    answer = 'ann\n';
+    await expect.poll(() => replica.health.online).toBe(true);
+  });
+
+  test('explains a missing URL, a missing user, and a token for all users', async () => {
+    const { newTab } = await newDevice();
+    await expect(newTab({ url: undefined }).open('ann')).rejects.toMatchObject({ code: 'bad-server-url' });
+    await expect(newTab().open(undefined as never)).rejects.toMatchObject({ code: 'bad-argument' });
+    expect(() => newTab({ token: 'dev:ann' as never })).toThrow('token: (user) =>');
+  });
+});
+
+describe('signing out', () => {
+  test('is refused while an update or a file is unsent, even if another user is open now', async () => {
+    const { stage, newTab, openReplicas } = await newDevice();
+    await stage.stop();
+    const client = newTab();
+    const space = await home(client, 'ann');
+    const file = await files(space).add(new Blob(['a plan']));
+    space.mutate.add(file);
+    expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
+    const ben = await client.open('ben');
+    expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
+    expect(await client.signOut('ann', { discard: true })).toEqual(SIGNED_OUT);
+    expect(client.replicaOf('ben')).toBe(ben);
+    expect((await home(client, 'ann')).query(ids)).toEqual([]);
+    await expect.poll(openReplicas).toBe(1);
+  });
+
+  test('is refused just after the start if a closed space has an unread conflict', async () => {
+    const { newTab, addElsewhere } = await newDevice();
+    const client = newTab({ offline: true });
+    const receipt = (await home(client, 'ann')).mutate.add('milk');
+    await addElsewhere('home', 'milk');
+    client.replicaOf('ann')?.goOnline();
+    await receipt.until('committed');
+    await client.replicaOf('ann')?.close();
+    expect(await newTab().signOut('ann')).toEqual(refused({ conflicts: 1 }));
+  });
+
+  test('is refused if another tab has work for a space without the right', async () => {
+    const { newTab } = await newDevice({ rightsOf: () => ({ other: 'rw' }) });
+    await (await home(newTab(), 'ann')).mutate.add('milk').until('saved');
+    expect(await newTab().signOut('ann')).toEqual(refused({ updates: 1 }));
+  });
+
+  test('is refused if the store cannot be read', async () => {
+    const { newTab, storage, reports } = await newDevice();
+    const other = defineApp({ name: 'other', version: 1, tables: {}, mutations: {} });
+    await (await openReplica({ app: other, user: 'ann', storage: storage('ann') })).close();
+    expect(await newTab().signOut('ann')).toEqual(refused({ isCounted: false }));
+    expect(reports).toEqual(['store-other-app']);
+  });
+
+  test.each([0, 1])('in tab %i ends both tabs offline, and the next login starts empty', async (at) => {
+    const { stage, newTab, openReplicas } = await newDevice();
+    const tabs = [newTab(), newTab()];
+    for (const [id, tab] of tabs.entries()) await (await home(tab, 'ann')).mutate.add(String(id)).until('committed');
+    await stage.stop();
+    expect(await tabs[at]?.signOut('ann')).toEqual(SIGNED_OUT);
+    await expect.poll(() => tabs.filter((tab) => tab.replicaOf('ann')).length + openReplicas()).toBe(0);
+    for (const tab of tabs) expect((await home(tab, 'ann')).query(ids)).toEqual([]);
+  });
+});

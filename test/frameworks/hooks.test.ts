@@ -1,0 +1,277 @@
+/** What the hooks of React, Vue and Svelte have in common. The imports add a page to globalThis. */
+import './page-globals.js';
+import type { Replica } from '@oxbow/sdk';
+import { inspect } from '@oxbow/sdk/inspector';
+import * as forReact from '@oxbow/sdk/react';
+import * as forVue from '@oxbow/sdk/vue';
+import * as React from 'react';
+import { createRoot } from 'react-dom/client';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import * as Vue from 'vue';
+import { renderToString } from 'vue/server-renderer';
+import { FRAMEWORKS, type Hooks } from './frameworks.js';
+import { newDevice } from './device.js';
+import { ids, newApp, type Todos } from './todo-app.js';
+
+const OFTEN = { interval: 5 };
+
+/** An element that remembers each text that it has had. */
+function newScreen() {
+  const element = document.createElement('div');
+  const texts = new Set<string>();
+  new window.MutationObserver(() => texts.add(element.textContent ?? ''))
+    .observe(element, { childList: true, characterData: true, subtree: true });
+  const mustShow = (value: unknown) => expect.poll(() => element.textContent, OFTEN).toBe(JSON.stringify(value));
+  return { element, texts, mustShow };
+}
+
+async function annsHome() {
+  const device = await newDevice();
+  const client = device.newTab();
+  const replica = await client.open('ann');
+  return { ...device, client, replica, home: await replica.open('home') };
+}
+
+describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
+  function show<P>(first: P, setUp: (hooks: Hooks, props: () => P) => () => unknown) {
+    const screen = newScreen();
+    const errors: unknown[] = [];
+    const rendered: unknown[] = [];
+    const page = mount(screen.element, (hooks, props) => {
+      const get = setUp(hooks, props);
+      return () => {
+        rendered.push(get());
+        return JSON.stringify(get() ?? null);
+      };
+    }, first, (error) => errors.push(error));
+    const unmount = vi.fn().mockImplementationOnce(page.unmount);
+    onTestFinished(() => {
+      unmount();
+      expect(errors).toEqual([]);
+    });
+    return { ...screen, set: page.set, unmount, errors, rendered };
+  }
+
+  test('useLive follows state that the query first reads in a later run with the same result', async () => {
+    const { home } = await annsHome();
+    const page = show('z', ({ useLive }, start) => useLive(() => home, (tx) => ids(tx).filter((id) => id.startsWith(start()))));
+    await page.mustShow([]);
+    await home.mutate.add('milk').until('committed');
+    page.set('m');
+    await page.mustShow(['milk']);
+    home.mutate.add('mint');
+    await page.mustShow(['milk', 'mint']);
+  });
+
+  test('useLive keeps an equal result, runs a few times for many writes, and stops with its component', async () => {
+    const { home } = await annsHome();
+    const query = vi.fn((tx: Parameters<typeof ids>[0]) => ids(tx).filter((id) => id === 'milk'));
+    const page = show(null, ({ useLive }) => useLive(() => home, query));
+    await page.mustShow([]);
+    await home.mutate.add('first').until('committed');
+    const renders = page.rendered.length;
+    query.mockClear();
+    for (let id = 0; id < 100; id++) home.mutate.add(String(id));
+    await home.mutate.add('last').until('committed');
+    expect(query.mock.calls.length).toBeLessThan(10);
+    expect(page.rendered).toHaveLength(renders);
+    page.unmount();
+    query.mockClear();
+    await home.mutate.add('milk').until('committed');
+    expect(query).not.toHaveBeenCalled();
+  });
+
+  test('a query can read the result of another one, and the committed view', async () => {
+    const { replica, home } = await annsHome();
+    replica.goOffline();
+    const page = show(null, ({ useLive }) => {
+      const committed = useLive(() => home, ids, () => ({ view: 'committed' }));
+      return useLive(() => home, (tx) => ids(tx).filter((id) => !committed()?.includes(id)));
+    });
+    home.mutate.add('milk');
+    await page.mustShow(['milk']);
+    replica.goOnline();
+    await page.mustShow([]);
+  });
+
+  test('useHealth and useConflicts follow an update that the server rejects', async () => {
+    const { replica, home, addElsewhere } = await annsHome();
+    replica.goOffline();
+    await addElsewhere('home', 'milk');
+    const page = show(null, ({ useHealth, useConflicts }) => {
+      const [pending, conflicts] = [useHealth(() => home, (health) => health.pending), useConflicts(() => home)];
+      return () => [pending(), conflicts().length];
+    });
+    home.mutate.add('milk');
+    await page.mustShow([1, 0]);
+    replica.goOnline();
+    await page.mustShow([0, 1]);
+    home.conflicts[0]?.dismiss();
+    await page.mustShow([0, 0]);
+  });
+
+  test("the hooks follow the user and a hot reload, without a spinner or another user's rows", async () => {
+    const { newTab, addElsewhere, openReplicas } = await newDevice();
+    for (const user of ['ann', 'ben']) await addElsewhere(user, `of ${user}`);
+    const name = `reloaded in ${_name}`;
+    const client = newTab({ name });
+    const page = show<string | undefined>('ann', ({ useReplica, useSpace, useLive }, user) => {
+      const rows = useLive(useSpace(useReplica(client, user), () => String(user())), ids);
+      return () => `${user()}: ${rows()}`;
+    });
+    await page.mustShow('ann: of ann');
+    page.set('ben');
+    await page.mustShow('ben: of ben');
+    newTab({ name, app: newApp() });
+    await addElsewhere('ben', 'tea');
+    await page.mustShow('ben: of ben,tea');
+    page.set(undefined);
+    await page.mustShow('undefined: undefined');
+    expect(page.rendered).not.toContain('ben: of ann');
+    expect([...page.texts].join()).not.toContain('spinner');
+    expect(openReplicas()).toBe(1);
+  });
+
+  test('useSpace follows its name', async () => {
+    const { replica } = await annsHome();
+    const page = show('a', ({ useSpace }, name) => {
+      const space = useSpace(() => replica, name);
+      return () => `${name()} ${space()?.id}`;
+    });
+    await page.mustShow('a a');
+    page.set('b');
+    await page.mustShow('b b');
+    expect(page.rendered).not.toContain('b a');
+  });
+
+  test.each(['this', 'another'])('after a sign-out in %s tab, no hook has rows until the next login', async (where) => {
+    const { client, replica, home, newTab, openReplicas } = await annsHome();
+    await home.mutate.add('milk').until('committed');
+    const page = show<{ user?: string }>({ user: 'ann' }, ({ useReplica, useLive, useQuery }, props) => {
+      const options = () => ({ spaces: ['home'], server: ['in HTML'] });
+      const followed = useQuery(useReplica(client, () => props().user), 'list', options);
+      const [held, rows] = [useQuery(() => replica, 'list', options), useLive(() => home, ids)];
+      return () => [followed().value, held().value, rows()];
+    });
+    await page.mustShow([['milk'], ['milk'], ['milk']]);
+    await (where === 'this' ? client : newTab()).signOut('ann');
+    await page.mustShow([null, null, []]);
+    expect(openReplicas()).toBe(0);
+
+    page.set({});
+    await show(null, () => () => 'rendered').mustShow('rendered');
+    page.set({ user: 'ann' });
+    await page.mustShow([['milk'], null, []]);
+  });
+
+  test("the server's value gives way to the device's rows offline, and belongs to its question", async () => {
+    const { stage, client, replica, home } = await annsHome();
+    await home.mutate.add('later').until('committed');
+    await replica.close();
+    await stage.stop();
+    const tab = await client.open('ann');
+    const page = show({ spaces: ['home'], args: '' }, ({ useQuery }, props) => {
+      const state = useQuery(() => tab, 'list', () => ({ ...props(), server: ['in HTML'] }));
+      return () => state().error?.code ?? state().value;
+    });
+    await page.mustShow(['in HTML']);
+    await tab.open('home');
+    await page.mustShow(['later']);
+    page.set({ spaces: ['home'], args: 'x'.repeat(11) });
+    await page.mustShow('args-invalid');
+    page.set({ spaces: ['other'], args: '' });
+    await page.mustShow(null);
+    page.unmount();
+    expect(inspect(tab).queries()).toEqual([]);
+  });
+
+  test("the server's value stays in a second tab until the server has answered", async () => {
+    const { newTab, home, addElsewhere } = await annsHome();
+    await home.mutate.add('a').until('committed');
+    home.close();
+    await addElsewhere('home', 'b');
+    const client = newTab();
+    const page = show(null, ({ useReplica, useSpace, useQuery }) => {
+      const replica = useReplica(client, () => 'ann');
+      useSpace(replica, () => 'home');
+      const state = useQuery(replica, 'list', () => ({ spaces: ['home'], server: ['in HTML'] }));
+      return () => state().value?.join();
+    });
+    await page.mustShow('a,b');
+    expect([...new Set(page.rendered)]).toEqual(['in HTML', 'a,b']);
+  });
+
+  test('the errors of a client, a space and a query reach the error boundary', async () => {
+    const { newTab, replica, home } = await annsHome();
+    const client = newTab({ url: 'nowhere' });
+    const pages = {
+      'not the address': show(null, ({ useReplica }) => useReplica(client, () => 'ann')),
+      'not a valid space name': show(null, ({ useSpace }) => useSpace(() => replica, () => 'a b')),
+      'JSON': show(null, ({ useLive }) => useLive(() => home, (tx) => ids(tx).map((id) => JSON.parse(id)))),
+    };
+    await pages.JSON.mustShow([]);
+    await home.mutate.add('milk').until('committed');
+    for (const [message, { errors }] of Object.entries(pages)) {
+      await expect.poll(() => errors.join(), OFTEN).toContain(message);
+      errors.length = 0;
+    }
+  });
+});
+
+describe('useReplica in React', () => {
+  const h = React.createElement;
+  const List = ({ replica }: { replica: Replica<Todos> }) =>
+    JSON.stringify(forReact.useLive(forReact.useSpace(replica, 'home'), ids, []));
+
+  async function newRoute() {
+    const { newTab, addElsewhere } = await newDevice();
+    await addElsewhere('home', 'milk');
+    const client = newTab();
+    function Without() {
+      forReact.useReplica(client, 'ann');
+      return 'null';
+    }
+    function Route() {
+      const replica = forReact.useReplica(client, 'ann');
+      return h('p', null, replica ? h(List, { replica }) : h(Without));
+    }
+    const screen = newScreen();
+    const root = createRoot(screen.element);
+    onTestFinished(() => root.unmount());
+    return { ...screen, client, root, route: h(React.Suspense, { fallback: 'spinner' }, h(Route)) };
+  }
+
+  test('shows no fallback for a child that suspends, and a child that a sign-out mounts opens nothing', async () => {
+    const { client, root, route, mustShow, texts } = await newRoute();
+    root.render(route);
+    await mustShow(['milk']);
+    expect([...texts].join()).not.toContain('spinner');
+    const open = vi.spyOn(client, 'open');
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    await client.signOut('ann').finally(() => vi.useRealTimers());
+    await mustShow(null);
+    expect(open).not.toHaveBeenCalled();
+  });
+
+  test.runIf(!React.version.startsWith('18.'))('takes the rows out of a hidden route', async () => {
+    const { client, root, route, mustShow, element } = await newRoute();
+    root.render(h(React.Activity, { mode: 'visible', children: route }));
+    await mustShow(['milk']);
+    root.render(h(React.Activity, { mode: 'hidden', children: route }));
+    await expect.poll(() => element.innerHTML).toContain('display: none');
+    await client.signOut('ann');
+    await mustShow(null);
+  });
+});
+
+test("on a server, Vue renders the server's value and opens nothing", async () => {
+  const { client, replica } = await annsHome();
+  const opens = [vi.spyOn(client, 'open'), vi.spyOn(replica, 'open')];
+  const setup = () => {
+    forVue.useSpace(replica, 'other');
+    const state = forVue.useQuery(forVue.useReplica(client, 'ann'), 'list', { spaces: ['home'], server: ['in HTML'] });
+    return () => state.value.value?.join();
+  };
+  expect(await renderToString(Vue.createSSRApp({ setup }))).toBe('in HTML');
+  for (const open of opens) expect(open).not.toHaveBeenCalled();
+});
