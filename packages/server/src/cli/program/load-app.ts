@@ -48,7 +48,7 @@ async function mustImport(path: string): Promise<Record<string, unknown>> {
 function cureFor(path: string, cause: unknown): string {
   if (isTypeScript(path)) return '. Build it first, and give the JavaScript module. `oxbow dev` takes TypeScript.';
   return isTakenForCommonJs(cause)
-    ? ". Its package.json does not say that it is a module: run 'npm pkg set type=module' there."
+    ? ". Its package.json does not say that it is a module: give it the ending .mjs, or run 'npm pkg set type=module' there."
     : '';
 }
 
