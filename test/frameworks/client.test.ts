@@ -85,6 +85,7 @@ describe('signing out', () => {
     space.mutate.add(file);
     expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
     const ben = await client.open('ben');
+    expect(await client.unsentWork('ann')).toMatchObject({ updates: 1, files: 1 });
     expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
     expect(await client.signOut('ann', { discard: true })).toEqual(SIGNED_OUT);
     expect(client.replicaOf('ben')).toBe(ben);

@@ -38,7 +38,7 @@ const fixed = <T>(value: T) => () => value;
 const reactHooks: Hooks = {
   useReplica: (client, user) => fixed(forReact.useReplica(client, user())),
   useSpace: (replica, name) => fixed(forReact.useSpace(replica(), name())),
-  useLive: (space, query, options) => fixed(forReact.useLive(space(), query, undefined, options?.())),
+  useLive: (space, query, options) => fixed(forReact.useLive(space(), query, undefined, { view: options?.().view ?? 'tentative' })),
   useQuery: (replica, name, options) => fixed(useQuery(replica(), name, options())),
   useHealth: (space, select) => fixed(forReact.useHealth(space(), select)),
   useConflicts: (space) => fixed(forReact.useConflicts(space())),

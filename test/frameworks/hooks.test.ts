@@ -29,6 +29,7 @@ async function annsHome() {
   const device = await newDevice();
   const client = device.newTab();
   const replica = await client.open('ann');
+  expect(replica.health.storage.kind).toBe('indexeddb');
   return { ...device, client, replica, home: await replica.open('home') };
 }
 

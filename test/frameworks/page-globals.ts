@@ -1,4 +1,6 @@
 /** A document for the frameworks. In Vitest's own environment, the server could not be loaded. */
+// This one must come first, or it would put IndexedDB only into the window.
+import 'fake-indexeddb/auto';
 import { Window } from 'happy-dom';
 import { vi } from 'vitest';
 

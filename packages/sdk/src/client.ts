@@ -160,8 +160,7 @@ export class Client<A extends AppDefinition> {
       const storage = login?.storage ?? this.#storageOf(user);
       let replica = login?.replica;
       if (options.discard !== true) {
-        replica ??= await this.#openReplica(user, storage).catch(this.#report);
-        if (replica !== undefined) await untilCounted(replica);
+        replica = await this.#counted(user, storage);
         // Nothing may be awaited between this count and closing, or a write could slip in.
         const work = workOn(replica);
         if (!isNothing(work)) {
@@ -174,6 +173,17 @@ export class Client<A extends AppDefinition> {
       await Promise.allSettled([replica?.close()]);
       await destroyStorage(storage);
       return { kind: 'signed-out' };
+    });
+  }
+
+  /** Counts the work that signing out would lose, for example before you delete an account. */
+  unsentWork(user: string): Promise<UnsentWork> {
+    return this.#inTurn(async () => {
+      const own = this.replicaOf(user);
+      const replica = await this.#counted(user, this.#storageOf(user));
+      const work = workOn(replica);
+      if (replica !== own) await replica?.close();
+      return work;
     });
   }
 
@@ -247,6 +257,14 @@ export class Client<A extends AppDefinition> {
     // Another tab has signed out.
     replica[INSIDES].closing.withdrawal.subscribe(() => this.#login === login && this.#end(user));
     this.#listeners.call(this.#report);
+    return replica;
+  }
+
+  /** If the user's replica is not open, this opens one, which the caller must close. */
+  async #counted(user: string, storage: Storage): Promise<Replica<A> | undefined> {
+    const replica = this.replicaOf(user) ??
+      await this.#openReplica(user, storage).catch(this.#report);
+    if (replica !== undefined) await untilCounted(replica);
     return replica;
   }
 

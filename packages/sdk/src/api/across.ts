@@ -9,7 +9,7 @@ import type {
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import type { Waiting } from '../host/closing.js';
-import type { Withdrawal } from '../host/withdrawal.js';
+import { Withdrawal } from '../host/withdrawal.js';
 import { Runner } from '../replica/log/runner.js';
 import { newListeners, type Listeners, type Report } from '../replica/primitives/listeners.js';
 import type { Stall } from '../replica/primitives/stall.js';
@@ -84,7 +84,7 @@ export interface AcrossConfig<A extends AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
   readonly report: Report;
-  readonly withdrawal: Withdrawal;
+  readonly withdrawal?: Withdrawal;
   /** Loads the feature, and returns the function that begins to open the spaces. */
   readonly load: () => Promise<(parts: AcrossParts<A>) => ListedSpaces<A>>;
 }
@@ -117,7 +117,7 @@ export class Across<A extends AppDefinition> {
 
   constructor(given: readonly string[] | LiveNames, config: AcrossConfig<A>) {
     const { app, dev, report, load } = config;
-    this.withdrawal = config.withdrawal;
+    this.withdrawal = config.withdrawal ?? new Withdrawal();
     const first = isLive(given) ? given.get() : given;
     mustBeList(first, "replica.across(['a', 'b'])");
     const names = [...new Set(first)];

@@ -18,7 +18,7 @@ export interface UnsentWork {
   readonly isCounted: boolean;
 }
 
-const COUNT_MS_MAX = 5_000;
+const COUNT_MS_MAX = 10_000;
 
 export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
   if (replica?.[INSIDES].closing.isOpen !== true) {
