@@ -143,7 +143,7 @@ async function produce(app: MadeApp): Promise<void> {
   // A name is no identity, and a link works once.
   const other = await signUp(await visit(app.browser, link), 'Ben', 'another.ben@example.com');
   await other.getByRole('button', { name: 'Join' }).click();
-  await other.getByText('This link was used').waitFor();
+  await other.getByText('This invitation is not active').waitFor();
   await shoot(other, 'invitation');
   await other.getByRole('link', { name: 'Go back' }).click();
   await other.getByRole('heading', { name: 'A new workspace' }).waitFor();

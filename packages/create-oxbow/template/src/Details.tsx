@@ -2,10 +2,16 @@
 import type { RowOf } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { useFile } from '@oxbow/sdk/react';
-import { bindTextarea, openText } from '@oxbow/sdk/text';
-import { useCallback, useState } from 'react';
+import { lazy, Suspense, useState } from 'react';
 import type app from './app.ts';
 import type { Space } from './session.ts';
+
+// The first screen does not need the editor, so it loads when a job is opened.
+const Description = lazy(() => import('./Description.tsx').catch(() => ({ default: NoEditor })));
+
+function NoEditor(_props: { team: Space; id: string }) {
+  return <p role="alert">The editor could not be loaded. Reload the page when you are online.</p>;
+}
 
 interface JobProps {
   team: Space;
@@ -19,24 +25,14 @@ export function Details({ team, job }: JobProps) {
       <summary>{job.title}</summary>
       {isOpen && (
         <>
-          <Description team={team} job={job} />
+          <Suspense>
+            <Description team={team} id={job.id} />
+          </Suspense>
           <Attachment team={team} job={job} />
         </>
       )}
     </details>
   );
-}
-
-function Description({ team, job }: JobProps) {
-  const bind = useCallback(
-    (element: HTMLTextAreaElement) => {
-      const text = openText(team, 'describe', job.id);
-      bindTextarea(text, element);
-      return () => text.close();
-    },
-    [team, job.id],
-  );
-  return <textarea ref={bind} aria-label="Description" placeholder="Description" rows={3} />;
 }
 
 function Attachment({ team, job }: JobProps) {

@@ -2,12 +2,13 @@
  * The signed-in user and their replica, which is this device's copy of the data. The user is
  * remembered in localStorage so that the app can start offline.
  */
-import { destroyStorage, indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
+import { defineClient } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { callAuth, UnverifiedError } from './account/auth.ts';
 import { setSessionEnd } from './account/session-end.ts';
 import app from './app.ts';
 import { restart } from './frame/hash.ts';
+import { confirmLoss } from './frame/unsent.ts';
 
 export interface User {
   /** The ID never changes. Mutations see it as `tx.user`. */
@@ -24,7 +25,7 @@ const USER_KEY = 'oxbow-app-user';
 const SIGN_OUT_KEY = 'oxbow-app-signing-out';
 const SIGN_OUT_RETRY_MS = 10_000;
 
-const storageOf = (id: string) => indexedDb(`oxbow-app-${id}`);
+export const client = defineClient({ app, url: '/sync', token: fetchToken });
 
 export function rememberedUser(): User | null {
   return JSON.parse(localStorage.getItem(USER_KEY) ?? 'null');
@@ -42,19 +43,14 @@ addEventListener('storage', ({ key }) => {
 });
 
 export async function openSession(user: User) {
-  const replica = await openReplica({
-    app,
-    user: user.id,
-    storage: storageOf(user.id),
-    sync: [server('/sync', { token: () => fetchToken(user) }), tabs()],
-  });
+  const replica = await client.open(user.id);
   const home = await replica.open(homeSpace(user.id));
   return { user, replica, home };
 }
 
 /** The replica calls this for each connection. If it fails, changes stay pending. */
-async function fetchToken(user: User): Promise<string> {
-  const response = await fetch(`/api/auth/token?user=${user.id}`);
+async function fetchToken(id: string): Promise<string> {
+  const response = await fetch(`/api/auth/token?user=${id}`);
   if (response.status === 401) setSessionEnd('expired');
   if (response.status === 410) setSessionEnd('account-deleted');
   if (!response.ok)
@@ -89,32 +85,29 @@ export async function signIn(form: FormData): Promise<void> {
 }
 
 /**
- * Deletes the user's data on this device, including unsent changes. It works offline, because
- * `finishSignOut` ends the session on the server later.
+ * Deletes the user's data on this device, after asking if that would lose work. It works offline,
+ * because `finishSignOut` ends the session on the server later.
  */
-export async function signOut({ user, replica }: Session): Promise<void> {
-  await replica.close();
-  await deleteStore(user.id).catch((error: Error) => alert(error.message));
-  localStorage.setItem(SIGN_OUT_KEY, user.id);
-  remember(null);
-}
-
-async function deleteStore(id: string): Promise<void> {
+export async function signOut({ id }: User, { discard = false } = {}): Promise<void> {
   try {
-    await destroyStorage(storageOf(id));
-  } catch (cause) {
+    const result = await client.signOut(id, { discard });
+    if (result.kind === 'refused') {
+      if (!confirmLoss(result, 'Sign out anyway?')) return;
+      await client.signOut(id, { discard: true });
+    }
+  } catch (error) {
     // The usual cause is a tab that the browser has frozen.
-    throw new Error('Some data is still on this device. Close the other tabs of this app.', {
-      cause,
-    });
+    alert(`Some data is still on this device. Close the other tabs of this app. (${error})`);
   }
+  localStorage.setItem(SIGN_OUT_KEY, id);
+  remember(null);
 }
 
 /** Only the server can end the session and remove its cookie. */
 async function finishSignOut(): Promise<void> {
   const id = localStorage.getItem(SIGN_OUT_KEY);
   if (id === null) return;
-  await Promise.all([callAuth((auth) => auth.signOut()), deleteStore(id)]);
+  await Promise.all([callAuth((auth) => auth.signOut()), client.signOut(id, { discard: true })]);
   localStorage.removeItem(SIGN_OUT_KEY);
 }
 

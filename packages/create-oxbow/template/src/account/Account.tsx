@@ -1,6 +1,6 @@
 import { Card, Form } from '../frame/Form.tsx';
 import { confirmLoss } from '../frame/unsent.ts';
-import { signOut, type Session } from '../session.ts';
+import { client, signOut, type Session } from '../session.ts';
 import { callAuth } from './auth.ts';
 import { PasswordField } from './fields.tsx';
 
@@ -8,9 +8,10 @@ export function Account({ session }: { session: Session }) {
   const { name, email } = session.user;
 
   async function deleteAccount(form: FormData) {
-    if (!confirmLoss(session.replica.health, 'Delete your account anyway?')) return;
+    const work = await client.unsentWork(session.user.id);
+    if (!confirmLoss(work, 'Delete your account anyway?')) return;
     await callAuth((auth) => auth.deleteUser({ password: String(form.get('password')) }));
-    await signOut(session);
+    await signOut(session.user, { discard: true });
   }
 
   return (

@@ -1,26 +1,20 @@
 /** The layout around every screen of a signed-in user: the top bar and the notices. */
-import { useHealth } from '@oxbow/sdk/react';
-import { useState, type ReactNode } from 'react';
+import { useHealth, useReplica } from '@oxbow/sdk/react';
+import type { ReactNode } from 'react';
 import { useSessionEnd } from '../account/session-end.ts';
-import { signOut, type Session } from '../session.ts';
+import { client, signOut, type Session } from '../session.ts';
 import { Card, Form } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
 import { countOf, Notice } from './Notice.tsx';
 import { UnfinishedWork } from './UnfinishedWork.tsx';
-import { confirmLoss, unsentOf } from './unsent.ts';
+import { unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
-  const { replica } = session;
+  const replica = useReplica(client, session.user.id);
   const { isAccountDeleted } = useSessionEnd();
-  const [isSigningOut, setSigningOut] = useState(false);
+  const askAndSignOut = () => signOut(session.user);
 
-  async function askAndSignOut() {
-    if (!confirmLoss(replica.health, 'Sign out anyway?')) return;
-    setSigningOut(true);
-    await signOut(session);
-  }
-
-  if (isSigningOut) return <Card title="Signing out…" />;
+  if (replica === undefined) return <Card title="Signing out…" />;
   if (isAccountDeleted) {
     return (
       <Card title="This account was deleted" hint="Sign out to remove its data from this device.">

@@ -1,5 +1,5 @@
 /** Counts the work that exists only on this device, in all workspaces and tabs. */
-import type { ReplicaHealth } from '@oxbow/sdk';
+import type { ReplicaHealth, UnsentWork } from '@oxbow/sdk';
 import { countOf } from './Notice.tsx';
 
 export function unsentOf({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>): number {
@@ -7,12 +7,11 @@ export function unsentOf({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | '
 }
 
 /** Returns true if deleting this device's data loses nothing, or if the user agrees to the loss. */
-export function confirmLoss(health: ReplicaHealth, question: string): boolean {
-  const { conflicts } = health;
-  // The replica has not read its whole store yet.
-  if (conflicts === undefined) return confirm(`This device may have unsent changes. ${question}`);
+export function confirmLoss(work: UnsentWork, question: string): boolean {
+  const { updates, files, conflicts, isCounted } = work;
+  if (!isCounted) return confirm(`This device may have unsent changes. ${question}`);
 
-  const unsent = unsentOf(health);
+  const unsent = updates + files;
   const losses = [];
   if (unsent > 0) losses.push(countOf(unsent, 'unsent change'));
   // A conflict may hold the only copy of what the user wrote.

@@ -21,7 +21,11 @@ export function Invitation({ session, code }: { session: Session; code: string }
     for (const conflict of home.conflicts) {
       if (conflict.name === 'acceptInvitation') conflict.dismiss();
     }
-    throw new Error('This link was used or revoked, or has expired. Ask for a new one.');
+    // The server cannot tell an invitation that is gone from one that has not arrived yet.
+    throw new Error(
+      'This invitation is not active. If it was made offline, try again once its sender is ' +
+        'online. Otherwise it was used or revoked, or has expired, so ask for a new one.',
+    );
   }
 
   return (

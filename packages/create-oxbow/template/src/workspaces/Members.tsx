@@ -59,6 +59,7 @@ function Membership({ people, user, member }: MembershipProps) {
 
 function Invitations({ people }: { people: Space }) {
   const invitations = useLive(people, (tx) => tx.invitation.all());
+  const synced = useLive(people, (tx) => tx.invitation.all(), [], { view: 'committed' });
   const [guestRole, setGuestRole] = useState<Role>('member');
   const [link, setLink] = useState('');
 
@@ -74,6 +75,7 @@ function Invitations({ people }: { people: Space }) {
           <li key={id}>
             <span className="hint">
               Invitation for one {role}, valid until {new Date(endsAt).toLocaleDateString()}
+              {!synced.some((other) => other.id === id) && '. It will work once it has synced.'}
             </span>
             <button onClick={() => people.mutate.revokeInvitation({ id })}>Revoke</button>
           </li>

@@ -1,7 +1,7 @@
 /** Lets the user select or create a workspace. Their workspaces are listed in their home space. */
-import { useLive } from '@oxbow/sdk/react';
+import { useHealth, useLive } from '@oxbow/sdk/react';
 import { foundWorkspace } from '@oxbow/sdk/workspaces';
-import { Suspense } from 'react';
+import { Suspense, useState } from 'react';
 import { Card, Form, NameField } from '../frame/Form.tsx';
 import { navigate, useHash } from '../frame/hash.ts';
 import { Notice } from '../frame/Notice.tsx';
@@ -16,7 +16,13 @@ export function Workspaces({ session }: { session: Session }) {
   const wanted = useHash('workspace');
   const fallback = wanted === NEW ? undefined : workspaces[0];
   const shown = workspaces.find(({ id }) => id === wanted) ?? fallback;
+  const isLoading = useHealth(session.home, (health) => health.loading);
+  // Reconnecting must not take away a form that the user is filling in.
+  const [hasWaited, setWaited] = useState(false);
+  if (!isLoading && !hasWaited) setWaited(true);
 
+  // On a new device, an empty list doesn't mean that the user has no workspace.
+  if (workspaces.length === 0 && !hasWaited) return <p className="hint">Loading…</p>;
   return (
     <>
       <FormerWorkspaces home={session.home} />
@@ -46,6 +52,8 @@ export function Workspaces({ session }: { session: Session }) {
 }
 
 function NewWorkspace({ session: { home, user } }: { session: Session }) {
+  const isListed = useHealth(home, (health) => health.loaded);
+
   function create(form: FormData) {
     const { id } = foundWorkspace(home, { name: String(form.get('name')), memberName: user.name });
     navigate({ workspace: id });
@@ -56,6 +64,7 @@ function NewWorkspace({ session: { home, user } }: { session: Session }) {
       title="A new workspace"
       hint="Only people you invite can see it. To join an existing one, open its invitation link."
     >
+      {!isListed && <p className="hint">Your other workspaces will appear when you are online.</p>}
       <Form button="Create" onSubmit={create}>
         <NameField label="Workspace name" />
       </Form>
