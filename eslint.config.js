@@ -110,7 +110,7 @@ export default tseslint.config(
   },
   { files: ['packages/sdk/src/**'], ignores: tests, rules: { 'no-restricted-properties': ['error', ...notInHermes] } },
   { files: [pureFolders[0]], ignores: tests, rules: { 'no-restricted-properties': ['error', ...notInHermes, ...notInMachines] } },
-  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**', 'scripts/**', 'packages/examples/*/*.mjs', 'packages/examples/*/src/server/main.ts', 'packages/server/bin/*', 'packages/create-oxbow/{src,template/server}/*'], rules: { 'no-console': 'off' } },
+  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**', 'scripts/**', 'packages/examples/*/*.mjs', 'packages/examples/{nextjs,sveltekit}/**/*.{ts,tsx}', 'packages/examples/*/src/server/main.ts', 'packages/server/bin/*', 'packages/create-oxbow/{src,template/server}/*'], rules: { 'no-console': 'off' } },
   {
     files: tests,
     rules: {

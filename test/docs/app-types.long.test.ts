@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { appGuideFiles, exampleFilesOf, writeExamples } from './app-guides.js';
 
 /** These import packages that only test/e2e/recipes.long.test.ts installs. */
-const BUILT_ELSEWHERE = ['vite.config.ts', 'app/page.tsx'];
+const BUILT_ELSEWHERE = ['vite.config.ts'];
 
 test('the examples of the guides to writing an app have no type errors', () => {
   const ownApps = ['spaces', 'upgrades'].flatMap((page) =>

@@ -7,9 +7,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Loader, type Plugin } from 'esbuild';
-import { compile } from 'svelte/compiler';
 import { onTestFinished } from 'vitest';
 import { compileScript, parse } from 'vue/compiler-sfc';
+import { sveltePlugin } from '../frameworks/svelte-plugin.js';
 
 export type Recipe = 'React' | 'Vue' | 'Svelte' | 'Solid' | 'Angular' | 'TanStack DB';
 
@@ -31,7 +31,7 @@ export function temporaryFolder(): string {
 export function projectOf(recipe: Recipe): string {
   const folder = temporaryFolder();
   for (const name of ['app.ts', 'base.ts']) copyFileSync(join(STARTER, name), join(folder, name));
-  for (const heading of ['Open a replica', recipe]) {
+  for (const heading of ['Define a client', 'Other frameworks', recipe]) {
     const section = sections.find((text) => text.startsWith(`${heading}\n`));
     if (section === undefined) throw new Error(`docs/frameworks.md has no section "${heading}".`);
     for (const [, code = '', name = ''] of section.matchAll(FILE)) writeFileSync(join(folder, name), code);
@@ -53,12 +53,6 @@ function compiledVue(source: string, filename: string): string {
   return compileScript(descriptor, { id: filename, inlineTemplate: true }).content;
 }
 
-function compiledSvelte(source: string, filename: string): string {
-  const { js, warnings } = compile(source, { filename });
-  if (warnings.length > 0) throw new Error(warnings.map(({ message }) => message).join('\n'));
-  return js.code;
-}
-
 function compiledSolid(source: string, filename: string): string {
   // reason: Babel ships no types, and this is the only function that we call.
   const babel = createRequire(join(root, 'package.json'))('@babel/core') as {
@@ -71,7 +65,7 @@ function compiledSolid(source: string, filename: string): string {
 const COMPILERS: Partial<Record<Recipe, BuildOptions>> = {
   React: { jsx: 'automatic' },
   Vue: { plugins: [compiling(/\.vue$/, 'ts', compiledVue)] },
-  Svelte: { plugins: [compiling(/\.svelte$/, 'js', compiledSvelte)] },
+  Svelte: { plugins: [sveltePlugin] },
   Solid: { plugins: [compiling(/\.tsx$/, 'ts', compiledSolid)] },
   Angular: { tsconfigRaw: { compilerOptions: { experimentalDecorators: true } } },
 };
@@ -97,8 +91,6 @@ export async function bundled(recipe: Recipe, folder: string, entry: string, opt
  */
 export async function loaded<T>(recipe: Recipe, entry: string, options?: BuildOptions): Promise<T> {
   const folder = projectOf(recipe);
-  const shared = join(folder, 'team.ts');
-  writeFileSync(shared, readFileSync(shared, 'utf8').replace(/^export const opening = [\s\S]*?^\}\);$/m, ''));
   const file = join(folder, 'bundle.mjs');
   writeFileSync(file, await bundled(recipe, folder, entry, options));
   // reason: the caller has written the exports in `entry`.

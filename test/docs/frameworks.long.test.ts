@@ -4,14 +4,12 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { memory, openReplica, server, type LiveQuery } from '@oxbow/sdk/node';
+import { memory, openReplica, server, type ReadTx, type Space } from '@oxbow/sdk/node';
 import { createServer, silentLogger } from '@oxbow/server';
 import type { Browser } from 'playwright-core';
 import type * as Solid from 'solid-js';
-import type { Readable } from 'svelte/store';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type * as Vue from 'vue';
 import app from '../../packages/create-oxbow/template/src/app.js';
 import { chromiumFor, launchBrowser, servePage } from '../e2e/browser.js';
 import { bundled, loaded, projectOf, temporaryFolder, type Recipe } from './framework-recipes.js';
@@ -36,8 +34,8 @@ describe.runIf(chromium)('in a browser', () => {
     const script = await bundled(recipe, folder, `
       ${recipe === 'Angular' ? "import '@angular/compiler';" : ''}
       import './main';
-      import { opening } from './team.ts';
-      window.replica = await opening;`);
+      import { client } from './team.ts';
+      window.replica = await client.open('ann');`);
     const html = `document.body.innerHTML = '<div id="app"></div><app-root></app-root>';`;
     const site = await servePage(html + script.replace('ws://127.0.0.1:8787/sync', url));
     onTestFinished(() => site.close());
@@ -119,91 +117,28 @@ function pageOfInstalling(): string {
   return join(folder, 'main.ts');
 }
 
-/** A space without a server, which remembers the live queries that a binding opens. */
-async function watchedTeam() {
+test.each(['solid-js', 'solid-js-2'])('with %s, the binding follows a signal that its first run has not read, and ends with its owner', async (name) => {
+  type Binding = typeof Solid & {
+    createLive<T>(team: () => Space<typeof app>, query: (tx: ReadTx<typeof app>) => T): Solid.Accessor<T>;
+  };
+  const alias = name === 'solid-js' ? {} : { 'solid-js': name };
+  const { createLive, createMemo, createRoot, createSignal } =
+    await loaded<Binding>('Solid', "export * from './live.ts'; export * from 'solid-js';", { alias });
   const replica = await openReplica({ app, storage: memory(), offline: true });
   onTestFinished(() => replica.close());
   const team = await replica.open('team');
-  const lives: LiveQuery<string[]>[] = [];
-  return {
-    add: (id: string, title: string) => team.mutate.add({ id, title }).until('saved'),
-    withTitle: (title: () => string) => {
-      const live = team.live((tx) => tx.job.all().filter((job) => job.title === title()).map(({ id }) => id));
-      lives.push(live);
-      return live;
-    },
-    /** For each live query that was opened: true if it is still open. */
-    stillOpen: () => lives.map((live) => {
-      try {
-        return Array.isArray(live.get());
-      } catch {
-        return false;
-      }
-    }),
-  };
-}
-
-const bindingWith = (library: string): string => `export * from './live.ts'; export * from '${library}';`;
-
-test('the Vue binding shows the rows, follows its props, and closes the live query with its scope', async () => {
-  type Binding = typeof Vue & { useLive: <T>(open: () => LiveQuery<T>) => Vue.ShallowRef<T | undefined> };
-  const { effectScope, ref, useLive, watch } = await loaded<Binding>('Vue', bindingWith('vue'));
-  const here = await watchedTeam();
-  await here.add('x', 'Cake');
-  const title = ref('Cake');
-  const scope = effectScope();
-  const jobs = scope.run(() => useLive(() => here.withTitle(() => title.value)));
-  expect(jobs?.value).toEqual(['x']);
-  const told = vi.fn();
-  scope.run(() => jobs && watch(jobs, told, { flush: 'sync' }));
-  await here.add('y', 'Cake');
-  await here.add('z', 'Music');
-  expect(jobs?.value).toEqual(['x', 'y']);
-  expect(told).toHaveBeenCalledTimes(1);
-  title.value = 'Music';
-  expect(jobs?.value).toEqual(['z']);
-  expect(here.stillOpen()).toEqual([false, true]);
-  scope.stop();
-  expect(here.stillOpen()).toEqual([false, false]);
-});
-
-test('the Svelte store opens its live query with the first subscriber and closes it with the last', async () => {
-  type Binding = { liveStore: <T>(open: () => LiveQuery<T>) => Readable<T> };
-  const { liveStore } = await loaded<Binding>('Svelte', bindingWith('svelte/store'));
-  const here = await watchedTeam();
-  const jobs = liveStore(() => here.withTitle(() => 'Cake'));
-  expect(here.stillOpen()).toEqual([]);
-  const seen: unknown[] = [];
-  const stop = jobs.subscribe((now) => seen.push(now));
-  await here.add('x', 'Cake');
-  await here.add('z', 'Music');
-  expect(seen).toEqual([[], ['x']]);
-  const stopOther = jobs.subscribe(() => undefined);
-  stop();
-  expect(here.stillOpen()).toEqual([true]);
-  stopOther();
-  expect(here.stillOpen()).toEqual([false]);
-});
-
-test.each(['solid-js', 'solid-js-2'])('with %s, the binding shows the rows, follows its signals, and closes the live query with its owner', async (name) => {
-  type Binding = typeof Solid & { createLive: <T>(open: () => LiveQuery<T>) => Solid.Accessor<T> };
-  const alias = name === 'solid-js' ? {} : { 'solid-js': name };
-  const { createLive, createMemo, createRoot, createSignal } = await loaded<Binding>('Solid', bindingWith('solid-js'), { alias });
-  const here = await watchedTeam();
-  await here.add('z', 'Music');
+  const opened = vi.spyOn(team, 'live');
   const seen: unknown[] = [];
   const [title, setTitle] = createSignal('Cake');
   const dispose = createRoot((dispose) => {
-    const jobs = createLive(() => here.withTitle(title));
+    const jobs = createLive(() => team, (tx) => tx.job.all().filter((job) => job.title === title()).map(({ id }) => id));
     createMemo(() => seen.push(jobs()));
     return dispose;
   });
-  await here.add('x', 'Cake');
-  // Solid 2 applies changes in a microtask.
-  await expect.poll(() => seen).toEqual([[], ['x']]);
+  await team.mutate.add({ id: 'z', title: 'Music' }).until('saved');
   setTitle('Music');
+  // Solid 2 applies changes in a microtask.
   await expect.poll(() => seen.at(-1)).toEqual(['z']);
-  expect(here.stillOpen()).toEqual([false, true]);
   dispose();
-  expect(here.stillOpen()).toEqual([false, false]);
+  for (const { value: live } of opened.mock.results) expect(() => live.get()).toThrow('was closed');
 });

@@ -1,5 +1,5 @@
 /** Builds the files of docs/sign-in.md and docs/recipes.md, and uses them in Chromium. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -24,10 +24,9 @@ const filesOf = (page: string): Record<string, string> => Object.fromEntries(
 async function project(name: string, recipes: string[], more: Record<string, string>) {
   const tools = join(root, '.tmp/recipes');
   fetchedPackages(tools, {
-    next: '16.5.3', react: '19.3.1', 'react-dom': '19.3.1', 'vite-plugin-pwa': '2.0.0',
-    'workbox-build': '7.4.1', 'workbox-window': '7.4.1',
+    'vite-plugin-pwa': '2.0.0', 'workbox-build': '7.4.1', 'workbox-window': '7.4.1',
   }, ['--include=optional', '--legacy-peer-deps']);
-  // A link would make the hooks use the React of the repository, beside that of the project.
+  // Vite treats a linked package differently from an installed one.
   for (const part of ['package.json', 'dist']) {
     cpSync(join(root, 'packages/sdk', part), join(tools, 'node_modules/@oxbow/sdk', part), { recursive: true });
   }
@@ -62,7 +61,7 @@ async function project(name: string, recipes: string[], more: Record<string, str
     await page.goto(url);
     return { context, page, titles: () => page.locator('output').textContent() };
   }
-  return { cwd, tools, server, port, url, signedIn };
+  return { cwd, server, port, url, signedIn };
 }
 
 test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker sees its job, and others get it later', async () => {
@@ -97,24 +96,5 @@ test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker
   await ann.page.reload();
   await expect.poll(ann.titles).toBe('Buy milk');
   await ann.context.setOffline(false);
-  await expect.poll(ben.titles).toBe('Buy milk');
-}, 600_000);
-
-test.runIf(chromium !== undefined)('two people see one job in a page of Next.js', async () => {
-  const { cwd, tools, server, port, url, signedIn } = await project('next', ['app/page.tsx', 'jobs.tsx', 'next.config.js'], {
-    'app/layout.tsx': 'export default ({ children }: { children: React.ReactNode }) => <html><body>{children}</body></html>;',
-    'app/token/route.ts': `import { cookies } from 'next/headers';
-      import { tokenRoute } from '../../token-route';
-      export const GET = async () => tokenRoute((await cookies()).get('user')?.value, '${SECRET}');`,
-  });
-  const next = join(tools, 'node_modules/next/dist/bin/next');
-  const env = { ...process.env, NODE_ENV: 'production', NEXT_TELEMETRY_DISABLED: '1', SYNC_SERVER: `http://${server}` };
-  await run(process.execPath, [next, 'build'], { cwd, env }).catch(({ stdout, stderr }) => expect.fail(stdout + stderr));
-  const site = spawn(process.execPath, [next, 'start', '-H', '127.0.0.1', '-p', String(port)], { cwd, env, stdio: 'ignore' });
-  onTestFinished(() => void site.kill('SIGKILL'));
-  await expect.poll(() => fetch(url).then((answer) => answer.text())).toContain('Opening…');
-
-  const [ann, ben] = [await signedIn('ann'), await signedIn('ben')];
-  await ann.page.getByRole('button', { name: 'Add' }).click();
   await expect.poll(ben.titles).toBe('Buy milk');
 }, 600_000);

@@ -112,7 +112,7 @@ async function compiledForSvelte(): Promise<Mount> {
     await build({
       entryPoints: [join(folder, 'main.svelte.ts')], outfile, bundle: true, format: 'esm',
       conditions: ['oxbow-source', 'production'], plugins: [sveltePlugin, withoutCore],
-      // An alias is looked up in the working folder, where oldest-peers.long.test.ts has its Svelte.
+      // An alias is looked up in the working folder, which may have an older Svelte.
       alias: { svelte: 'svelte' }, absWorkingDir: process.env['OXBOW_OLDEST_PEERS'] ?? folder,
     });
     const { hooks, mountWith } = await import(/* @vite-ignore */ outfile);

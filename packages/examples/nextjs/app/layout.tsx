@@ -1,0 +1,9 @@
+export const metadata = { title: 'Todos' };
+
+export default function Layout({ children }: LayoutProps<'/'>) {
+  return (
+    <html lang="en">
+      <body>{children}</body>
+    </html>
+  );
+}

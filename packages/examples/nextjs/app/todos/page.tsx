@@ -1,0 +1,19 @@
+import { redirect } from 'next/navigation';
+import { connection } from 'next/server';
+import { currentUser } from '@/lib/auth';
+import { todosOf } from '@/lib/server';
+import { KeepOffline } from './keep-offline';
+import { LogOut } from './log-out';
+import { Todos } from './todos';
+
+export default async function Page() {
+  await connection();
+  const user = (await currentUser()) || redirect('/login');
+  return (
+    <>
+      <Todos user={user} server={await todosOf(user)} />
+      <LogOut user={user} />
+      <KeepOffline user={user} />
+    </>
+  );
+}

@@ -1,0 +1,30 @@
+'use client';
+import { useQuery } from '@oxbow/sdk/queries/react';
+import { useReplica, useSpace } from '@oxbow/sdk/react';
+import type { Todo } from '@/lib/app';
+import { client } from '@/lib/client';
+
+export function Todos({ user, server }: { user: string; server?: Todo[] }) {
+  const replica = useReplica(client, user);
+  const mutate = useSpace(replica, `todos/${user}`)?.mutate;
+  const list = useQuery(replica, 'list', { spaces: [`todos/${user}`], server });
+  return (
+    <fieldset disabled={!mutate}>
+      <form action={(form) => void mutate?.add(String(form.get('title')))}>
+        <input name="title" aria-label="New todo" required maxLength={200} />
+        <button>Add</button>
+      </form>
+      {list.value?.map(({ id, title, done }) => (
+        <p key={id}>
+          <input
+            type="checkbox"
+            aria-label={title}
+            checked={done}
+            onChange={() => mutate?.tick({ id, done: !done })}
+          />
+          {title} <button onClick={() => mutate?.remove(id)}>Remove</button>
+        </p>
+      ))}
+    </fieldset>
+  );
+}

@@ -1,0 +1,10 @@
+import { NavigationRoute, Serwist } from 'serwist';
+import { loadPage } from './pages';
+
+const serwist = new Serwist({
+  precacheEntries: self.__SW_MANIFEST,
+  skipWaiting: true,
+  clientsClaim: true,
+});
+serwist.registerRoute(new NavigationRoute(({ request }) => loadPage(request)));
+serwist.addEventListeners();

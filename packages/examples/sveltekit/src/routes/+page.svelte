@@ -1,0 +1,1 @@
+<a href="/todos">Your todos</a>

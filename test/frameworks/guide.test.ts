@@ -1,0 +1,11 @@
+/** test/e2e/framework-examples.long.test.ts runs the examples, so the guides must not differ. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { EXAMPLES, filesOf } from './guide.js';
+
+test.each(EXAMPLES)('docs/%s.md prints the files of its example', (example) => {
+  expect(filesOf(example).size).toBeGreaterThan(10);
+  for (const [name, code] of filesOf(example)) {
+    expect(code, name).toBe(readFileSync(`packages/examples/${example}/${name}`, 'utf8'));
+  }
+});
