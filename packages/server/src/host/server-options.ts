@@ -91,8 +91,8 @@ export interface ServerOptions {
    */
   readonly dev?: boolean;
   /**
-   * If true, deleting the server's data also empties the devices when they reconnect. If false, they
-   * keep their rows and stall with `history-ahead` until an operator decides. Default: `dev`.
+   * If true, deleting the server's data also empties the devices when they reconnect. If false,
+   * they keep their rows and stall with `history-ahead` until an operator decides. Default: `dev`.
    */
   readonly resetsDevices?: boolean;
   /**

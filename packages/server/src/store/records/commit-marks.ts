@@ -1,7 +1,7 @@
 /**
  * With `--history`, a store remembers which update each commit was for as long as it keeps former
- * rows, which is often longer than it keeps the commit. A backup of a past moment needs that to take
- * the ledger back, so that the authors of all later updates learn of their loss.
+ * rows, which is often longer than it keeps the commit. A backup of a past moment needs that to
+ * take the ledger back, so that the authors of all later updates learn of their loss.
  *
  * A mark is stored as the former value "there was no such row", with everything in the row's key.
  * So it expires, travels and is erased with the other former values, and older versions see no row.
