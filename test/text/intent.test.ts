@@ -3,40 +3,55 @@
  * them: `SEED=7 SESSIONS=2000 npx vitest run test/text/intent.test.ts`.
  */
 // The editors need `globalThis.document`, so this file has a process of its own.
+import { readFileSync } from 'node:fs';
+import type { TextEdit } from '@oxbow/sdk/text';
 import { describe, expect, it } from 'vitest';
 import { runs, seeds } from '../chance.js';
-import { play, teamSizeOf, type Played } from './intent/session.js';
-import { oxbowTeam, yjsTeam, type Team } from './intent/teams.js';
+import { CheckedRows } from './checked-rows.js';
+import { randomScript, recordedScript, type Script } from './intent/scripts.js';
+import { play, type Played } from './intent/session.js';
+import { oxbowTeam, yjsTeam } from './intent/teams.js';
 
-async function played(team: Team, seed: number, isReversed: boolean): Promise<Played> {
+async function inOxbow(script: Script, isReversed: boolean): Promise<Played> {
+  const team = await oxbowTeam(script.people);
   try {
-    return play(team, seed, isReversed);
+    const played = play(team, script, isReversed);
+    new CheckedRows().apply(team.space.pending().flatMap(({ args }) => (args as unknown as TextEdit).ops));
+    return played;
   } finally {
     await team.close();
   }
 }
 
 /** y-prosemirror sometimes throws when it restores a selection, which is one of its faults here. */
-const inYjs = (seed: number, isReversed: boolean): Promise<Played> =>
-  played(yjsTeam(teamSizeOf(seed), isReversed), seed, isReversed)
-    .catch((error: unknown) => ({ faults: [`crash: ${String(error)}`], story: [] }));
+async function inYjs(seed: number, isReversed: boolean): Promise<Pick<Played, 'faults'>> {
+  const script = randomScript(seed);
+  const team = yjsTeam(script.people, isReversed);
+  try {
+    return play(team, script, isReversed);
+  } catch (error) {
+    return { faults: [`crash: ${String(error)}`] };
+  } finally {
+    await team.close();
+  }
+}
 
-/** Sessions with merges that few seeds have. */
-const RARE = [
-  9_000_049, 9_100_100, 9_100_813, 9_101_247, 9_101_518, 9_200_147, 9_200_414, 9_200_513, 9_200_528, 9_201_256, 9_201_933,
-  9_201_961, 9_300_872, 9_300_900, 9_301_254, 9_301_459, 9_301_972, 9_400_716, 9_500_822, 9_601_840, 9_601_939, 9_701_328, 9_800_220,
-  9_801_317, 9_601_208, 9_800_174, 9_800_988, 9_900_599, 9_901_169, 12_100_634, 12_101_366, 12_102_774, 13_100_428, 13_101_793,
-  14_100_212, 14_100_388, 14_100_938, 14_101_397, 15_100_852, 16_001_236, 18_001_607, 18_001_640, 20_002_449, 20_003_273, 20_004_503,
-  20_004_573, 20_005_149, 20_005_243, 20_005_977, 20_006_362, 20_006_736, 20_007_339, 20_010_472, 20_012_098, 20_012_561,
-  20_103_689, 20_104_345, 20_107_408, 20_108_148, 20_109_533, 20_112_867, 20_205_202, 20_207_439, 20_209_412,
-];
+/** Merges that few seeds have. Those with `faults` are known to go against an author's intent. */
+const RARE: (Omit<Played, 'story'> & { name: string; isReversed: boolean })[] =
+  JSON.parse(readFileSync(new URL('intent/rare-sessions.json', import.meta.url), 'utf8'));
+
+it.each(RARE)('the rare session $name ends with its recorded document (reversed: $isReversed)', async (session) => {
+  const { merged, faults, story } = await inOxbow(recordedScript(session), session.isReversed);
+  expect({ merged, faults }, story.join('\n')).toEqual({ merged: session.merged, faults: session.faults });
+});
 
 describe('a random session', () => {
-  it.each([...seeds(Number(process.env.SESSIONS ?? runs(150))), ...RARE])('ends as its authors meant, in both orders (seed %i)', async (seed) => {
+  it.each(seeds(Number(process.env.SESSIONS ?? runs(150))))('ends as its authors meant, in both orders (seed %i)', async (seed) => {
     for (const isReversed of [false, true]) {
-      const { faults, story } = await played(await oxbowTeam(teamSizeOf(seed)), seed, isReversed);
-      const [other = 'no fault'] = faults.length === 0 ? [] : (await inYjs(seed, isReversed)).faults;
-      expect(faults, [...story, `y-prosemirror: ${other}`].join('\n')).toEqual([]);
+      const { story, ...played } = await inOxbow(randomScript(seed), isReversed);
+      const [other = 'no fault'] = played.faults.length === 0 ? [] : (await inYjs(seed, isReversed)).faults;
+      const recording = JSON.stringify({ name: String(seed), isReversed, ...played });
+      expect(played.faults, [...story, `y-prosemirror: ${other}`, `for rare-sessions.json: ${recording}`].join('\n')).toEqual([]);
     }
   });
 

@@ -67,7 +67,7 @@ const fillTables: Command = (state, dispatch) => {
 
 const WRITING: readonly Action[] = [
   { name: 'type', commands: (word) => [typing(word())] },
-  { name: 'type', commands: (word) => [typing(word()), typing(word())] },
+  { name: 'type twice', commands: (word) => [typing(word()), typing(word())] },
   { name: 'press Enter and type', commands: (word) => [enter, typing(word())] },
   { name: 'press Enter and type above', commands: (word) => [enter, up, typing(word())] },
   { name: 'type two blocks', commands: (word) => [typing(word()), enter, typing(word())] },
@@ -103,7 +103,7 @@ export const ACTIONS: readonly Action[] = [
   { name: 'delete the row', removes: true, commands: () => [fillTables, deleteRow] },
   { name: 'delete the column', removes: true, commands: () => [fillTables, deleteColumn] },
   { name: 'undo', removes: true, commands: (_, team) => [team.undo] },
-  { name: 'undo', removes: true, commands: (_, team) => [team.undo, team.undo] },
+  { name: 'undo twice', removes: true, commands: (_, team) => [team.undo, team.undo] },
   { name: 'undo and redo', removes: true, commands: (_, team) => [team.undo, team.redo] },
   { name: 'redo', removes: true, commands: (_, team) => [team.redo] },
 ];

@@ -1,30 +1,30 @@
 /**
- * A random session of two or three people on one page. In each round they work near the same place
- * without seeing each other, and then sync. A seed gives the same choices with each library.
+ * A session of two or three people on one page. In each round they follow a script without seeing
+ * each other, and then sync.
  */
 import { Fragment, type Node } from 'prosemirror-model';
 import { TextSelection } from 'prosemirror-state';
-import { cellAround } from 'prosemirror-tables';
 import type { EditorView } from 'prosemirror-view';
-import { Random } from '../../sim/world/random.js';
 import { ACTIONS } from './actions.js';
 import { faultsOfMerge, type Version } from './oracle.js';
+import type { Move, Recording, Script } from './scripts.js';
 import type { Team } from './teams.js';
 import { wikiPage } from './wiki-schema.js';
 
-const ROUNDS = 4;
-
-export interface Played {
+interface Verdict {
   /** Those of the first round that had any. */
   readonly faults: readonly string[];
   /** What happened in that round, for whoever must find the cause. */
   readonly story: readonly string[];
 }
 
-export const teamSizeOf = (seed: number): number => (seed % 4 === 0 ? 3 : 2);
+export interface Played extends Verdict, Recording {
+  /** The document after the last round that was played. */
+  readonly merged: string;
+}
 
-export function play(team: Team, seed: number, isReversed: boolean): Played {
-  const random = new Random(seed);
+export function play(team: Team, script: Script, isReversed: boolean): Played {
+  const { hasPage } = script;
   const { views } = team;
   const order = isReversed ? [...views.keys()].reverse() : [...views.keys()];
   const docOf = (at: number): Node => views[at]?.state.doc ?? wikiPage(() => '?');
@@ -36,26 +36,29 @@ export function play(team: Team, seed: number, isReversed: boolean): Played {
     return char;
   }).join('');
 
-  // In some sessions everybody begins with an empty page.
-  if (random.chance(0.9)) {
+  if (hasPage) {
     const { content } = wikiPage(wordOf);
     views[0]?.dispatch(views[0].state.tr.replaceWith(0, docOf(0).content.size, content).setMeta('addToHistory', false));
     team.sync(order);
   }
-  let focus = random.unit();
+  const moves: Move[][][] = [];
   const past: Node[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
-    if (random.chance(0.4)) focus = random.unit();
+  for (let round = 0; round < script.rounds; round++) {
+    moves.push(views.map(() => []));
     const base = docOf(0);
     const [faults, story]: [string[], string[]] = [[], [`round ${round}: ${JSON.stringify(sketch(base))}`]];
     const versions = views.map((view, person): Version => {
-      const actions = Array.from({ length: random.int(1, 4) }, () => random.pick(ACTIONS));
       const steps: Node[] = [];
-      for (const { name, selects = false, commands } of actions) {
-        if (random.chance(0.6)) team.pause(view);
-        select(view, random, focus, selects);
-        const { from, to } = view.state.selection;
-        for (const command of commands(() => wordOf(view), team)) {
+      let hasRemoved = false;
+      for (const move of script.movesOf(round, person, () => view.state.doc)) {
+        const [name, from, to, isAfterPause] = move;
+        const action = ACTIONS.find((one) => one.name === name);
+        if (action === undefined) throw new Error(`No action is named "${name}".`);
+        moves[round]?.[person]?.push(move);
+        hasRemoved ||= action.removes === true;
+        if (isAfterPause) team.pause(view);
+        view.dispatch(view.state.tr.setSelection(TextSelection.create(view.state.doc, from, to)));
+        for (const command of action.commands(() => wordOf(view), team)) {
           const before = view.state.doc.textContent;
           command(view.state, view.dispatch, view);
           steps.push(view.state.doc);
@@ -69,19 +72,19 @@ export function play(team: Team, seed: number, isReversed: boolean): Played {
         }
         story.push(`${person}: ${name} at ${from}-${to}: ${JSON.stringify(sketch(view.state.doc))}`);
       }
-      return { doc: view.state.doc, steps, hasRemoved: actions.some(({ removes }) => removes) };
+      return { doc: view.state.doc, steps, hasRemoved };
     });
     team.sync(order);
     story.push(`merged: ${JSON.stringify(sketch(docOf(0)))}`);
     faults.push(...faultsOfMerge(base, versions, docOf(0), past), ...faultsOfState(team, docOf(0)));
-    if (faults.length > 0) return { faults, story };
+    if (faults.length > 0) return { hasPage, moves, merged: sketch(docOf(0)), faults, story };
     past.push(base, ...versions.flatMap(({ steps }) => steps));
   }
-  return undoAll(team, order, typists);
+  return { hasPage, moves, merged: sketch(docOf(0)), ...undoAll(team, order, typists) };
 }
 
 /** At the end, the first person takes back everything. The words of the others must remain. */
-function undoAll(team: Team, order: readonly number[], typists: ReadonlyMap<string, unknown>): Played {
+function undoAll(team: Team, order: readonly number[], typists: ReadonlyMap<string, unknown>): Verdict {
   const [view] = team.views;
   if (view === undefined) return { faults: [], story: [] };
   const before = view.state.doc;
@@ -91,22 +94,6 @@ function undoAll(team: Team, order: readonly number[], typists: ReadonlyMap<stri
   const lost = [...before.textContent].filter((char) => typists.get(char) !== view && !doc.textContent.includes(char));
   const faults = [...lost.map((char) => `undo: it has deleted ${char} of another person`), ...faultsOfState(team, doc)];
   return { faults, story: [`before undoing all: ${JSON.stringify(sketch(before))}`, `after: ${JSON.stringify(sketch(doc))}`] };
-}
-
-/** Puts the cursor into a block near `focus`, often at its start or end. */
-function select(view: EditorView, random: Random, focus: number, isRange: boolean): void {
-  const { doc, tr } = view.state;
-  const blocks: { readonly start: number; readonly size: number }[] = [];
-  doc.descendants((node, pos) => void (node.isTextblock && blocks.push({ start: pos + 1, size: node.content.size })));
-  const index = Math.floor(focus * blocks.length) + random.pick([-1, 0, 0, 0, 1]);
-  const { start, size } = blocks[Math.max(0, Math.min(index, blocks.length - 1))] ?? { start: 1, size: 0 };
-  const from = start + Math.round(size * random.pick([0, 1, random.unit()]));
-  const length = random.int(1, 8);
-  const $to = doc.resolve(Math.min(from + (isRange ? length : 0), doc.content.size));
-  const range = TextSelection.between(doc.resolve(from), $to);
-  // Dragging out of a cell or into one selects whole cells, which the commands for tables cover.
-  const isAcrossCells = cellAround(range.$from)?.pos !== cellAround(range.$to)?.pos;
-  view.dispatch(tr.setSelection(isAcrossCells ? TextSelection.create(doc, from, start + size) : range));
 }
 
 function* faultsOfState({ views, stored }: Team, doc: Node): Generator<string> {
