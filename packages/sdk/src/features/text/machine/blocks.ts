@@ -4,8 +4,28 @@
  * list. If operations only put and replaced markers, these changes would overwrite each other, and
  * a new block would cut off the words that somebody has just added to the block before it.
  *
- * A marker *opens* the nodes of its path from the index `keep` on. An editor reads the attributes
- * of a node from the marker that opens it.
+ * A marker *continues* the first `keep` nodes of its path, and *opens* the others, which are drawn
+ * in brackets. An editor reads the attributes of a node from its *opener*.
+ *
+ *                   path                       keep       after b is deleted
+ *     - Shop     a  [list item p]              0          [list item p]              0
+ *       - milk   b  list item [list item p]    2          remains, heir { c, keep: 3 }
+ *       - eggs   c  list item list [item p]    3          list item [list item p]    2
+ *     - Cook     d  list [item p]              1          list [item p]              1
+ *
+ * When b is deleted, its *heir* c takes over the opening of the inner list. The row of b keeps its
+ * *remains*, so that an undo or the words of another person can bring b back, and reset c to 3.
+ *
+ * These invariants hold after each operation (test/text/checked-rows.ts):
+ *
+ * 1. No row leaves the chain or changes its place in it.
+ * 2. A marker, or its remains, has a row of its own, without marks.
+ * 3. A marker opens at least its own block: `keep < block.length`.
+ * 4. Remains have no attributes. Their row shows a marker only for words in a deleted cell.
+ * 5. An heir comes later in the text, and has continued a node that the deleted marker opened.
+ *
+ * The markers need not fit a schema or each other, because prosemirror/build.ts mends that. Every
+ * field of an operation is a permanent format, so add one only if content is lost or doubled.
  */
 import { sameValue } from '../../../model/index.js';
 import type { Drop, Insert, Line, Replace, Revive } from './edit.js';
@@ -22,6 +42,12 @@ interface Found {
   readonly left: TextRow;
   readonly row: TextRow;
   readonly marker: BlockMarker;
+}
+
+/** The row behind which a new block goes, and the next marker if the two belong to one node. */
+interface Spot {
+  readonly left: TextRow;
+  readonly sibling?: Found;
 }
 
 /** The row behind which an insert goes, and what it adds there. */
@@ -69,23 +95,30 @@ function endOfFirstHalf(rows: TextRows, start: TextRow, right: CharId | undefine
   return end;
 }
 
-/**
- * Finds the place of a block that its author has put between two blocks. It goes behind all that
- * others have added to the nodes which it closes. If it has become the first child of a node, it
- * takes over the opening of that node from the next marker.
- */
+/** Places a block that its author has put between two blocks. */
 function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
-  const { after, before, shares = 0, was } = op;
+  const { before, was } = op;
   const seen = typeof before === 'string' ? rows.get(before) : undefined;
   // Others have joined the next block to the one before, but the author has cut their node there.
   if (was && seen && !seen.remains && sameValue(seen.parts, [1])) {
     put(rows, { ...seen, parts: [was] });
   }
+  const spot = findSpot(rows, start, { ...op, add }, seen?.parts[0]);
+  return shareAncestors(rows, spot, add, op);
+}
+
+/**
+ * A new block goes behind all that others have added to the nodes which it closes. `known` is what
+ * the operation has found in the row of the author's next marker.
+ */
+function findSpot(
+  rows: TextRows, start: TextRow, op: Insert & { readonly add: BlockMarker }, known?: Part,
+): Spot {
+  const { add, after, before, shares = 0, was } = op;
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
   const isLast = after === null && before === null;
   // Blocks that have taken over an opening from the author's next block belong to that one.
-  const known = seen?.parts[0];
   const lent = isMarker(known) && was && known.keep > was.keep ? was.keep : 0;
   let next: Found | undefined;
   let left = start;
@@ -108,24 +141,33 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
     left = row;
   }
   const isAtEnd = left.next === null && !isFirstChild;
-  if (next === undefined) return { left: gap ?? (isAtEnd ? left : start), add };
-  if (isFirstChild && !isReached) return { left: start, add };
+  if (next === undefined) return { left: gap ?? (isAtEnd ? left : start) };
+  if (isFirstChild && !isReached) return { left: start };
 
   const { row, marker } = next;
   // Behind a deleted sibling, the next marker may begin another cell or list.
   const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
   const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isOpener);
+  return { left: gap ?? next.left, ...(isRelated && { sibling: next }) };
+}
+
+/**
+ * Gives a new block the ancestors that it shares with its next sibling, as those are now. If it has
+ * become the first child of one, it takes over the opening from the sibling.
+ */
+function shareAncestors(rows: TextRows, spot: Spot, add: BlockMarker, op: Insert): Placed {
+  const { left, sibling } = spot;
+  if (sibling === undefined) return { left, add };
+  const { row, marker } = sibling;
+  const { shares = 0, was } = op;
   // A nested list that others have moved outwards is not the list of the new block.
-  const depth = was?.block.length ?? 0;
   const isOutdented = marker.keep < shares
-    && Math.max(marker.block.length, add.block.length) < depth;
-  if (!isRelated || isOutdented || sharedTypes(add, marker) < shares) {
-    return { left: gap ?? next.left, add };
-  }
+    && Math.max(marker.block.length, add.block.length) < (was?.block.length ?? 0);
+  if (isOutdented || sharedTypes(add, marker) < shares) return { left, add };
   if (marker.keep < shares) put(rows, { ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
-  if (marker.keep < shares || isFirstChild) return { left: next.left, add: { ...marker, block } };
-  return { left: gap ?? next.left, add: { ...add, block } };
+  return Math.min(marker.keep, add.keep) < shares
+    ? { left: sibling.left, add: { ...marker, block } } : { left, add: { ...add, block } };
 }
 
 /**
