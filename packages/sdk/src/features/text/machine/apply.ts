@@ -9,7 +9,7 @@ import {
   withValidKeep,
 } from './blocks.js';
 import { isInsert } from './edit.js';
-import type { Format, Insert, MarksChange, Operation, Revive } from './edit.js';
+import type { Drop, Format, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
   bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
   ROW_CHARS_MAX, rowOf, rowsBehind, rowsUpTo, shownIn, sizeOf, withContent, withLineFeeds,
@@ -77,6 +77,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if (missing !== undefined) return reject('text-missing', { id: missing });
   if (isInsert(op)) return insert(rows, op);
   if ('drop' in op) {
+    countFurtherDrops(rows, op);
     eachRow(rows, op.id, op.drop, (found, from, to) => {
       // A marker may stay for the sake of others' work, and its author may undo this all the same.
       const row = typeof found.parts[0] === 'object' ? noted(rows, found, { wasDeleted: true }) : found;
@@ -98,6 +99,22 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
     revive(rows, op);
   }
   return undefined;
+}
+
+/** Notes which characters are deleted already, so that one undo does not bring them back. */
+function countFurtherDrops(rows: TextRows, op: Drop): void {
+  eachRow(rows, op.id, op.drop, (row, from, to) => {
+    // The join of a deleted block does not count, because its words would come back without it.
+    if (row.remains !== undefined && op.block !== undefined) return;
+    let [rest, end] = [row, to];
+    for (const part of partsBetween(row, from, to).reverse()) {
+      end -= sizeOf(part);
+      if (typeof part !== 'number') continue;
+      const [left, middle = left] = split(rows, split(rows, rest, end + part)[0], end);
+      rows.put({ ...middle, drops: (middle.drops ?? 0) + 1 });
+      rest = left;
+    }
+  });
 }
 
 function noted(rows: TextRows, row: TextRow, note: Partial<TextRow>): TextRow {
@@ -138,8 +155,7 @@ function format(rows: TextRows, op: Format): void {
   eachRow(rows, op.id, op.count, (row, from, to) => {
     const marks = changedMarks(row.marks, op.marks);
     if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
-    const [left] = split(rows, row, to);
-    const [, middle = left] = split(rows, left, from);
+    const middle = cutOut(rows, row, from, to);
     rows.put(withContent(middle, middle.parts, marks));
 
     // What others have typed inside the range follows its left side, as if it had come later.
@@ -167,19 +183,25 @@ function endMarks(rows: TextRows, last: CharId, { id, marks }: Format): void {
 
 function revive(rows: TextRows, op: Revive): void {
   const { id, revive: content, marks, block } = op;
-  if (block !== undefined) reopenBlock(rows, block, rows.last(id));
+  const staysDeleted = ({ drops = 0 }: TextRow): boolean => op.isUndo === true && drops > 0;
+  let isAnyBack = false;
+  eachRow(rows, id, sizeOf(content), (row) => void (isAnyBack ||= !staysDeleted(row)));
+  if (block !== undefined && isAnyBack) reopenBlock(rows, block, rows.last(id));
   let end = offsetOf(id);
   for (const piece of typeof content === 'string' ? chunksOf(content, ROW_CHARS_MAX) : [content]) {
     const start = end;
     end += sizeOf(piece);
     eachRow(rows, idAt(bunchOf(id), start), sizeOf(piece), (row, from, to) => {
+      if (staysDeleted(row)) {
+        const { drops = 0, ...middle } = cutOut(rows, row, from, to);
+        return rows.put({ ...middle, ...(drops > 1 && { drops: drops - 1 }) });
+      }
       if (isMarker(piece) && row.remains !== undefined && endOf(row) === offsetOf(row.id) + 1) {
         return reviveBlock(rows, row, piece, op);
       }
       // Another person has brought them back already.
       if (partsBetween(row, from, to).every((part) => typeof part !== 'number')) return;
-      const [left] = split(rows, row, to);
-      const [, middle = left] = split(rows, left, from);
+      const middle = cutOut(rows, row, from, to);
       const part = typeof piece === 'string' ? piece.slice(from - start, to - start) : piece;
       const own = isMarker(part) ? undefined : changedMarks(undefined, marks);
       rows.put({ ...withContent(middle, [part], own), wasDeleted: true });
@@ -202,7 +224,7 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
 
   // Typing fills up the row on the left, and then begins new ones.
   const isFilled = isNext && left.id === named.id && typeof add === 'string' && typeof left.parts[0] !== 'object'
-    && sameValue(marks, left.marks);
+    && sameValue(marks, left.marks) && left.drops === undefined;
   const [first = '', ...pieces]: Piece[] = typeof add === 'string'
     ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', withValidKeep(add)];
   let offset = start + sizeOf(first);
@@ -257,6 +279,13 @@ function eachRow(
     if (from < to) change(row, from, to);
     end = offsetOf(row.id);
   }
+}
+
+/** Gives the characters between two offsets a row of their own, and returns it. */
+function cutOut(rows: TextRows, row: TextRow, from: number, to: number): TextRow {
+  const [left] = split(rows, row, to);
+  const [, middle = left] = split(rows, left, from);
+  return middle;
 }
 
 /** Lets a new row begin at this offset, if that lies within the row. */

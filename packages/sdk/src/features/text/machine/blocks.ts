@@ -65,7 +65,8 @@ export function withValidKeep<P extends Part>(part: P): P | BlockMarker {
     ? { block: part.block, keep: part.block.length - 1 } : part;
 }
 
-const put = (rows: TextRows, row: TextRow): void =>
+/** A marker that is shown again, or deleted anew, starts its count of `drops` afresh. */
+const put = (rows: TextRows, { drops: _, ...row }: TextRow): void =>
   rows.put({ ...row, parts: row.parts.map(withValidKeep) });
 
 /** `start` is the row that ends with `op.after`. */

@@ -53,7 +53,10 @@ export class Draft {
   /** Applies the operation. `joined` replaces the last operation of the draft, and does both. */
   add(op: Operation, joined?: Operation): void {
     const before = this.#units;
-    invariant(applyOperation(this.#rows, op) === undefined, 'an editor makes valid operations');
+    // The editor shows all that its undo has put back. What others have deleted as well leaves it
+    // with the next pull, as if their deletion had only just arrived.
+    const shown = 'revive' in op ? { ...op, isUndo: false } : op;
+    invariant(applyOperation(this.#rows, shown) === undefined, 'an editor makes valid operations');
     mustFitUpdate(op, this.#units - before);
     const ops = this.#updates.at(-1);
     if (ops === undefined || this.#units > DRAFT_UNITS_MAX) {

@@ -110,6 +110,8 @@ export interface Revive {
   readonly opener?: CharId;
   readonly id: CharId;
   readonly revive: Piece;
+  /** This takes back only one deletion, so what others have deleted as well stays deleted. */
+  readonly isUndo?: boolean;
   /** The author saw the first character deleted. If it never was, an edit is missing. */
   readonly wasDeleted?: true;
   /** For inline content of a rich text: the marker of its block. */

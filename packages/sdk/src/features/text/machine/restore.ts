@@ -44,7 +44,7 @@ function restoreStart(editor: TextEditor<unknown>, at: number, { id, piece, mark
   }
   editor.delete(at, position);
   if (typeof part === 'number') {
-    editor.revive(id, start, marks);
+    editor.revive(id, start, marks, { isUndo: false });
     // A block that comes back may take over openings that it did not have in this version.
     if (isMarker(start) && !sameValue(shown.get(id)?.parts[0], start)) {
       editor.replaceAtom(at, start);

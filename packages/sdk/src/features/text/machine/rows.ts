@@ -88,6 +88,8 @@ export interface TextRow {
   readonly sets?: number;
   /** The row's atom was deleted once, or its characters were deleted and brought back. */
   readonly wasDeleted?: true;
+  /** Only in a row that shows nothing: how often its characters were deleted a further time. */
+  readonly drops?: number;
   /** Only in the head, while `deleteText` has left rows. */
   readonly isDeleted?: true;
   /** Only in the head: the checksum of the initial content, if there was any. */
@@ -146,10 +148,13 @@ export function rowOf(
 export function withContent(
   row: TextRow, parts: readonly Part[], marks: Marks | undefined,
 ): TextRow {
-  const { id, next, sets, wasDeleted } = row;
+  const { id, next, sets, wasDeleted, drops } = row;
   const changed = rowOf(id, parts, next, marks);
-  return sets || wasDeleted
-    ? { ...changed, ...(sets && { sets }), ...(wasDeleted && { wasDeleted }) } : changed;
+  if (!sets && !wasDeleted && !drops) return changed;
+  return {
+    ...changed, ...(sets && { sets }), ...(wasDeleted && { wasDeleted }),
+    ...(drops && shownIn(changed) === 0 && { drops }),
+  };
 }
 
 /** How far an operation looks ahead. That bounds what it reads, also in a chain with a loop. */

@@ -123,8 +123,11 @@ export class TextEditor<R> {
     return this.compared(() => earlier.write());
   }
 
-  /** Gives deleted characters of one bunch and one block their content again. */
-  revive(id: CharId, piece: Piece, marks: Marks | undefined): void {
+  /**
+   * Gives deleted characters of one bunch and one block their content again. An undo takes back
+   * only this editor's deletion, whereas a restored version overrules everybody's.
+   */
+  revive(id: CharId, piece: Piece, marks: Marks | undefined, { isUndo } = { isUndo: true }): void {
     let offset = offsetOf(id);
     const at = this.shown.positionOf(id, 0) ?? 0;
     const isInBlock = !isMarker(piece) && isMarker(this.#charAt(0)?.piece);
@@ -134,6 +137,7 @@ export class TextEditor<R> {
     const context = {
       ...(marks && { marks }), ...(block && { block }), ...(next && { before: next.id }),
       ...(isMarker(heir) && { heir }), ...(isMarker(piece) && this.#openerBefore(at, piece.keep)),
+      ...(isUndo && { isUndo }),
     };
     for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
       const first = idAt(bunchOf(id), offset);
