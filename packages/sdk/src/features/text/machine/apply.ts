@@ -55,7 +55,9 @@ export function fits(rows: TextRows, ops: readonly Operation[]): boolean {
     if (!isInsert(op)) continue;
     const seen = op.seen ?? op.after;
     const isOwn = seen === null || offsetOf(seen) >= (added.get(bunchOf(seen)) ?? Infinity);
-    if (!isOwn && !isVisible(rows, seen) && !revived.some((one) => covers(one, seen))) return false;
+    // A line that was replaced had no words, so nothing around the new ones is gone.
+    const isThere = isOwn || isVisible(rows, seen) || rows.get(seen)?.remains?.isReplaced;
+    if (!isThere && !revived.some((one) => covers(one, seen))) return false;
     if (!added.has(bunchOf(op.id))) added.set(bunchOf(op.id), offsetOf(op.id));
   }
   return true;

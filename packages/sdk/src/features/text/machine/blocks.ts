@@ -71,13 +71,16 @@ const put = (rows: TextRows, { drops: _, ...row }: TextRow): void =>
 
 /** `start` is the row that ends with `op.after`. */
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
-  const { add, after, before, line, block } = op;
+  const { add, after, before, line } = op;
+  // A client of 0.4 does not name the block of its words.
+  const block = op.block ?? (start.remains?.isReplaced && !isMarker(add) ? after : null);
   const left = isMarker(add) ? start : markerOf(rows, start, before);
-  if (block !== undefined && shownIn(left) === 0) {
+  if (block !== null && shownIn(left) === 0) {
     reopenBlock(rows, block, start);
     return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
   }
   if (!isMarker(add)) return { left, add };
+  if (block !== null) return { left: endOfLine(rows, start, add, before), add };
   if (before !== undefined) return placeBlock(rows, start, add, op);
   if (line !== undefined) return { left: start, add: splitOffLine(rows, add, line, after) };
   return { left: endOfFirstHalf(rows, start, op.right), add };
@@ -96,6 +99,24 @@ function endOfFirstHalf(rows: TextRows, start: TextRow, right: CharId | undefine
   return end;
 }
 
+/**
+ * The last row of all that others have written on the empty line `start`, or in its place. The new
+ * block `add` goes behind it, so that it does not separate a heading from its sentences.
+ */
+function endOfLine(
+  rows: TextRows, start: TextRow, add: BlockMarker, before: Insert['before'],
+): TextRow {
+  let end = start;
+  for (const row of rowsBehind(rows, start)) {
+    const [marker] = row.parts;
+    // The first block in the place of the line has taken over its openings.
+    const isOutside = isMarker(marker) && marker.keep < add.keep && shownIn(end) > 0;
+    if (isOutside || row.id === rows.prefix + before) break;
+    if (shownIn(row) > 0) end = row;
+  }
+  return end;
+}
+
 /** Places a block that its author has put between two blocks. */
 function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert): Placed {
   const { before, was } = op;
@@ -104,7 +125,8 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
   if (was && seen && !seen.remains && sameValue(seen.parts, [1])) {
     put(rows, { ...seen, parts: [was] });
   }
-  const spot = findSpot(rows, start, { ...op, add }, seen?.parts[0]);
+  const from = start.remains?.isReplaced ? endOfLine(rows, start, add, before) : start;
+  const spot = findSpot(rows, from, { ...op, add }, seen?.parts[0]);
   return shareAncestors(rows, spot, add, op);
 }
 
@@ -176,7 +198,9 @@ function shareAncestors(rows: TextRows, spot: Spot, add: BlockMarker, op: Insert
  * there, their words keep a block of their own instead of running into the block before.
  */
 export function dropBlock(rows: TextRows, row: TextRow, now: BlockMarker, op: Drop): void {
-  const { instead } = op;
+  const { instead, was } = op;
+  // A client of 0.4 or 0.5 has turned the same empty line into a block of its own.
+  if (isMarker(was) && isRemade(was, now)) return;
   let nextId: CharId | undefined;
   let [hasWords, isOwn] = [false, true];
   for (const one of rowsBehind(rows, row)) {
@@ -198,7 +222,7 @@ export function dropBlock(rows: TextRows, row: TextRow, now: BlockMarker, op: Dr
   const marker = { block: block.map(({ type }) => ({ type })), keep };
   const remains = {
     marker, isInPlace: instead === undefined, ...(heir && { heir }),
-    ...(instead && { keep: gone.keep }),
+    ...(instead && { keep: gone.keep }), ...(was && { isReplaced: true as const }),
   };
   put(rows, { ...row, parts: [hasWords ? marker : 1], remains });
 }
@@ -346,6 +370,7 @@ export function joinLine(rows: TextRows, row: TextRow, { id, was }: Line): void 
 export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const [now] = row.parts;
   if (typeof now !== 'object') {
+    if (row.remains?.isReplaced && !op.isRepair) return changeReplaced(rows, row, row.remains, op);
     // The block's words may live on behind a line that was typed in front of them and deleted.
     const heir = markerOf(rows, row, op.before);
     if (heir !== row && op.was !== undefined && !op.isRepair) replaceAtom(rows, heir, op);
@@ -373,6 +398,23 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const { remains } = row;
   put(rows, { ...changed, ...(changedFor && { changedFor }), ...(remains && { remains }) });
 }
+
+/**
+ * The author has changed an empty line that others have replaced. A client of 0.4 or 0.5 adds an
+ * image that way, so the line comes back for it. A change of the cell around it goes to the heir.
+ */
+function changeReplaced(rows: TextRows, row: TextRow, remains: Remains, op: Replace): void {
+  const { set, was = remains.marker } = op;
+  if (!isMarker(set) || !isMarker(was)) return;
+  if (isRemade(was, set)) reopenBlock(rows, op.id, row);
+  const id = haveSameTypes(was.block, set.block) ? remains.heir?.id : op.id;
+  const target = id === undefined ? undefined : rows.get(id);
+  if (target && isMarker(target.parts[0])) replaceAtom(rows, target, { ...op, was });
+}
+
+/** True if a block has got another type, or further ancestors. */
+const isRemade = ({ block: was }: BlockMarker, { block: is }: BlockMarker): boolean =>
+  was.at(-1)?.type !== is.at(-1)?.type || is.length > was.length;
 
 /**
  * The author lets the block in `target` continue `keep` nodes, and saw the marker `opener` open the
@@ -514,7 +556,7 @@ function counterpart(path: readonly NodeSpec[], depth: number, other: readonly N
   return isOuter ? depth : -1;
 }
 
-const haveSameTypes = (a: readonly NodeSpec[], b: readonly NodeSpec[]): boolean =>
+export const haveSameTypes = (a: readonly NodeSpec[], b: readonly NodeSpec[]): boolean =>
   a.length === b.length && a.every(({ type }, depth) => type === b[depth]?.type);
 
 /** How many ancestors of two blocks have the same types, counted from the outside. */

@@ -28,7 +28,7 @@ export interface Insert {
   readonly before?: CharId | null;
   /** For a marker that splits a block: the first character of the second half. */
   readonly right?: CharId;
-  /** For inline content: the marker of its block. */
+  /** For inline content: the marker of its block. For a marker: the line that it replaces. */
   readonly block?: CharId;
   /** How many ancestors the new block shares with `before`, if that is its later sibling. */
   readonly shares?: number;
@@ -62,7 +62,7 @@ export interface Drop {
   readonly block?: CharId;
   /** The last marker that the author saw in front of this one, if that is not `block`. */
   readonly front?: CharId;
-  /** This marker as the author saw it, if the words behind it join `block`. */
+  /** This marker as the author saw it, if its words join `block`, or if a block replaces it. */
   readonly was?: BlockMarker;
   /** For the end of a line that is joined again: the line's marker, and this one as it was seen. */
   readonly line?: Line;

@@ -72,6 +72,8 @@ export interface Remains {
   readonly keep?: number;
   /** True if `marker` has the place of the deleted block among its ancestors. */
   readonly isInPlace: boolean;
+  /** The block was an empty line, and its author has put a block of another kind in its place. */
+  readonly isReplaced?: true;
 }
 
 /** A row of a `textTable`. */

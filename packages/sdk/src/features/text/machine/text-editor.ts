@@ -181,6 +181,21 @@ export class TextEditor<R> {
   }
 
   /**
+   * Puts a new block in the place of the empty one at this position. If the old marker were changed
+   * instead, two people who each add an image there would change the same one. The new block comes
+   * first, so that it inherits the cell or the quote that the old one has opened.
+   */
+  replaceLine(at: number, marker: BlockMarker): void {
+    const line = this.#charAt(at);
+    invariant(line !== undefined && isMarker(line.piece), 'a line begins with a marker');
+    const [id, was, sides] = [idOf(line), line.piece, this.#sidesOf(at, at + 1)];
+    const add = { ...marker, keep: Math.max(marker.keep, sharedTypes(was, marker)) };
+    this.#insert(at + 1, add, undefined, { before: sides.right ?? null, block: id });
+    this.deleted.add([line], sides);
+    this.#draft.add({ id, drop: 1, isWhole: true, was });
+  }
+
+  /**
    * Deletes a range that ends where a block ends, so it joins no blocks. `instead` is the marker
    * for words that others type in the deleted blocks, if those must not stay even then. `nextKeep`
    * is the `keep` that the marker behind the range will have.
@@ -324,7 +339,7 @@ export class TextEditor<R> {
 
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
-    place?: Pick<Insert, 'before' | 'shares' | 'was' | 'line' | 'right'>,
+    place?: Pick<Insert, 'before' | 'shares' | 'was' | 'line' | 'right' | 'block'>,
   ): void {
     const left = this.#charAt(at - 1);
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};

@@ -3,7 +3,7 @@ import type { Node, Schema } from 'prosemirror-model';
 import type { Mappable } from 'prosemirror-transform';
 import { sameValue } from '../../../model/index.js';
 import { marksChange } from '../machine/apply.js';
-import { mergeAtoms } from '../machine/blocks.js';
+import { haveSameTypes, mergeAtoms } from '../machine/blocks.js';
 import type { TextChange, TextRange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
 import type { Exchange } from '../machine/originals.js';
@@ -30,6 +30,8 @@ interface Rewrite {
   readonly pairing: Pairing;
   readonly schema: Schema;
   readonly isRepair?: boolean;
+  /** The index of an old marker that its partner replaces, instead of changing it. */
+  readonly replaced?: number | undefined;
 }
 
 /** Stores what the schema has added to the shown document, or changed in it (build.ts). */
@@ -63,7 +65,26 @@ export function writeChange(
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
     undo?.hasUndoneWords({ from: at + first + 1, to: at + second }) === true);
   const change = { at, old, fresh, pairing: paired, schema: now.type.schema };
-  return rewrite(editor, undo === undefined ? change : withoutStandIns(undo, change));
+  if (undo !== undefined) return rewrite(editor, withoutStandIns(undo, change));
+  return rewrite(editor, { ...change, replaced: replacedLine(change) });
+}
+
+/**
+ * Finds a line that keeps none of its characters and becomes another kind of block, as when the
+ * user types "## " or adds an image. A line that changes together with other blocks does not count,
+ * and neither does one that is only indented.
+ */
+function replacedLine({ old, fresh, pairing }: Rewrite): number | undefined {
+  const [line, second] = pairing.flatMap((partner, at) => {
+    const [was, is] = [old[at]?.piece, fresh[partner]?.piece];
+    if (!isMarker(was) || !isMarker(is) || haveSameTypes(was.block, is.block)) return [];
+    return { at, isIndented: was.keep > 0 && is.keep > was.keep };
+  });
+  if (line === undefined || second !== undefined || line.isIndented) return undefined;
+  let end = line.at + 1;
+  while (pairing[end] === -1 && !isMarker(old[end]?.piece)) end++;
+  const isEmptied = end === old.length || (isMarker(old[end]?.piece) && pairing[end] !== -1);
+  return isEmptied ? line.at : undefined;
 }
 
 /**
@@ -160,9 +181,11 @@ export function pairEnds(old: readonly Token[], fresh: readonly Token[], known: 
  * differences between the tokens, which leaves alone what the schema cannot read of the text.
  */
 function rewrite(editor: Editor, given: Rewrite): TextUpdate {
-  const { at, old, fresh, pairing, schema, isRepair } = given;
+  const { at, old, fresh, pairing, schema, isRepair, replaced } = given;
   const changes: TextChange[] = [];
   let format: { readonly from: number; to: number; readonly marks: MarksChange } | undefined;
+  /** The marker for the replaced line. It waits until the next gap has emptied that line. */
+  let line: BlockMarker | undefined;
   const endFormat = (): void => {
     if (format !== undefined) editor.format(format.from, format.to, format.marks);
     format = undefined;
@@ -176,20 +199,27 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
       : stored;
     const range = { from: at + start, to: at + start + to - from };
     const removed = editor.shown.spans(range.from, range.to);
-    if (from < to || start < end) {
-      endFormat();
-      const added = fresh.slice(start, end);
-      const nextKeep = isMarker(wanted) ? wanted.keep : 0;
+    const added = fresh.slice(start, end);
+    const nextKeep = isMarker(wanted) ? wanted.keep : 0;
+    if (from < to || start < end) endFormat();
+    if (from < to) {
       remove(editor, range, schema, added.some(({ piece }) => isMarker(piece)) ? 0 : nextKeep);
       if (!readable(removed, schema).isKnown) {
         editor.deleted.noteShown(removed, old.slice(from, to));
       }
+    }
+    if (line !== undefined) {
+      editor.replaceLine(range.from - 1, line);
+      ensureAtom(editor, range.from - 1, line);
+    }
+    if (from < to || start < end) {
       insert(editor, at + start, added, { nextKeep, isRepair });
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
+    line = to === replaced && isMarker(wanted) ? wanted : undefined;
     // Also if the other operations have done it already, because a replica of 0.4 needs this one.
     const isChanged = wanted !== undefined && !sameValue(wanted, stored);
-    if (wanted && (isChanged || !sameValue(wanted, atomAt(editor, at + end)))) {
+    if (wanted && !line && (isChanged || !sameValue(wanted, atomAt(editor, at + end)))) {
       editor.replaceAtom(at + end, wanted, isChanged && isRepair);
     }
     if (was === undefined || is === undefined) return;
