@@ -186,7 +186,9 @@ function shareAncestors(rows: TextRows, spot: Spot, add: BlockMarker, op: Insert
   // A nested list that others have moved outwards is not the list of the new block.
   const isOutdented = marker.keep < shares
     && Math.max(marker.block.length, add.block.length) < (was?.block.length ?? 0);
-  if (isOutdented || sharedTypes(add, marker) < shares) return { left, add };
+  // Others may have given the list of the author's next item another type.
+  const isSameList = row.id === rows.prefix + op.before && isRetyped(add, marker);
+  if (isOutdented || (sharedTypes(add, marker) < shares && !isSameList)) return { left, add };
   if (marker.keep < shares) put(rows, { ...row, parts: [{ ...marker, keep: shares }] });
   const block = [...marker.block.slice(0, shares), ...add.block.slice(shares)];
   return Math.min(marker.keep, add.keep) < shares
@@ -479,12 +481,12 @@ function updateOpeners(rows: TextRows, target: TextRow, op: Replace): void {
   if (!isMarker(was) || !isMarker(set) || !isMarker(now) || now.keep <= was.keep) return;
   const start = typeof after === 'string' ? rows.last(after) : rows.get(HEAD);
   const between = start && [start, ...rowsUpTo(rows, start, id) ?? []];
-  let shared = Math.min(now.keep, sharedTypes(was, set));
+  let shared = isRetyped(was, set) ? now.keep : Math.min(now.keep, sharedTypes(was, set));
   for (const row of between?.reverse() ?? []) {
     const [marker] = row.parts;
     if (!isMarker(marker)) continue;
     const block = marker.block.map((node, depth) => (was.keep <= depth && depth < shared
-      ? withChange(node, was.block[depth], set.block[depth]) : node));
+      ? withRetyping(node, was.block[depth], set.block[depth]) : node));
     if (!sameValue(block, marker.block)) put(rows, { ...row, parts: [{ ...marker, block }] });
     shared = Math.min(shared, marker.keep);
   }
@@ -509,8 +511,9 @@ export function mergeAtoms(was: Atom, set: Atom, now: Atom): Atom {
 function mergeMarkers(was: BlockMarker, set: BlockMarker, now: BlockMarker): BlockMarker {
   const [base = [], mine = [], theirs = []] =
     [was, set, now].map(({ block }) => block.slice(0, -1));
-  const isMovedByMe = !haveSameTypes(base, mine);
-  const isMovedByThem = !haveSameTypes(base, theirs);
+  // Giving a list another type moves no block, so it leaves the place that others have chosen.
+  const isMovedByMe = !haveSameTypes(base, mine) && !isRetyped(was, set);
+  const isMovedByThem = !haveSameTypes(base, theirs) && !isRetyped(was, now);
   const ancestors = isMovedByMe
     ? mine.map((node, depth) => {
       const old = counterpart(mine, depth, base);
@@ -518,13 +521,17 @@ function mergeMarkers(was: BlockMarker, set: BlockMarker, now: BlockMarker): Blo
       return other === undefined ? node : mergeNodes(base[old] ?? node, node, other);
     })
     : theirs.map((node, depth) => {
-      const old = counterpart(theirs, depth, base);
-      return withChange(node, base[old], mine[old]);
+      const old = isMovedByThem ? counterpart(theirs, depth, base) : depth;
+      return withRetyping(node, base[old], mine[old]);
     });
   const { keep } = isMovedByMe || (!isMovedByThem && set.keep !== was.keep) ? set : now;
   const [old, own, other] = [was.block.at(-1), set.block.at(-1), now.block.at(-1)];
   return old && own && other ? { block: [...ancestors, mergeNodes(old, own, other)], keep } : set;
 }
+
+/** True if the block is where it was, but an ancestor has another type, as in a numbered list. */
+const isRetyped = (was: BlockMarker, is: BlockMarker): boolean => was.keep === is.keep
+  && was.block.length === is.block.length && sharedTypes(was, is) < was.block.length - 1;
 
 /** If only one side has changed the type, the attributes still merge. Editors skip the odd ones. */
 function mergeNodes(was: NodeSpec, set: NodeSpec, now: NodeSpec): NodeSpec {
@@ -541,6 +548,10 @@ function mergeNodes(was: NodeSpec, set: NodeSpec, now: NodeSpec): NodeSpec {
 /** Gives the node those attributes that differ between `was` and `set`, if it has their type. */
 const withChange = (node: NodeSpec, was?: NodeSpec, set?: NodeSpec): NodeSpec =>
   (was?.type === node.type && set?.type === node.type ? mergeNodes(was, set, node) : node);
+
+/** The same, but the node also takes a new type of `set`. */
+const withRetyping = (node: NodeSpec, was?: NodeSpec, set?: NodeSpec): NodeSpec =>
+  (was && set && was.type !== set.type ? mergeNodes(was, set, node) : withChange(node, was, set));
 
 /**
  * The index in `other` of the node that `path` has at `depth`, or -1. Paths are matched from the

@@ -73,11 +73,13 @@ class Builder {
   begin({ block, keep }: BlockMarker): boolean {
     const schema = this.#schema;
     const most = Math.min(keep, this.#stack.length - 1);
+    const types = block.map(({ type }) => schema.nodes[type]);
     let depth = 0;
-    while (depth < most && this.#stack[depth]?.node.type.name === block[depth]?.type) depth++;
+    while (depth < most && continues(this.#stack[depth], types[depth], types[depth + 1])) depth++;
     let isBegun = false;
     for (const { type, attrs } of block.slice(depth)) {
-      const node = schema.nodes[type]?.create(attrs);
+      const given = schema.nodes[type];
+      const node = (itemFor(this.#stack[depth - 1], given) ?? given)?.create(attrs);
       isBegun = node !== undefined && this.#makeRoom(node, depth);
       if (node === undefined || !isBegun) continue;
       this.#open(node);
@@ -145,6 +147,24 @@ class Builder {
     }
     return set;
   }
+}
+
+/**
+ * Whether a marker that has `type` and then `child` in its path can continue the open node. The
+ * types differ if one person has numbered a list while another has added an item.
+ */
+function continues(open: Open | undefined, type?: NodeType, child?: NodeType): boolean {
+  if (open === undefined || type === undefined) return false;
+  return open.node.type === type || open.node.type.compatibleContent(type)
+    || itemFor(open, child) !== undefined;
+}
+
+/** The type that an item of another kind of list gets in the open one, such as that of a task. */
+function itemFor(list: Open | undefined, item: NodeType | undefined): NodeType | undefined {
+  if (list?.match.edgeCount !== 1 || item === undefined || item.inlineContent) return undefined;
+  const own = list.match.defaultType;
+  // A quote has similar content, but it belongs to a group of blocks that can stand elsewhere.
+  return own?.compatibleContent(item) && own.spec.group === item.spec.group ? own : undefined;
 }
 
 const filled = ({ children, match }: Open): Fragment =>
