@@ -9,7 +9,7 @@ import { isMarker, type Attrs, type TextRow } from './rows.js';
 
 /**
  * Returns the words by which a node is found, or undefined for the default. Attributes that have
- * their default value are missing from `attrs`.
+ * their default value may be missing from `attrs`.
  */
 export type LabelOf = (
   node: { readonly type: string; readonly attrs: Attrs },
@@ -54,7 +54,8 @@ export function searchableTextOf(
 }
 
 function defaultLabel(type: string, attrs: Attrs): string {
-  const found = LABELS.map((name) => attrs[name]).filter((value) => typeof value === 'string');
+  const found = LABELS.map((name) => attrs[name])
+    .filter((value) => typeof value === 'string' && value !== '');
   const { id } = attrs;
   return found.length === 0 && /mention/i.test(type) && typeof id === 'string' ? id : found.join(' ');
 }

@@ -3,6 +3,7 @@
  * ProseMirror says that all of it is new. But new ids would detach every comment, and strand the
  * words that others type meanwhile. So blocks are compared first, and then the words of the rest.
  */
+import type { Node } from 'prosemirror-model';
 import { longestRising } from '../machine/changes.js';
 import { plainOf } from '../machine/rows.js';
 import { areAlike, eachGap, type Gap, type Pairing, type Token } from './tokens.js';
@@ -17,6 +18,16 @@ interface Match {
   readonly from: number;
   readonly start: number;
   count: number;
+}
+
+/** The positions between which two documents differ. Undefined if they have the same content. */
+export function changedRange(before: Node, now: Node): Gap | undefined {
+  const from = before.content.findDiffStart(now.content);
+  const end = before.content.findDiffEnd(now.content);
+  if (from === null || end === null) return undefined;
+  // The equal start and the equal end overlap if the new content resembles what is beside it.
+  const overlap = Math.max(from - Math.min(end.a, end.b), 0);
+  return { from, to: end.a + overlap, start: from, end: end.b + overlap };
 }
 
 /** Adds pairs within the gaps of `known`. */

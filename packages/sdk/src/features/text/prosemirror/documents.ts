@@ -8,6 +8,7 @@ import type { SharedText } from '../shared-text.js';
 import { build } from './build.js';
 import { returnsIn } from './line-ends.js';
 import { tokensOf } from './tokens.js';
+import { reportUnstored } from './unstored.js';
 import { writeChange, writeRepairs } from './write.js';
 
 /**
@@ -80,6 +81,7 @@ export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {})
   const before = docOf(base, doc.type.schema);
   // Parsers make documents that break the schema, such as a list item that begins with code.
   const now = docOf(contentOfDoc(doc), doc.type.schema);
+  reportUnstored(text, now, doc);
   if (before.eq(now)) return;
   text.edit(() => text.editor.editVersion(base, (editor) => {
     writeRepairs(editor, before);

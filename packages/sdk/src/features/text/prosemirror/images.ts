@@ -8,6 +8,7 @@ import type { EditorProps, EditorView, NodeView } from 'prosemirror-view';
 import { isFileId } from '../../../protocol/files/file-id.js';
 import { followUrl } from '../../files/follow-url.js';
 import type { FileReadOptions, FileUrl } from '../../files/space-files.js';
+import { changedRange } from './diff.js';
 
 /** What the editor needs of `files(space)`. */
 export interface ImageFiles {
@@ -103,13 +104,10 @@ function blobOf(address: string): Blob {
 export function copyNewFiles(
   files: ImageFiles, before: Node, now: Node, onError: (error: unknown) => void,
 ): void {
-  const from = before.content.findDiffStart(now.content);
-  const end = before.content.findDiffEnd(now.content);
-  if (from === null || end === null) return;
-  // The equal start and the equal end overlap if the new content resembles what is beside it.
-  const overlap = Math.max(from - Math.min(end.a, end.b), 0);
-  const known = filesIn(before, from, end.a + overlap);
-  for (const id of filesIn(now, from, end.b + overlap)) {
+  const range = changedRange(before, now);
+  if (range === undefined) return;
+  const known = filesIn(before, range.from, range.to);
+  for (const id of filesIn(now, range.start, range.end)) {
     if (!known.has(id)) files.copyIn?.(id).catch(onError);
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Node } from 'prosemirror-model';
 import type { EditorState, Transaction } from 'prosemirror-state';
+import { changedRange } from './diff.js';
 
 interface Return {
   readonly pos: number;
@@ -27,11 +28,8 @@ export function returnsIn(doc: Node, from = 0, to = doc.content.size): Return[] 
 /** Undefined if the edit since `before` has brought no `\r`. */
 export function mendLineEnds(before: Node, state: EditorState): Transaction | undefined {
   const { doc } = state;
-  const from = before.content.findDiffStart(doc.content);
-  const end = before.content.findDiffEnd(doc.content);
-  if (from === null || end === null) return undefined;
-  // If the new characters equal their neighbours, the two ends overlap.
-  const returns = returnsIn(doc, from, end.b + Math.max(from - Math.min(end.a, end.b), 0));
+  const range = changedRange(before, doc);
+  const returns = range === undefined ? [] : returnsIn(doc, range.start, range.end);
   if (returns.length === 0) return undefined;
   const { tr } = state;
   for (const { pos, isBeforeLineFeed } of returns.reverse()) {

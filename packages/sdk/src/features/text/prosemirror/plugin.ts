@@ -16,6 +16,7 @@ import { mendLineEnds } from './line-ends.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
 import { misleadsHistory, noteTurn, spareOthersInUndo, undoneBy } from './undo.js';
+import { reportUnstored } from './unstored.js';
 import { writeChange, writeExchange, writeRepairs } from './write.js';
 
 /** The options of {@link proseMirrorText}. */
@@ -279,6 +280,7 @@ class Bound implements PluginView, Binding {
       text.report(error);
       return false;
     }
+    reportUnstored(text, doc, now);
     if (options.files) copyNewFiles(options.files, doc, now, (error) => text.report(error));
     // Anchors of deleted words have a place again, so decorations must be drawn anew.
     if (isUndo) this.#soon(() => this.refresh());

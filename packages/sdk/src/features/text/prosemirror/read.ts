@@ -60,8 +60,9 @@ class Reader {
       const markType = schema.marks[type];
       const make = (attrs: NodeSpec['attrs']): Mark => schema.markFromJSON({ type, attrs });
       const mark = this.#made({ type, attrs: given }, markType, make);
-      // If the attributes are part of the name, an edit needs all of them to name the mark.
-      const isShown = mark !== undefined && (name === type || this.#knows(given, markType));
+      // If attributes are part of the name, an edit needs all of them to name the mark.
+      const named = Object.entries(given).filter(([attr]) => name.includes(JSON.stringify(attr)));
+      const isShown = mark !== undefined && this.#knows(Object.fromEntries(named), markType);
       return isShown ? [[name, specOf(mark).attrs ?? {}] as const] : [];
     });
     return read.length === 0 ? undefined : Object.fromEntries(read);

@@ -4,7 +4,8 @@
  * So Enter inserts one token, "make a heading" changes one, and all characters keep their ids.
  */
 import type { Mark, Node, NodeType } from 'prosemirror-model';
-import { sameValue } from '../../../model/index.js';
+import { copyValue, sameValue } from '../../../model/index.js';
+import type { Value } from '../../../protocol/index.js';
 import { isMarker, type Marks, type NodeSpec, type Piece, type Run } from '../machine/rows.js';
 
 export interface Token {
@@ -76,19 +77,41 @@ export function tokensOfSpans(spans: readonly Run[]): Token[] {
   return tokens;
 }
 
-/** Without the defaults, so that an editor with an older schema can show the node. */
-export function specOf({ type, attrs }: Node | Mark): NodeSpec {
-  const own = Object.entries(attrs).filter(([name, value]) =>
-    value !== undefined && !sameValue(value, type.spec.attrs?.[name]?.default));
-  return { type: type.name, ...(own.length > 0 && { attrs: Object.fromEntries(own) }) };
+const isDefault = ({ type }: Node | Mark, name: string, value: Value): boolean =>
+  sameValue(value, type.spec.attrs?.[name]?.default);
+
+/**
+ * A default is stored like any other value, because the app's next version may have another one.
+ * That leaves out defaults which mean "not set", and those that are no data. An editor of 0.4
+ * writes every marker with a default anew, which would take back the ticks and columns of others.
+ */
+function isStoredDefault(name: string, value: Value): boolean {
+  if (value === null || value === false || name === 'colspan' || name === 'rowspan') return false;
+  try {
+    copyValue(value);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
-/** A mark that may overlap with its own kind, such as a comment, has its attributes in its name. */
+export function specOf(node: Node | Mark): NodeSpec {
+  const own = Object.entries(node.attrs).filter(([name, value]) =>
+    value !== undefined && (!isDefault(node, name, value) || isStoredDefault(name, value)));
+  return { type: node.type.name, ...(own.length > 0 && { attrs: Object.fromEntries(own) }) };
+}
+
+/**
+ * A mark that may overlap with its own kind, such as a comment, has its attributes in its name.
+ * The name lacks the defaults, so that editors of all releases agree on it.
+ */
 function marksOf(marks: readonly Mark[]): Marks | undefined {
   if (marks.length === 0) return undefined;
   return Object.fromEntries(marks.map((mark) => {
     const { type, attrs = {} } = specOf(mark);
-    return [mark.type.excludes(mark.type) ? type : `${type} ${JSON.stringify(attrs)}`, attrs];
+    if (mark.type.excludes(mark.type)) return [type, attrs];
+    const chosen = Object.entries(attrs).filter(([name, value]) => !isDefault(mark, name, value));
+    return [`${type} ${JSON.stringify(Object.fromEntries(chosen))}`, attrs];
   }));
 }
 
