@@ -13,6 +13,7 @@ import { isMarker } from '../machine/rows.js';
 import type { Binding, SharedText } from '../shared-text.js';
 import { copyNewFiles, imageProps, type ImageFiles } from './images.js';
 import { mendLineEnds } from './line-ends.js';
+import { showFilesIn } from './own-image-views.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
 import { misleadsHistory, noteTurn, spareOthersInUndo, undoneBy } from './undo.js';
@@ -135,6 +136,7 @@ function exemptFromFilters(state: EditorState, tr: Transaction): void {
 class Bound implements PluginView, Binding {
   readonly #view: EditorView;
   readonly #shared: Shared;
+  readonly #releaseFiles: (() => void) | undefined;
   #shown: Shown;
   #unbind: (() => void) | undefined;
   #isShowing = false;
@@ -150,7 +152,8 @@ class Bound implements PluginView, Binding {
     this.#view = view;
     this.#shared = shared;
     this.#shown = { doc: view.state.doc, forced: [], isExact: false, isKnown: true };
-    const { text } = shared;
+    const { text, options: { files } } = shared;
+    this.#releaseFiles = files && showFilesIn(view, files);
     // An editor that has the right document takes edits at once. Tiptap makes this view anew for
     // each plugin that it adds.
     const mayFit = countOf(view.state.doc) >= text.length;
@@ -220,6 +223,7 @@ class Bound implements PluginView, Binding {
     const { text } = this.#shared;
     if (this.#shared.bound === this) this.#shared.bound = undefined;
     this.#unbind?.();
+    this.#releaseFiles?.();
     text.rest();
     text.select(undefined);
   }

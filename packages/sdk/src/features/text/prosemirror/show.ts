@@ -197,12 +197,16 @@ function rangesOf(old: Section, fresh: Section, pairing: Pairing): number[] {
 
 /** Replaces a whole document by another one. */
 class ShowStep extends Step {
+  /** Tiptap's code highlighting looks for these two to see which blocks a step has replaced. */
+  readonly from = 0;
+  readonly to: number;
   readonly #before: Node;
   readonly #after: Node;
   readonly #map: StepMap;
 
   constructor(before: Node, after: Node, map: StepMap) {
     super();
+    this.to = before.content.size;
     this.#before = before;
     this.#after = after;
     this.#map = map;
