@@ -318,10 +318,11 @@ it.each<[string, Act[]]>([
   const { team, ann, bob, act, expectAll } = await page(p('one'), p('two'), p('three'));
   for (const view of [ann, bob]) act(view, ...acts);
   team.sync([0, 1]);
+  const deleted = ann.state.doc.children.slice(1).map(sketch).join(' ');
   for (const view of [ann, bob]) {
     act(view, run(undo));
     team.sync([0, 1]);
-    expectAll('paragraph(one) paragraph(two) paragraph(three)');
+    expectAll(view === ann ? deleted : 'paragraph(one) paragraph(two) paragraph(three)');
   }
 });
 

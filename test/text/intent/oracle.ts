@@ -11,6 +11,8 @@ export interface Version {
   readonly steps: readonly Node[];
   /** The author may have deleted or joined blocks. */
   readonly hasRemoved: boolean;
+  /** What the author has deleted in any round, and has not brought back. */
+  readonly deleted: ReadonlySet<string>;
 }
 
 /** A node at one place of a document, with all characters in it. */
@@ -79,6 +81,8 @@ function isMeant({ base, authors, merged }: Round, valueIn: (chars: Chars) => un
 function* words(round: Round): Generator<string> {
   const { base, authors, merged } = round;
   for (const char of new Set([base, merged, ...authors.map(({ chars }) => chars)].flatMap((chars) => [...chars.keys()]))) {
+    // An undo takes back only its author's deletion.
+    if (!merged.has(char) && !base.has(char) && authors.some(({ deleted }) => deleted.has(char))) continue;
     if (!isMeant(round, (chars) => chars.has(char))) yield `words: ${char} ${merged.has(char) ? 'is back' : 'is lost'}`;
   }
 }

@@ -43,12 +43,14 @@ export function play(team: Team, script: Script, isReversed: boolean): Played {
   }
   const moves: Move[][][] = [];
   const past: Node[] = [];
+  const deletions: Set<string>[] = [];
   for (let round = 0; round < script.rounds; round++) {
     moves.push(views.map(() => []));
     const base = docOf(0);
     const [faults, story]: [string[], string[]] = [[], [`round ${round}: ${JSON.stringify(sketch(base))}`]];
     const versions = views.map((view, person): Version => {
       const steps: Node[] = [];
+      const deleted = deletions[person] ??= new Set();
       let hasRemoved = false;
       for (const move of script.movesOf(round, person, () => view.state.doc)) {
         const [name, from, to, isAfterPause] = move;
@@ -63,7 +65,9 @@ export function play(team: Team, script: Script, isReversed: boolean): Played {
           command(view.state, view.dispatch, view);
           steps.push(view.state.doc);
           const after = view.state.doc.textContent;
+          for (const char of after) deleted.delete(char);
           for (const char of [...before].filter((one) => !after.includes(one))) {
+            deleted.add(char);
             // Redo may delete again what the user had deleted.
             const isOwn = typists.get(char) === view || (command === team.redo && deleters.get(char)?.has(view) === true);
             if (!isOwn && [team.undo, team.redo].includes(command)) faults.push(`undo: it has deleted ${char} of another person`);
@@ -72,7 +76,7 @@ export function play(team: Team, script: Script, isReversed: boolean): Played {
         }
         story.push(`${person}: ${name} at ${from}-${to}: ${JSON.stringify(sketch(view.state.doc))}`);
       }
-      return { doc: view.state.doc, steps, hasRemoved };
+      return { doc: view.state.doc, steps, hasRemoved, deleted };
     });
     team.sync(order);
     story.push(`merged: ${JSON.stringify(sketch(docOf(0)))}`);
