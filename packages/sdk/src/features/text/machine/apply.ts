@@ -83,7 +83,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
     eachRow(rows, op.id, op.drop, (found, from, to) => {
       // A marker may stay for the sake of others' work, and its author may undo this all the same.
       const row = typeof found.parts[0] === 'object' ? noted(rows, found, { wasDeleted: true }) : found;
-      if (op.isWhole && isMarker(row.parts[0])) return dropBlock(rows, row, row.parts[0], op);
+      if (op.isWhole && (isMarker(row.parts[0]) || row.remains)) return dropBlock(rows, row, op);
       if (isJoinBlocked(rows, row, op)) return;
       if (op.block !== undefined && shownIn(row) > 0) reopenBlock(rows, op.block, row);
       if (op.line !== undefined) joinLine(rows, row, op.line);

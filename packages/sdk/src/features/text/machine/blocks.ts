@@ -74,13 +74,13 @@ export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
   const { add, after, before, line } = op;
   // A client of 0.4 does not name the block of its words.
   const block = op.block ?? (start.remains?.isReplaced && !isMarker(add) ? after : null);
-  const left = isMarker(add) ? start : markerOf(rows, start, before);
+  let left = isMarker(add) ? start : markerOf(rows, start, before);
   if (block !== null && shownIn(left) === 0) {
     reopenBlock(rows, block, start);
-    return { left: rows.get(start.id.slice(rows.prefix.length)) ?? start, add };
+    left = rows.get(start.id.slice(rows.prefix.length)) ?? start;
   }
   if (!isMarker(add)) return { left, add };
-  if (block !== null) return { left: endOfLine(rows, start, add, before), add };
+  if (block !== null) return { left: endOfLine(rows, left, add, before), add };
   if (before !== undefined) return placeBlock(rows, start, add, op);
   if (line !== undefined) return { left: start, add: splitOffLine(rows, add, line, after) };
   return { left: endOfFirstHalf(rows, start, op.right), add };
@@ -106,11 +106,13 @@ function endOfFirstHalf(rows: TextRows, start: TextRow, right: CharId | undefine
 function endOfLine(
   rows: TextRows, start: TextRow, add: BlockMarker, before: Insert['before'],
 ): TextRow {
+  const line = start.remains?.marker ?? start.parts[0];
+  const keep = isMarker(line) ? Math.min(add.keep, line.block.length - 1) : add.keep;
   let end = start;
   for (const row of rowsBehind(rows, start)) {
     const [marker] = row.parts;
     // The first block in the place of the line has taken over its openings.
-    const isOutside = isMarker(marker) && marker.keep < add.keep && shownIn(end) > 0;
+    const isOutside = isMarker(marker) && marker.keep < keep && shownIn(end) > 0;
     if (isOutside || row.id === rows.prefix + before) break;
     if (shownIn(row) > 0) end = row;
   }
@@ -199,8 +201,12 @@ function shareAncestors(rows: TextRows, spot: Spot, add: BlockMarker, op: Insert
  * Deletes a block whose author has deleted all the words that they saw in it. If others have typed
  * there, their words keep a block of their own instead of running into the block before.
  */
-export function dropBlock(rows: TextRows, row: TextRow, now: BlockMarker, op: Drop): void {
+export function dropBlock(rows: TextRows, row: TextRow, op: Drop): void {
   const { instead, was } = op;
+  // If others have replaced the only line of a deleted cell, their blocks must not keep that cell.
+  const line = instead && row.remains?.isReplaced && takeOpeningBack(rows, row, row.remains.marker);
+  const now = line ?? row.parts[0];
+  if (!isMarker(now)) return;
   // A client of 0.4 or 0.5 has turned the same empty line into a block of its own.
   if (isMarker(was) && isRemade(was, now)) return;
   let nextId: CharId | undefined;
@@ -209,6 +215,7 @@ export function dropBlock(rows: TextRows, row: TextRow, now: BlockMarker, op: Dr
     const [marker] = one.parts;
     isOwn &&= !isMarker(marker);
     hasWords ||= isOwn && shownIn(one) > 0;
+    if (line && isMarker(marker) && marker.keep >= line.block.length - 1) continue;
     // What is left of another deleted cell must not become a cell by inheriting from this one.
     if (isMarker(marker) && !(instead && one.remains && marker.keep === marker.block.length - 1)) {
       nextId = one.id.slice(rows.prefix.length);
@@ -274,7 +281,7 @@ export function reviveBlock(
   const bare = row.remains?.marker.block.at(-1);
   const stayed = isMarker(now) ? now.block.at(-1) : undefined;
   const nodes = seen.block.map((node, depth) => {
-    if (depth < lent) return withChange(node, heir?.block[depth], opener.block[depth]);
+    if (depth < lent) return withRetyping(node, heir?.block[depth], opener.block[depth]);
     return depth === seen.block.length - 1 ? withChange(node, bare, stayed) : node;
   });
   const marker = { block: nodes, keep: keepBehind(rows, op.opener, row, seen.keep) };
@@ -302,7 +309,8 @@ function takeOpeningBack(
     const [named] = rows.get(id)?.parts ?? [];
     const keep = isHeir ? heir.keep : Math.min(heir.keep, isMarker(named) ? named.keep : 0);
     const isUnseen = one.remains !== undefined && (!isHeir || id !== before);
-    const hasOpening = isMarker(next) && next.keep < keep && sharedTypes(marker, next) >= keep;
+    const hasOpening = isMarker(next) && next.keep < keep
+      && [marker, row.remains?.marker ?? marker].some((own) => sharedTypes(own, next) >= keep);
     if (!isMarker(next) || (isUnseen && !hasOpening)) {
       const later = one.remains?.heir;
       if (isHeir) heir = later && { id: later.id, keep: Math.min(later.keep, keep) };
