@@ -4,6 +4,7 @@
  * with new ids, which would double the words as soon as anybody brings back the originals. So the
  * copies are exchanged for the originals, which exist only once.
  */
+import { sameValue } from '../../../model/index.js';
 import type { TextRange } from './changes.js';
 import { charOf, isAlike, joinRuns, withHidden, type Deleted, type Found } from './deleted-chars.js';
 import { bunchOf, idAt, isMarker, offsetOf, sizeOf } from './rows.js';
@@ -53,7 +54,8 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
 
   // The undone edits may also have deleted what they had typed themselves, which stays away.
   const blockCount = copies.length - letters.length;
-  const hasBlocks = back.length === wanted.length
+  const whole = copiesOfAll(shown, copies, deletions);
+  const hasBlocks = back.length === wanted.length || whole !== undefined
     || deletions.filter(({ piece }) => isMarker(piece)).length >= blockCount;
   if (letters.length === 0 && !hasBlocks) return undefined;
   let [next, blocksLeft] = [0, hasBlocks ? blockCount : 0];
@@ -69,8 +71,22 @@ export function exchangeFor(shown: ShownText, undo: Undo): Exchange | undefined 
     }
   }
   if (next < letters.length) return undefined;
-  const ranges = rangesOf(hasBlocks ? copies : letters);
+  const ranges = rangesOf(whole ?? (hasBlocks ? copies : letters));
   return { copies: ranges.reverse(), originals: originals.flatMap(joinRuns) };
+}
+
+/**
+ * Deleting everything leaves the first marker, so the undo has one more than was deleted. Returns
+ * the copies to remove in that case. The first stays if it differs, because it may be an image.
+ */
+function copiesOfAll(
+  shown: ShownText, copies: readonly Char[], deletions: readonly Deleted[],
+): readonly Char[] | undefined {
+  const [first, ...rest] = copies;
+  if (first?.position !== 0 || !isMarker(first.piece) || rest.length !== deletions.length
+    || !deletions.every(({ piece }, at) => isAlike(rest[at]?.piece, piece))) return undefined;
+  const [kept] = shown.spans(copies.length, copies.length + 1);
+  return sameValue(first.piece, kept?.piece) ? copies : rest;
 }
 
 /** Where nobody else has worked, the editor's own history knows best what an undo must give. */

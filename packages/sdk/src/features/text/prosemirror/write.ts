@@ -198,19 +198,20 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
       ? mergeAtoms(was.piece, is.piece, withoutFormer(stored, was.piece, is.piece, schema))
       : stored;
     const range = { from: at + start, to: at + start + to - from };
-    const removed = editor.shown.spans(range.from, range.to);
+    const lineCount = Number(line !== undefined);
+    const removed = editor.shown.spans(range.from - lineCount, range.to);
     const added = fresh.slice(start, end);
     const nextKeep = isMarker(wanted) ? wanted.keep : 0;
     if (from < to || start < end) endFormat();
     if (from < to) {
       remove(editor, range, schema, added.some(({ piece }) => isMarker(piece)) ? 0 : nextKeep);
-      if (!readable(removed, schema).isKnown) {
-        editor.deleted.noteShown(removed, old.slice(from, to));
-      }
     }
     if (line !== undefined) {
       editor.replaceLine(range.from - 1, line);
       ensureAtom(editor, range.from - 1, line);
+    }
+    if (removed.length > 0 && !readable(removed, schema).isKnown) {
+      editor.deleted.noteShown(removed, old.slice(from - lineCount, to));
     }
     if (from < to || start < end) {
       insert(editor, at + start, added, { nextKeep, isRepair });
