@@ -107,14 +107,18 @@ function endOfLine(
   rows: TextRows, start: TextRow, add: BlockMarker, before: Insert['before'],
 ): TextRow {
   const line = start.remains?.marker ?? start.parts[0];
-  const keep = isMarker(line) ? Math.min(add.keep, line.block.length - 1) : add.keep;
+  const depth = isMarker(line) ? line.block.length : Infinity;
+  let keep = Math.min(add.keep, depth);
   let end = start;
   for (const row of rowsBehind(rows, start)) {
     const [marker] = row.parts;
     // The first block in the place of the line has taken over its openings.
     const isOutside = isMarker(marker) && marker.keep < keep && shownIn(end) > 0;
     if (isOutside || row.id === rows.prefix + before) break;
-    if (shownIn(row) > 0) end = row;
+    if (shownIn(row) === 0) continue;
+    // A new item stays with the list above the line, unless words on the line part the two anyway.
+    if (end === start && !isMarker(marker)) keep = Math.min(keep, depth - 1);
+    end = row;
   }
   return end;
 }
@@ -237,13 +241,18 @@ export function dropBlock(rows: TextRows, row: TextRow, op: Drop): void {
 }
 
 /**
- * The author joins the block in `row` to the one before. If others have put a block of another kind
- * between the two, the words stay where they are, rather than become part of a ticked task, say.
+ * The author joins the block in `row` to the one before. If others have put a block between the
+ * two, the words stay where they are, rather than run into a stranger's sentence or a ticked task.
  * They also stay if others have changed a type or an attribute that the join would delete.
  */
 export function isJoinBlocked(rows: TextRows, row: TextRow, op: Drop): boolean {
-  const { id, block, front, was } = op;
+  const { id, block, front, was, after } = op;
   const [now] = row.parts;
+  const end = after === undefined ? undefined : rows.last(after);
+  if (end && isMarker(now)) {
+    const isWrapped = isMarker(was) && was.block.length === 1 && now.block.length > 1;
+    if (isWrapped || markerOf(rows, end, id) !== end) return true;
+  }
   if (was && isMarker(now) && haveSameTypes(was.block.slice(0, -1), now.block.slice(0, -1))) {
     const opened = Math.max(was.keep, now.keep);
     if (!sameValue(was.block.slice(opened), now.block.slice(opened))) return true;
@@ -355,6 +364,8 @@ function splitOffLine(
   const named = rows.get(id);
   const row = named && markerOf(rows, named, after);
   const now = row?.parts[0];
+  // Others have joined the block's old words to the block before, but did not mean the new line.
+  if (row && !row.remains && sameValue(row.parts, [1])) put(rows, { ...row, parts: [was] });
   if (row === undefined || !isMarker(now) || sameValue(now, was)) return add;
   // Whoever has seen the line's words in this block has meant them, too.
   const seen = row.changedFor === undefined ? undefined : rows.last(row.changedFor);

@@ -60,6 +60,8 @@ export interface Drop {
   readonly opener?: CharId;
   /** For a marker: the marker of the block that its words join. */
   readonly block?: CharId;
+  /** For a join: the character that the author saw in front of this marker. */
+  readonly after?: CharId;
   /** The last marker that the author saw in front of this one, if that is not `block`. */
   readonly front?: CharId;
   /** This marker as the author saw it, if its words join `block`, or if a block replaces it. */
@@ -193,8 +195,8 @@ function mistakeIn(op: unknown): string | undefined {
   if (wrong !== undefined) return wrong[0];
   const room = BUNCH_CHARS_MAX - offsetOf(id);
   if ('revive' in op && !isPiece(revive, room)) return 'revive';
-  if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
   const isAfterWrong = after !== undefined && !isCharId(after);
+  if ('drop' in op) return !isWhole(drop, 1, room) ? 'drop' : isAfterWrong ? 'after' : undefined;
   if ('set' in op) return !isAtom(set) ? 'set' : isAfterWrong ? 'after' : undefined;
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
   if ('count' in op) return !isWhole(count, 1, room) ? 'count' : isAfterWrong ? 'after' : undefined;

@@ -233,8 +233,12 @@ export class TextEditor<R> {
       && (this.#sidesOf(from, to).left === block || this.#lineUpTo(from) !== undefined);
     const line = isLine && { line: { id: block, was: last.piece } };
     const front = spans.filter(({ piece }) => isMarker(piece)).at(-2);
-    const joins = this.#firstAt(to)
-      && { block, ...(front && { front: idOf(front) }), ...(!line && { was: last.piece }) };
+    // An undo takes back its own break, whatever has come in front of that.
+    const after = spans.length === 1 && !this.undo && this.#sidesOf(from, to).left;
+    const joins = this.#firstAt(to) && {
+      block, ...(front && { front: idOf(front) }), ...(!line && { was: last.piece }),
+      ...(after && { after }),
+    };
     this.#draft.add({ id: idOf(last), drop: 1, ...joins, ...line });
     this.#drop(spans.filter((span) => span !== last));
   }
