@@ -38,6 +38,14 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
     put: 'if (missing !== undefined && isInsert(op)) return',
   },
   {
+    name: 'undo-overrules-a-deletion',
+    what: 'an undo brings back words that another person has deleted as well',
+    breaks: 'a character is visible in its place unless an applied edit has deleted it',
+    file: `${text}/apply.ts`,
+    find: 'op.isUndo === true && drops > 0',
+    put: 'false',
+  },
+  {
     name: 'editor-keeps-refused-words',
     what: 'an editor goes on showing an edit that its replica has rejected',
     breaks: 'an editor shows the text of its replica',

@@ -53,9 +53,10 @@ function checkEdit(step: Step, edit: TextEdit): void {
   must(after.flatMap(({ id }) => (old.has(id) ? id : [])).join() === [...old].join(), 'characters keep their order');
   must(after.every(({ marker }) => !marker || marker.keep < marker.block.length), 'a marker opens its own block');
 
-  const op = edit.ops.at(-1);
+  const [first, op] = [edit.ops[0], edit.ops.at(-1)];
+  if (first && 'add' in first && op && 'drop' in op && op.isWhole) return checkReplacement(step, first);
   if (op !== undefined && 'drop' in op && op.isWhole) return checkRemoval(step, op);
-  // Only the restore of a version has several operations, apart from a removal.
+  // Only the restore of a version has several operations, apart from these two.
   if (op === undefined || edit.ops.length > 1) return;
   if ('add' in op) checkInsert(step, op);
   else if ('set' in op) checkChange(step, op);
@@ -67,6 +68,15 @@ function checkRemoval(step: Step, { id }: Drop): void {
   must(keepsWordsInBlocks(step), 'words of others in a deleted block keep their block');
   const hasWords = after.some((char) => isLetter(char) && blockOf(after, char.id) === id);
   must(hasWords || markerIn(after, id) === undefined, 'a deleted block without words is gone');
+}
+
+function checkReplacement(step: Step, op: Insert): void {
+  const { before, after, must } = step;
+  const others = before.filter(({ id, marker }) => marker !== undefined && id !== op.block);
+  must([op, ...others].every(({ id }) => markerIn(after, id)), 'everybody keeps the block that they put on an empty line');
+  if (markerIn(before, op.block) && (op.before === null || markerIn(before, op.before))) {
+    must(keepsWordsInBlocks(step), 'a new block takes no words from the block before it');
+  }
 }
 
 function checkInsert(step: Step, op: Insert): void {

@@ -13,6 +13,8 @@ export interface Char {
   readonly text: string;
   /** Set if the character begins a block. */
   readonly marker?: BlockMarker;
+  /** How many deletions of it stand besides the first. */
+  readonly drops?: number;
 }
 
 const idsFrom = (id: string, count: number): string[] => Array.from({ length: count }, (_, at) =>
@@ -36,7 +38,8 @@ export function charsIn({ body = [] }: RowsByTable, text: string, where: string)
     const row: TextRow | undefined = left.get(prefix + next);
     if (row === undefined) throw new Violation('the chain of a text reaches each row once', `${where}: ${next} is missing`);
     left.delete(row.id);
-    chars.push(...charsFrom(next, row.parts));
+    const { parts, drops } = row;
+    chars.push(...charsFrom(next, parts).map((char) => ({ ...char, ...(drops && { drops }) })));
     next = row.next;
   }
   if (left.size > 0) throw new Violation('the chain of a text reaches each row once', `${where}: not ${[...left.keys()].join()}`);
@@ -76,10 +79,14 @@ export function applyEdit(chars: Char[], { ops }: TextEdit): boolean {
   let isDisplaced = false;
   for (const op of ops) {
     if ('drop' in op) {
-      for (const id of idsFrom(op.id, op.drop)) chars[indexOf(id)] = { id, text: '' };
+      for (const id of idsFrom(op.id, op.drop)) {
+        const { text, drops = 0 } = chars[indexOf(id)] ?? {};
+        chars[indexOf(id)] = { id, text: '', ...(text === '' && { drops: drops + 1 }) };
+      }
     } else if ('revive' in op) {
       for (const char of charsFrom(op.id, [op.revive])) {
-        chars[indexOf(char.id)] = char;
+        const { drops = 0 } = chars[indexOf(char.id)] ?? {};
+        chars[indexOf(char.id)] = op.isUndo && drops > 0 ? { id: char.id, text: '', ...(drops > 1 && { drops: drops - 1 }) } : char;
         visible.add(char.id);
       }
     } else if ('add' in op) {

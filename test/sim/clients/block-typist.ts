@@ -70,6 +70,7 @@ export class BlockTypist {
       case 'add':
         return this.#insertBlock(end, this.#newMarker(marker), next);
       case 'change':
+        if (end === start + 1) return editor.replaceLine(start, this.#newMarker(previous));
         return editor.replaceAtom(start, random.chance(0.3) ? this.#newMarker(previous) : this.#restyled(marker));
       case 'join':
         if (previous === undefined) return;

@@ -8,6 +8,7 @@ import type { Watch } from '@oxbow/sdk/watch';
 import type { InitialText } from '../../../packages/sdk/src/features/text/machine/apply.js';
 import { restore } from '../../../packages/sdk/src/features/text/machine/restore.js';
 import { prefixOf } from '../../../packages/sdk/src/features/text/machine/rows.js';
+import { idOf } from '../../../packages/sdk/src/features/text/machine/shown-text.js';
 import { INHERITED, TextEditor } from '../../../packages/sdk/src/features/text/machine/text-editor.js';
 import { ChangedRows } from '../../../packages/sdk/src/features/watch/machine/changed-rows.js';
 import type { View } from '../../../packages/sdk/src/replica/space/live.js';
@@ -34,6 +35,7 @@ export class Typist {
   readonly #client: string;
   readonly #space: Shown;
   readonly #random: Random;
+  readonly #slips: Random;
   readonly #editor: TextEditor<TextEdit>;
   readonly #blocks: BlockTypist;
   readonly #copies: readonly WatchedCopy<{ readonly id: string }>[];
@@ -47,6 +49,7 @@ export class Typist {
     this.#client = client;
     this.#space = space;
     this.#random = random;
+    this.#slips = random.fork('slips');
     const watch = (table: string, view: View, startsWith?: string): ChangedRows => new ChangedRows({
       lives: space.replica.lives, readers: () => new Map([[space.name, space.replica.rows(view)]]), table, view, startsWith, dev: true,
     });
@@ -71,6 +74,12 @@ export class Typist {
 
   #editPlainText(): TextEdit | undefined {
     const [random, editor] = [this.#random, this.#editor];
+    if (this.#slips.chance(0.2)) {
+      // The user deletes the start of the text by mistake, and undoes that.
+      const spans = editor.shown.spans(0, 30);
+      editor.delete(0, 30);
+      for (const span of spans) editor.revive(idOf(span), span.piece, span.marks);
+    }
     for (let keys = random.int(1, 4); keys > 0; keys--) {
       const { length } = this.#screen;
       const at = random.chance(0.3) ? random.int(0, length + 1) : Math.min(this.#cursor, length);
