@@ -60,7 +60,8 @@ export function writeChange(
     while (!deleted && (fresh[next]?.pos ?? Infinity) < pos) next++;
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
-  const similar = pairByDiff(old, fresh, pairing);
+  // What is left after deleting everything is the first block, not an image that has no words.
+  const similar = fresh.length === 1 ? pairing : pairByDiff(old, fresh, pairing);
   const { undo } = editor;
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
     undo?.hasUndoneWords({ from: at + first + 1, to: at + second }) === true);
