@@ -60,9 +60,10 @@ export function writeChange(
     while (!deleted && (fresh[next]?.pos ?? Infinity) < pos) next++;
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
-  // What is left after deleting everything is the first block, not an image that has no words.
-  const similar = fresh.length === 1 ? pairing : pairByDiff(old, fresh, pairing);
   const { undo } = editor;
+  // Deleting everything leaves the first block. A diff would match it with any that has no words.
+  const isEverything = fresh.length === 1 || (undo !== undefined && old.length === 1);
+  const similar = isEverything ? pairing : pairByDiff(old, fresh, pairing);
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
     undo?.hasUndoneWords({ from: at + first + 1, to: at + second }) === true);
   const change = { at, old, fresh, pairing: paired, schema: now.type.schema };
