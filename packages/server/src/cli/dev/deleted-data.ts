@@ -12,10 +12,13 @@ import { belongToNoCluster } from '../../drivers/disk/member-note.js';
 const LOOKS = 20;
 const LOOK_MS = 100;
 
-/** Tells the folder of the state from another one that has taken its place. */
+/**
+ * Tells the folder of the state from another one that has taken its place. Its time of birth would
+ * not do, because some systems give the time of its last change instead.
+ */
 export function identityOfState(data: string): string | undefined {
   const found = statSync(join(data, 'state'), { bigint: true, throwIfNoEntry: false });
-  return found && `${found.ino} ${found.birthtimeNs}`;
+  return found?.ino.toString();
 }
 
 /**
