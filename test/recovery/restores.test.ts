@@ -64,15 +64,16 @@ test('after a restore that loses nothing, an edit waits for the pending edit tha
   expect(await his.read((tx) => textOf(tx.body, 'plan'))).toBe('Buy milk and bread');
 });
 
-test('a removed member’s device keeps its own updates only for `keepOwnUpdatesDays`', async () => {
+test.each(['they are old', 'the space is deleted'])('with `keepOwnUpdatesDays`, a removed member’s updates stay until %s', async (end) => {
   const guarded = defineApp({
     name: 'restores', version: 1, tables,
     mutations: { note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.count.put({ id, times: 1 }) }) },
-    access: { from: (space) => space, right: (tx, user) => (tx.count.has(`no ${user}`) ? undefined : 'rw'), keepOwnUpdatesDays: 1 },
+    access: { from: (space) => space, right: (tx, user) => (user === 'ann' || (tx.count.has(user) && !tx.count.has(`no ${user}`)) ? 'rw' : undefined), keepOwnUpdatesDays: 1 },
   });
   const stage = await Stage.start(guarded, { rightsOf: () => ({ '*': 'ask' }) });
   const storage = memory();
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob', { storage })];
+  await (await ann.open('team')).mutate.note('bob').until('committed');
   const his = await bob.open('team');
   await his.mutate.note('work').until('committed');
   (await ann.open('team')).mutate.note('no bob');
@@ -80,10 +81,11 @@ test('a removed member’s device keeps its own updates only for `keepOwnUpdates
   expect([his.query((tx) => tx.count.all()), await bob.stored()]).toEqual([[], ['team']]);
   await bob.close();
 
+  if (end === 'the space is deleted') await stage.deleteSpace('team');
   const { now } = Date;
-  const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 2 * 86_400_000);
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + (end === 'they are old' ? 2 * 86_400_000 : 0));
   onTestFinished(() => clock.mockRestore());
   const later = await stage.device('bob', { storage });
-  await later.open('team');
+  await later.open('another');
   await expect.poll(() => later.stored(), PATIENT).toEqual([]);
 });

@@ -81,6 +81,7 @@ export class Server {
   /** True once the operator has ended the waiting period. */
   #hasEnded = false;
   readonly #scenery: Scenery;
+  readonly #read = new Map<string, readonly { readonly table: string; readonly row: Row }[]>();
   #disks: readonly MemoryDisk[];
   #process: Process | undefined;
   #node: Node<ServingEngine> | undefined;
@@ -93,7 +94,10 @@ export class Server {
   }
 
   rows(space: string, name?: string): readonly Row[] {
-    const rows = this.#disks[this.#groupOf(space)]?.read(spaceId(space))?.rows ?? [];
+    const disk = this.#disks[this.#groupOf(space)];
+    const key = `${space} ${this.history} ${disk?.appliedSlot}`;
+    const rows = this.#read.get(key) ?? disk?.read(spaceId(space))?.rows ?? [];
+    this.#read.set(key, rows);
     return rows.flatMap(({ table: of, row }) => ((name === undefined ? !of.startsWith('.') : of === name) ? [row] : []));
   }
 

@@ -315,12 +315,16 @@ export class LostDay {
     const present = this.#devices.filter(({ isOn }) => isOn);
     const missing = wanted.filter((one) => one.by.isOn && !this.#rowOf(one));
     const opened = present.flatMap((device) => WITH_WORDS.map((space) => ({ device, space, replica: this.#open(device, space) })));
+    // A commit over several spaces waits a moment for its part in a space that is refused.
+    this.#pass(10_000);
     this.#settle();
     for (const { device, space, replica } of opened) {
       const isWaiting = device.hosts[0]?.unfinished?.some((one) => one.space === space && one.lost);
       const listed = replica.conflicts().map(({ args }) => (args as Word).word);
       const silent = missing.find((one) => one.by === device && one.space === space && !listed.includes(one.word));
       if (silent && !isWaiting) throw new Violation('lost work returns, or its author is told', `${silent.word} in ${space}`);
+      const passedOn = JSON.stringify(replica.entriesAfter((replica.insides.state.kept.since(0)[0]?.entry.csn ?? 1) - 1, Infinity));
+      if (passedOn.includes('"was"')) throw new Violation('a commit is passed on without its place', `${device.user} in ${space}`);
       const shown = replica.query((tx) => tx.word.all());
       if (replica.isLoaded && !isWaiting && !isDeepStrictEqual(shown, this.#server.rows(space, 'word'))) {
         throw new Violation('no current client is healthy with rows that the server lacks', `${device.user} in ${space}`);

@@ -644,8 +644,8 @@ implements SessionOwner, SyncLinkOwner {
     }
   }
 
-  onAccessEnded(open: OpenSpace, history = ''): void {
-    open.replica.doubtOwnCommits(history);
+  onAccessEnded(open: OpenSpace, history = '', deletedAt?: number): void {
+    open.replica.doubtOwnCommits(history, deletedAt);
     this.dropRows(open);
   }
 

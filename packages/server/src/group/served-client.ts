@@ -595,8 +595,9 @@ export class ServedClient implements ClientHandler, PastReader {
   #tellEnded(space: SpaceId, message: string): void {
     this.#noteDenied(space);
     this.#note('access-ended', { space });
-    const { history } = this.#node.config;
-    this.#exchanges.refuseWith({ space, code: RIGHT_ENDED.code, message, history });
+    const { history, app: { access } } = this.#node.config;
+    const deletedAt = access?.keepOwnUpdatesDays ? this.#watches.get(space)?.deletedAt : undefined;
+    this.#exchanges.refuseWith({ space, code: RIGHT_ENDED.code, message, history, deletedAt });
   }
 
   #noteDenied(space: SpaceId): void {

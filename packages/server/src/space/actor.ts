@@ -160,8 +160,8 @@ export class SpaceActor {
   #isImporting: boolean;
   #isBehind: boolean;
   #isUnliftable = false;
-  /** When an edit has first waited for another author. */
-  #awaitsAuthorsAt: number | undefined;
+  /** When an edit of each user has first waited for another author. */
+  #awaitsAuthorsAt: Map<string | null, number> | undefined;
 
   constructor(space: SpaceId, config: ActorConfig, stored: StoredSpace | undefined) {
     this.space = space;
@@ -239,7 +239,7 @@ export class SpaceActor {
     if (decision.isIndexing === true) return INDEXING;
     const malformed = author.call && refusalOfArgs(decision);
     if (malformed !== undefined) return malformed;
-    if (this.#awaitsAuthors(update, decision, now)) {
+    if (this.#awaitsAuthors(update, author, decision, now)) {
       const message = `'${update.name}' builds on edits of another device, which has not reached the restored server yet. It waits.`;
       return refused('update-waits', message, AUTHORS_RETRY_MS);
     }
@@ -379,12 +379,17 @@ export class SpaceActor {
    * True if an edit lacks characters that a peer had typed. In a new history each device brings
    * only its own updates, so that peer's may still be on their way.
    */
-  #awaitsAuthors({ context: { awaited } }: Update, { outcome }: Decided, now: number): boolean {
+  #awaitsAuthors(
+    { context: { awaited } }: Update, { user }: Author, { outcome }: Decided, now: number,
+  ): boolean {
     if (!awaited || outcome.kind !== 'rejected' || outcome.code !== 'text-missing') return false;
     const isMissing = byReplica(awaited)
       .some(([replica, seq]) => this.standingOf({ replica, seq }) === undefined);
     const waitMs = Math.min(AUTHORS_MS, this.#config.limits.recoveryWaitMs ?? Infinity);
-    return isMissing && Math.abs(now - (this.#awaitsAuthorsAt ??= now)) < waitMs;
+    if (!isMissing) return false;
+    const sinceAt = this.#awaitsAuthorsAt?.get(user) ?? now;
+    (this.#awaitsAuthorsAt ??= new Map()).set(user, sinceAt);
+    return Math.abs(now - sinceAt) < waitMs;
   }
 
   // Updates over several spaces.
@@ -595,6 +600,10 @@ export class SpaceActor {
 
   hasRoomFor(effects: readonly Effect[]): boolean {
     return this.#size.whyFull(effects) === undefined;
+  }
+
+  get deletedAt(): number | undefined {
+    return this.#deleted?.at;
   }
 
   /** The commit with which the space was last deleted. 0: it never was. */

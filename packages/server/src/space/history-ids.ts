@@ -23,7 +23,7 @@ export function mayReplace(ours: string, theirs: string, now: number): boolean {
   return theirsMs <= oursMs || theirsMs > now;
 }
 
-function begunMs(history: string): number | undefined {
+export function begunMs(history: string): number | undefined {
   const [, high, low] = DATED.exec(history) ?? [];
   return high === undefined ? undefined : Number.parseInt(`${high}${low}`, 16);
 }

@@ -26,6 +26,7 @@ import { copyOf, imagesIn } from './machine/before-images.js';
 import { beginningOf, halvesIn, type Committed, type Half } from './machine/whole-cut.js';
 import type { SpaceImage } from './primary-code.js';
 import { GROUP_SPACE } from './roster.js';
+import { withoutPlace } from '../../replica/identity/own-commits.js';
 
 /** The options of `group.takeOver`. */
 export interface TakeOverOptions {
@@ -209,7 +210,7 @@ function committedIn(replica: SpaceReplica): Committed {
   const rows = [...pages].flatMap(({ table, rows: inPage }) =>
     inPage.map(([key, row]) => ({ table, key, row })));
   // With these, the server recognizes an update that comes again under a new id.
-  const entries = replica.insides.state.kept.since(0).map(({ entry }) => entry);
+  const entries = replica.insides.state.kept.since(0).map(({ entry }) => withoutPlace(entry));
   return { head: { csn, at, lamport }, rows, ledger, entries };
 }
 

@@ -30,6 +30,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
   #sweepAtMs = 0;
   /** The stored spaces that must still be opened. */
   #due: SpaceId[] = [];
+  /** Each turn asks for `unchecked`, perhaps for days. */
+  readonly #counts = new WeakMap<object, { doubted: unknown; csn: number; count: number }>();
   #isReading = false;
   /** True until every space with own commits has met the present history, or was refused. */
   #isGathering = false;
@@ -43,7 +45,12 @@ export class Recovery<A extends AppDefinition> implements Extension {
   unchecked({ replica: { insides: { state } } }: OpenSpace): number {
     const history = this.#history;
     if (!isRecoveringHistory(history) || !isForeign(realHistory(state.history), history)) return 0;
-    return [...state.doubted, ...ownIn(state, state.kept.entries())].filter(mayReturn).length;
+    const { doubted, kept, csn } = state;
+    const known = this.#counts.get(state);
+    if (known?.doubted === doubted && known.csn === csn) return known.count;
+    const count = [...doubted, ...ownIn(state, kept.entries())].filter(mayReturn).length;
+    this.#counts.set(state, { doubted, csn, count });
+    return count;
   }
 
   isNeeded(open: OpenSpace): boolean {
@@ -129,6 +136,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
     if (!state.isDropped || realHistory(state.history) !== this.#history) return;
     const oldestAt = clock.now() - (app.access?.keepOwnUpdatesDays ?? 0) * DAY_MS;
     const young = state.doubted.filter(({ at }) => at > oldestAt);
+    // The server may say that the space was deleted since.
+    if (young.length > 0) machine.linger(open.space, machine.now);
     if (young.length === state.doubted.length) return;
     settler.setDoubted(young);
     // The files that only these commits have named go, too.

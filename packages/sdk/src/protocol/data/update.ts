@@ -67,9 +67,10 @@ export interface FormerPlace {
    * brings back. Undefined if the update was still pending.
    */
   readonly csns?: Parts | undefined;
-  /** How many more such updates its device has for the space, and `us` of the next one. */
+  /** How many more such updates its device has for the space. */
   readonly left?: number | undefined;
-  readonly nextUs?: number | undefined;
+  /** For the spaces to which those write, `us` of the first one that does. */
+  readonly next?: Parts | undefined;
   /** Only in a device's store: the commit is lost, and its update is not pending again yet. */
   readonly isLost?: boolean | undefined;
 }

@@ -296,6 +296,7 @@ function readFail(fields: Fields): Fail {
     ...(fields.sendingOnly === true ? { sendingOnly: true } : {}),
     ...(fields.redirect === undefined ? {} : { redirect: linkUrl(fields.redirect, 'redirect') }),
     ...(fields.history === undefined ? {} : { history: history(fields.history, 'history') }),
+    ...(fields.deletedAt !== undefined && { deletedAt: integer(fields.deletedAt, 'deletedAt') }),
   };
   if (fields.retryMs === undefined) return fail;
   return { ...fail, retryMs: integer(fields.retryMs, 'retryMs') };

@@ -297,6 +297,8 @@ export interface Fail {
    * restore may have taken back its commits, too. Older servers leave it out.
    */
   readonly history?: string;
+  /** With `access-ended` and `keepOwnUpdatesDays`: when the space with the rights was deleted. */
+  readonly deletedAt?: number | undefined;
 }
 /**
  * "Up to which csn must I read, to see everything that was acknowledged to anybody before I asked?"

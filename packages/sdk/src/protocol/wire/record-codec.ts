@@ -337,12 +337,13 @@ function readContext(value: unknown, at: number): Context {
 }
 
 function readFormerPlace(fields: Fields): FormerPlace {
-  const { history, at, us, after, csns, left, nextUs, isLost } = fields;
+  const { history, at, us, after, csns, left, next, isLost } = fields;
   return {
     history: replicaId(history, 'history'), at: integer(at, 'at'), us: integer(us, 'us'),
     after: vector(after, 'after', spaceId, 0),
     ...(csns !== undefined && { csns: vector(csns, 'csns', spaceId) }),
-    ...(left !== undefined && { left: integer(left, 'left'), nextUs: integer(nextUs, 'nextUs') }),
+    ...(left !== undefined && { left: integer(left, 'left') }),
+    ...(next !== undefined && { next: vector(next, 'next', spaceId, 0) }),
     ...(isLost === true && { isLost }),
   };
 }

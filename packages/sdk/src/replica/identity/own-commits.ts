@@ -21,6 +21,7 @@ export interface Committer {
   readonly ids: OwnIds;
   readonly kept: RecentLog;
   readonly doubted: readonly CommitEntry[];
+  ruleSpace?: string;
   readonly runner: { readonly app: AppDefinition };
 }
 
@@ -44,10 +45,14 @@ function isKnownToStayLost(kept: RecentLog, csn: number): boolean {
 
 export const timeUsOf = ({ timestampUs, at }: CommitEntry): number => timestampUs ?? at * 1_000;
 
-export function withPlace(entry: CommitEntry, was: FormerPlace): CommitEntry {
+export function withPlace(entry: CommitEntry, was: FormerPlace | undefined): CommitEntry {
   const { body } = entry;
   return body ? { ...entry, body: { ...body, context: { ...body.context, was } } } : entry;
 }
+
+/** A place names other spaces, so a commit must lose it before it is passed on. */
+export const withoutPlace = (entry: CommitEntry): CommitEntry =>
+  (entry.body?.context.was ? withPlace(entry, undefined) : entry);
 
 /**
  * The own commit with its place. A commit that was recovered keeps its first place, because devices
@@ -106,7 +111,7 @@ export function seenBefore(
   for (const other of open) {
     const { space, kept } = other;
     if (other === home || other.history !== home.history) continue;
-    const rule = ruleOf(other);
+    const rule = other.ruleSpace ??= ruleOf(other);
     let { csn } = other;
     if (Object.hasOwn(parts, space)) csn = (parts[space] ?? 1) - 1;
     else if (rule !== home.space && !Object.hasOwn(parts, rule)) continue;

@@ -143,9 +143,9 @@ export function reissued(
   { state, owner }: Omit<Space, 'settler'>, entries: readonly LogEntry[],
   newIds = new Map<string, UpdateId>(), isUnheard: (entry: LogEntry) => boolean = () => false,
 ): LogEntry[] {
-  return entries.map((old, i) => {
-    const nextUs = entries[i + 1]?.update.context.was?.us;
-    const rest = nextUs === undefined ? {} : { left: entries.length - 1 - i, nextUs };
+  const rests = restsOf(entries, state.space);
+  return entries.map((old) => {
+    const rest = rests.get(old);
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
     const { name, version, args, at, needs, app, order } = old.update;
     const update: Update = {
@@ -166,19 +166,38 @@ export function reissued(
   });
 }
 
+type Rest = Pick<FormerPlace, 'left' | 'next'>;
+
+/** The server sees only a device's next update, so each one says what comes behind it. */
+function restsOf(entries: readonly LogEntry[], home: SpaceId): Map<LogEntry, Rest> {
+  const rests = new Map<LogEntry, Rest>();
+  let next: [space: string, us: number][] = [];
+  for (const entry of [...entries].reverse()) {
+    const { was } = entry.update.context;
+    if (was === undefined) continue;
+    rests.set(entry, { left: rests.size, next: Object.fromEntries(next) });
+    for (const space of [...Object.keys(was.csns ?? {}), home]) {
+      next = [...next.filter(([other]) => other !== space).slice(-NEXT_MAX), [space, was.us]];
+    }
+  }
+  return rests;
+}
+
+const NEXT_MAX = 16;
+
 /**
  * The context of a reissued update. It also says what the author knew when the update was made, so
  * that the update cannot write to a space that was deleted since.
  */
 function contextAfter(
-  first: Context, { context, space }: Issuer, rest: Pick<FormerPlace, 'left' | 'nextUs'>,
+  first: Context, { context, space }: Issuer, rest: Rest | undefined,
 ): Context {
   const { csn, aheadMs, spaces, dates, awaited, was } = first;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, ...(aheadMs !== undefined && { aheadMs }),
     ...(known && { spaces: known }), ...(dates && { dates }), ...(awaited && { awaited }),
-    ...(was && { was: { ...was, isLost: undefined, left: undefined, nextUs: undefined, ...rest } }),
+    ...(was && { was: { ...was, isLost: undefined, ...rest } }),
   };
 }
 

@@ -60,7 +60,7 @@ export interface SyncLinkOwner {
   /** The peer says that the replica id of this space's updates belongs to someone else. */
   onSpaceReplicaRefused(space: SpaceId, code: string): void;
   /** The server says that the user's right to read the space has ended. */
-  onAccessEnded?(space: OpenSpace, history: string | undefined): void;
+  onAccessEnded?(space: OpenSpace, history: string | undefined, deletedAt?: number): void;
 }
 
 /** The connection to the peer. We have opened it (session.ts), or another tab has (guest.ts). */
@@ -448,7 +448,7 @@ export class SyncLink {
     this.#owner.onHealth();
   }
 
-  #onFail({ space, code, message, retryMs, sendingOnly, history }: SpaceFail): void {
+  #onFail({ space, code, message, retryMs, sendingOnly, history, deletedAt }: SpaceFail): void {
     const talk = this.#talks.get(space);
     if (talk === undefined) return;
     const isToAsk = sendingOnly === true && talk.isRebased;
@@ -463,9 +463,10 @@ export class SyncLink {
     else if (retryMs !== 0) this.#onLeaderless(space, { code, message });
     if (code === 'access-ended') this.refusingHistory = history;
     if (code === 'forbidden') this.#renewSoon(talk);
-    if (code === 'access-ended' && sendingOnly !== true && talk.space.forbidden?.code !== code) {
+    const isNews = talk.space.forbidden?.code !== code || deletedAt !== undefined;
+    if (code === 'access-ended' && sendingOnly !== true && isNews) {
       talk.space.forbidden = talk.refusal;
-      this.#owner.onAccessEnded?.(talk.space, history);
+      this.#owner.onAccessEnded?.(talk.space, history, deletedAt);
     }
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);
   }

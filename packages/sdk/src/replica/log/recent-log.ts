@@ -14,7 +14,7 @@ import * as limits from '../../protocol/data/limits.js';
 
 export interface RecentEntry {
   /** The commit, together with the update itself. */
-  readonly entry: CommitEntry;
+  entry: CommitEntry;
   /**
    * Each changed row as it was before the commit. Undefined if the entry is from an earlier run of
    * the program.

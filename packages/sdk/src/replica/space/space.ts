@@ -33,7 +33,7 @@ import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js'
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
 import { adopt, reissue } from '../identity/reissue.js';
-import { isLost, ownCommits, withoutRows } from '../identity/own-commits.js';
+import { isLost, ownCommits, withoutPlace, withoutRows } from '../identity/own-commits.js';
 import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
@@ -482,7 +482,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * Call it before `dropRows` when a right has ended. If the server has another history, it was
    * restored, and these commits may be the only record of the user's work. So they are set aside.
    */
-  doubtOwnCommits(serverHistory: string): void {
+  doubtOwnCommits(serverHistory: string, deletedAt = -1): void {
     const state = this.#state;
     if (isForeign(realHistory(state.history), serverHistory)) {
       this.#settler.preparePending(serverHistory);
@@ -492,6 +492,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       const young = ownCommits(state).filter((entry) => entry.at > oldestAt || isLost(entry));
       this.#settler.setDoubted(young.map(withoutRows));
     }
+    this.#settler.setDoubted(state.doubted.filter(({ at }) => at > deletedAt));
   }
 
   /**
@@ -530,7 +531,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   }
 
   entriesAfter(csn: number, entriesMax: number): readonly CommitEntry[] | 'trimmed' {
-    return this.#state.kept.after(csn, entriesMax, this.#state.csn);
+    const entries = this.#state.kept.after(csn, entriesMax, this.#state.csn);
+    return entries === 'trimmed' ? entries : entries.map(withoutPlace);
   }
 
   tentativeAfter(cursor: number, updatesMax: number): TentativeRun {

@@ -78,6 +78,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   doubted: readonly CommitEntry[];
   /** Set during a recovery (stored-spaces/recovery.ts). It includes `Neighbours.delays`. */
   delays: Neighbours['delays'] | undefined;
+  /** The result of `access.from`, once it was needed. */
+  ruleSpace?: string;
   /** Returns the replica's open spaces. */
   others: (() => Iterable<Committer>) | undefined;
   /** The commit with which the earlier ones were last erased, as far as this run has heard. */

@@ -1,4 +1,5 @@
 /** What the groups of a node share during a recovery: its waiting period, and the counts. */
+import { begunMs } from '../../space/history-ids.js';
 
 export class RecoveryPeriod {
   readonly history: string;
@@ -7,15 +8,10 @@ export class RecoveryPeriod {
   returned = 0;
   rejected = 0;
 
-  /**
-   * The id of a history is a UUID of version 7, which begins with its time. So all nodes agree on
-   * the end, and a restart does not move it.
-   */
+  /** The id has the beginning, so all nodes agree on the end, and a restart does not move it. */
   constructor(history: string, now: number, waitMs: number) {
-    const [, high, low] = /^([0-9a-f]{8})-([0-9a-f]{4})-7/.exec(history) ?? [];
-    const beganAt = high === undefined ? now : Number.parseInt(`${high}${low}`, 16);
     this.history = history;
-    this.endsAt = Math.min(beganAt, now) + waitMs;
+    this.endsAt = Math.min(begunMs(history) ?? now, now) + waitMs;
   }
 }
 

@@ -37,7 +37,7 @@ const RETRY_MS_MAX = 5_000;
 /** A device that has not asked for this long loses its place in the line. */
 const SILENT_MS = 30_000;
 /** An update that has run keeps its place this long, because it may have let a guest in. */
-const LINGER_MS = 2_000;
+const LINGER_MS = 3_000;
 /** An update skips no commit before the other connected devices have had time to ask. */
 const GATHER_MS = 2 * RETRY_MS_MAX;
 /** After the period, how long an update waits for its right, and for anything else. */
@@ -97,6 +97,7 @@ export class OldOrder {
     const missing = new Set<SpaceId>();
     const elsewhere: TurnQuestion[] = [];
     let awaited: SpaceId | undefined;
+    this.#announce(home, update, was, author);
     for (const [space, after] of Object.entries(was.after).slice(0, SPACES_MAX)) {
       if (!isSpaceId(space)) continue;
       const question: TurnQuestion = {
@@ -107,6 +108,8 @@ export class OldOrder {
       };
       if (hasSpace?.(space) === false) {
         if (asking.answers.get(space) !== true) elsewhere.push(question);
+        // Asking again keeps its place there while it waits for another space.
+        else if (now >= this.#period.endsAt) this.#node.outputs.sayToSpace(space, question);
         continue;
       }
       const isTurn = this.#isTurn(question);
@@ -124,6 +127,21 @@ export class OldOrder {
     return elsewhere.length === 0 ? undefined : this.#awaitAnswers(update, asking, elsewhere);
   }
 
+  /** Keeps places for the updates behind this one, in the spaces that it does not use itself. */
+  #announce(home: SpaceId, { id, name }: Update, was: FormerPlace, author: Author): void {
+    const { turn, config: { hasSpace }, outputs } = this.#node;
+    if (turn.now < this.#period.endsAt) return;
+    for (const [space, us] of Object.entries(was.next ?? {}).slice(0, SPACES_MAX)) {
+      if (!isSpaceId(space) || Object.hasOwn(was.after, space)) continue;
+      const question: TurnQuestion = {
+        kind: 'turn', space, home, id, us, history: was.history, after: 0, writes: true,
+        awaitsRight: false, mutation: name, ...rightsOf(author, space),
+      };
+      if (hasSpace?.(space) === false) outputs.sayToSpace(space, question);
+      else this.#answer(question, []);
+    }
+  }
+
   /** For a space of this group. Returns a space if that must be opened first. */
   #isTurn(question: TurnQuestion): boolean | SpaceId {
     const { space, home, id, history, after, us, writes } = question;
@@ -137,8 +155,7 @@ export class OldOrder {
     if (space !== home && isJobQueue(actor)) return true;
 
     const waiter = this.#line.enter(space, whoOf(home, id), elapsedMs);
-    const maySkip = (): boolean => this.#overtimeMs(waiter) >= 0
-      && elapsedMs - waiter.sinceMs >= GATHER_MS
+    const maySkip = (): boolean => this.#overtimeMs(waiter) >= GATHER_MS
       && !this.#line.hasEarlier({ ...waiter, us, after }, elapsedMs);
     const isTurn = actor.recovered?.has({ history, csn: after }) !== false || maySkip();
     waiter.us = writes ? us : Infinity;
@@ -166,7 +183,7 @@ export class OldOrder {
 
   #refusal({ name }: Update, { sinceMs }: Asking, space: SpaceId): Refusal {
     const { now, elapsedMs } = this.#node.turn;
-    const mostMs = now < this.#period.endsAt ? RETRY_MS_MAX : LINGER_MS / 2;
+    const mostMs = now < this.#period.endsAt ? RETRY_MS_MAX : LINGER_MS / 3;
     return {
       kind: 'refused', code: RECOVERY_WAITS,
       retryMs: Math.round(Math.min(mostMs, RETRY_MS_MIN + (elapsedMs - sinceMs) / 4)),
@@ -189,7 +206,8 @@ export class OldOrder {
     const waiter = body?.formerly && this.#line.find(home, whoOf(home, id));
     const asking = waiter && this.#asking.get(waiter);
     if (waiter === undefined || asking?.seq !== id.seq) return;
-    const { left = 0, nextUs, csns } = asking.was;
+    const { left = 0, next = {}, csns } = asking.was;
+    const nextUs = Object.hasOwn(next, home) ? next[home] : undefined;
     this.#asking.delete(waiter);
     waiter.count = left;
     if (nextUs === undefined) waiter.untilMs = this.#node.turn.elapsedMs + LINGER_MS;
@@ -240,6 +258,7 @@ export class OldOrder {
     if (this.#node.config.hasSpace?.(space) === false) return;
     const isTurn = this.#isTurn(question);
     if (typeof isTurn === 'boolean') {
+      if (this.#node.config.hasSpace?.(home) !== false) return;
       this.#node.outputs.sayToSpace(home, { kind: 'turn-told', space, home, id, isTurn });
     } else if (!opened.includes(isTurn)) {
       this.#opener.open(isTurn, () => this.#answer(question, [...opened, isTurn]));

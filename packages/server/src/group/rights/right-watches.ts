@@ -142,6 +142,11 @@ export class RightWatch implements Guest {
     return this.#right ?? 'none';
   }
 
+  /** When the rule space was last deleted. */
+  get deletedAt(): number | undefined {
+    return this.#actor?.deletedAt;
+  }
+
   /** The right on the executed rows. */
   get newestRight(): Right {
     return typeof this.#newest === 'string' ? this.#newest : 'none';

@@ -80,6 +80,11 @@ export function takeOlderCommits<A extends AppDefinition>(
   const { kept, csn, history } = memory.insides.state;
   const stored = disk.insides.state;
   if (stored.history !== history) return;
+  // Commits reach other tabs without their places.
+  for (const recent of kept.since(0)) {
+    const entry = stored.kept.at(recent.entry.csn);
+    if (entry?.body?.context.was) recent.entry = entry;
+  }
   const firstCsn = kept.entries()[0]?.csn ?? csn + 1;
   const lacking = ownIn(stored, stored.kept.entries()).filter((entry) => entry.csn < firstCsn);
   kept.older = [...lacking.map((entry) => withoutRows(placed(stored, entry))), ...kept.older];
