@@ -91,7 +91,7 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
 
   test('syncs in development, and keeps one replica open across saves', async () => {
     await Promise.all(commandsOf(example, 'Run it').map(project.start));
-    const { page, problems } = await newDevice('ann');
+    const { page, problems } = await newDevice('cy');
     await add(page, 'Milk');
     await expect.poll(() => htmlFor(page), PATIENT).toContain('aria-label="Milk"');
 

@@ -10,7 +10,7 @@ import { app, ids, newApp, type Todos } from './todo-app.js';
 
 const home = async (client: Client<Todos>, user: string) => (await client.open(user)).open('home');
 const SIGNED_OUT = { kind: 'signed-out' };
-const refused = (work: object) => ({ kind: 'refused', updates: 0, files: 0, conflicts: 0, isCounted: true, ...work });
+const refused = (work: object) => ({ kind: 'refused', updates: 0, files: 0, conflicts: 0, recovering: 0, isCounted: true, ...work });
 
 describe('a client', () => {
   test('keeps one replica open, however fast the users change', async () => {
@@ -108,6 +108,22 @@ describe('signing out', () => {
     const { newTab } = await newDevice({ rightsOf: () => ({ other: 'rw' }) });
     await (await home(newTab(), 'ann')).mutate.add('milk').until('saved');
     expect(await newTab().signOut('ann')).toEqual(refused({ updates: 1 }));
+  });
+
+  test('is refused in every tab while the server lacks commits, even once their space is closed', async () => {
+    const { stage, newTab } = await newDevice();
+    const [whole, older] = [stage.data, await stage.copyData()];
+    const client = newTab();
+    const space = await home(client, 'ann');
+    await space.mutate.add('milk').until('committed');
+    await stage.restartOn(older);
+    await expect.poll(() => space.health.stalled?.code).toBe('history-ahead');
+    space.close();
+    await stage.stop();
+    for (const tab of [newTab(), client]) expect(await tab.signOut('ann')).toEqual(refused({ recovering: 1 }));
+    await stage.restartOn(whole);
+    await home(client, 'ann');
+    await expect.poll(() => client.signOut('ann')).toEqual(SIGNED_OUT);
   });
 
   test('is refused if the store cannot be read', async () => {

@@ -59,7 +59,7 @@ export async function exampleProject(example: Example) {
     writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')));
 
   const isInstalled = existsSync(join(folder, 'node_modules/@oxbow'));
-  for (const name of ['.env', '.env.local', '.oxbow', 'sync-data']) rmSync(join(folder, name), { recursive: true, force: true });
+  for (const name of ['.env', '.env.local', '.oxbow']) rmSync(join(folder, name), { recursive: true, force: true });
   cpSync(`packages/examples/${example}`, folder, { recursive: true, filter: (file) => !(isInstalled && file.endsWith('package.json')) });
   if (example === 'sveltekit') edit('vite.config.ts', withPorts);
   const install = ['Install', 'Reload while offline'].flatMap((heading) => commandsOf(example, heading)).join('\n');

@@ -38,7 +38,10 @@ export interface UnfinishedSpace {
   readonly pending: number;
   /** How many files the server does not have yet. */
   readonly files: number;
-  /** Why these updates and files cannot be sent. Undefined if there are none or they are moving. */
+  /**
+   * Why these updates and files cannot be sent, or `history-ahead` if the server has lost commits
+   * that this device has. Otherwise undefined.
+   */
   readonly stalled: Stall | undefined;
   /** True if they are stuck because the user has no right to the space. See `Replica.discard`. */
   readonly lost: boolean;

@@ -10,6 +10,7 @@ import { sameValue, type AppDefinition } from '../../model/index.js';
 import type { SpaceId } from '../../protocol/index.js';
 import type { UnfinishedSpace } from '../../replica/health.js';
 import type { Extension } from '../../replica/machine.js';
+import type { Stall } from '../../replica/primitives/stall.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { isLost } from './discard.js';
 import type { Recovery } from './recovery.js';
@@ -29,6 +30,8 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
   readonly #recovery: Recovery<A>;
   /** The number of conflicts in each space. While the store is read, it also has zeros. */
   #conflicts = new Map<SpaceId, number>();
+  /** The spaces whose commits the server has lost. They stay listed when closed or offline. */
+  readonly #ahead = new Map<SpaceId, Stall>();
   #isCounted = false;
   #cancelLook: (() => void) | undefined;
 
@@ -69,6 +72,7 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
     let isWaiting = false;
     for (const { space, replica, forbidden } of this.#host.machine.spaces.values()) {
       const { length } = replica.conflicts();
+      if (this.#noteAhead(space)) isNews = true;
       isNews ||= length !== (this.#conflicts.get(space) ?? 0);
       isWaiting ||= replica.insides.state.ground.log.size > 0
         || (forbidden !== undefined && replica.csn > 0);
@@ -86,6 +90,20 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
 
   get #isActive(): boolean {
     return this.#host.isLeaderTab && !this.#host.isClosed;
+  }
+
+  /** Returns true if the space has just turned out to be ahead of the server, or no longer is. */
+  #noteAhead(space: SpaceId): boolean {
+    const wasAhead = this.#ahead.has(space);
+    for (const link of this.#host.machine.syncLinks.values()) {
+      const refusal = link.refusalOf(space);
+      if (refusal?.code !== 'history-ahead') continue;
+      this.#ahead.set(space, { code: refusal.code, message: refusal.message });
+      return !wasAhead;
+    }
+    const facts = wasAhead ? this.#host.facts(space) : undefined;
+    const isInStep = facts?.behind === 0 && facts.links.some(({ state }) => state === 'live');
+    return isInStep && this.#ahead.delete(space);
   }
 
   #lookSoon(): void {
@@ -106,6 +124,9 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
     for (const open of host.machine.spaces.values()) {
       const one = this.#describe(open, hasFiles);
       if (one.conflicts > 0 || one.stalled !== undefined) bySpace.set(open.space, one);
+    }
+    for (const [space, stalled] of this.#ahead) {
+      bySpace.set(space, { space, conflicts: 0, ...NOTHING_WAITS, ...bySpace.get(space), stalled });
     }
     const list = [...bySpace.values()].sort((a, b) => (a.space < b.space ? -1 : 1));
     if (sameValue(list, host.unfinished)) return;

@@ -14,26 +14,30 @@ export interface UnsentWork {
   readonly files: number;
   /** How many conflicts are unread. Each may hold the only copy of what the user wrote. */
   readonly conflicts: number;
+  /** In how many spaces the server has lost committed work that this device may still have. */
+  readonly recovering: number;
   /** False if the store could not be read, in which case there may be more. */
   readonly isCounted: boolean;
 }
 
 const COUNT_MS_MAX = 10_000;
+const OF_RECOVERY: readonly unknown[] = ['history-ahead', 'recovery-waits'];
 
 export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
   if (replica?.[INSIDES].closing.isOpen !== true) {
-    return { updates: 0, files: 0, conflicts: 0, isCounted: false };
+    return { updates: 0, files: 0, conflicts: 0, recovering: 0, isCounted: false };
   }
   replica[INSIDES].closing.writeDrafts();
   const { unsynced, files, conflicts = 0, storage } = replica.health;
+  const recovering = replica.unfinished?.filter((one) => OF_RECOVERY.includes(one.stalled?.code));
   return {
-    updates: unsynced, files: files?.unsynced ?? 0, conflicts,
+    updates: unsynced, files: files?.unsynced ?? 0, conflicts, recovering: recovering?.length ?? 0,
     isCounted: hasCounts(replica) && storage.status !== 'memory',
   };
 }
 
-export const isNothing = ({ updates, files, conflicts, isCounted }: UnsentWork): boolean =>
-  isCounted && updates + files + conflicts === 0;
+export const isNothing = (work: UnsentWork): boolean =>
+  work.isCounted && work.updates + work.files + work.conflicts + work.recovering === 0;
 
 /** Resolves when the replica has read its store, or has had enough time for that. */
 export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
