@@ -103,7 +103,9 @@ function checkChange(step: Step, op: Replace): void {
   const { before, after, must } = step;
   must(keepsWordsInBlocks(step), 'a change of a block moves no words');
   // The change is meant for the block's words, so it follows them if they have another marker now.
-  const isAhead = op.before !== undefined && indexIn(before, blockOf(before, op.before)) > indexIn(before, op.id);
+  // A restore may have lost the first of them.
+  const isAhead = op.before !== undefined && indexIn(before, op.before) >= 0
+    && indexIn(before, blockOf(before, op.before)) > indexIn(before, op.id);
   const id = isAhead ? blockOf(before, op.before) : op.id;
   const [was, set, found, merged] = [op.was, op.set, markerIn(before, id), markerIn(after, id)]
     .map((atom) => (atom && 'block' in atom ? atom.block.at(-1) : undefined));
