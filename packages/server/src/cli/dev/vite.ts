@@ -143,7 +143,7 @@ function devServerIn(
 }
 
 /** `allowedHosts` counts, too: it lets a tunnel or a proxy bring in other machines. */
-function hostsOf({ server: { host = false, allowedHosts } }: ResolvedConfig): string[] {
+function hostsOf({ server: { host = false, allowedHosts = [] } }: ResolvedConfig): string[] {
   const listening = typeof host === 'string' ? host : host ? '0.0.0.0' : 'localhost';
   return [listening, ...(allowedHosts === true ? ['any host'] : allowedHosts)];
 }
