@@ -37,6 +37,7 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
   expect((await ann.open('erased')).conflicts).toMatchObject([{ outcome: { code: 'space-deleted' } }]);
   expect((await ann.open('imported')).conflicts).toMatchObject([{ outcome: { kind: 'unknown' } }]);
   expect([await timesIn('open'), await timesIn('erased'), await timesIn('imported')]).toEqual([1, undefined, 1]);
+  expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('1 came back, 0 wait, 1 rejected');
 });
 
 test('after a restore that loses nothing, an edit waits for the pending edit that it builds on', async () => {

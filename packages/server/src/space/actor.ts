@@ -366,8 +366,10 @@ export class SpaceActor {
   /** The commit that a recovered update had in one of its spaces, as its device says. */
   #lostCommitOf({ context: { was } }: Update, space = this.space): Made['lost'] {
     if (this.recovered === undefined || was?.csns === undefined) return undefined;
-    const csn = Object.hasOwn(was.csns, space) ? was.csns[space] : undefined;
-    return { history: was.history, csn: csn ?? 0, at: was.at };
+    const here = (csns: Parts = {}): number => (Object.hasOwn(csns, space) ? csns[space] ?? 0 : 0);
+    const later = was.later?.map(({ history, after, csns }) =>
+      ({ history, after: here(after), csn: here(csns) }));
+    return { history: was.history, csn: here(was.csns), at: was.at, ...(later && { later }) };
   }
 
   /** The operator has erased the commits of that time, so a device must not bring one back. */

@@ -49,8 +49,11 @@ export interface Made {
   /** The update was made after this time, as a server's clock has measured it. Default: 0. */
   readonly afterAt?: number | undefined;
   /** In a recovery: the commit that the update had in that space, and its date. */
-  readonly lost?:
-    { readonly history: string; readonly csn: number; readonly at: number } | undefined;
+  readonly lost?: {
+    readonly history: string; readonly csn: number; readonly at: number;
+    /** See `FormerPlace.later`. */
+    readonly later?: readonly { history: string; after: number; csn: number }[];
+  } | undefined;
 }
 
 /**

@@ -11,7 +11,7 @@ import type { AppDefinition } from '../../model/index.js';
 import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
 import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
 import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
-import { mayReturn, ownIn } from '../../replica/identity/own-commits.js';
+import { mayReturn, ownIn, ruleOf } from '../../replica/identity/own-commits.js';
 import type { Extension } from '../../replica/machine.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { readSummaries } from './stored.js';
@@ -149,8 +149,33 @@ export class Recovery<A extends AppDefinition> implements Extension {
     state.delays ??= (link, alsoWaits) => {
       const mustWait = (update: Update): boolean =>
         alsoWaits?.(update) === true || this.#mustWait(open, update);
-      return state.ground.neighbours?.delays(link, mustWait) ?? new DelayedUpdates(mustWait);
+      const delays = state.ground.neighbours?.delays(link, mustWait)
+        ?? new DelayedUpdates(mustWait);
+      const { toSend } = delays;
+      delays.toSend = (update) => this.#withRightsInOrder(open, toSend(update));
+      return delays;
     };
+  }
+
+  /**
+   * Keeps the author's order between a space and the one with its members. Otherwise a user could
+   * leave before their work is back, or a member could read what was written after their removal.
+   * The server does the waiting, because only it can give up on a right that never returns.
+   */
+  #withRightsInOrder(home: OpenSpace<A>, update: Update): Update {
+    const { id, context, context: { was } } = update;
+    const { state: ours } = home.replica.insides;
+    if (was?.csns === undefined || ours.held(id)?.own !== true) return update;
+    const members = ruleOf(ours);
+    let { after } = was;
+    for (const other of this.#host.machine.spaces.values()) {
+      const { space, replica: { insides: { state } } } = other;
+      if (Object.hasOwn(after, space)) continue;
+      if (space !== members && !Object.hasOwn(was.csns, ruleOf(state))) continue;
+      const csn = lastOwnBefore(other, was);
+      if (csn !== undefined) after = { ...after, [space]: csn };
+    }
+    return { ...update, context: { ...context, was: { ...was, after } } };
   }
 
   #mustWait(open: OpenSpace<A>, { id, context: { was } }: Update): boolean {
@@ -169,6 +194,16 @@ export class Recovery<A extends AppDefinition> implements Extension {
 export const awaitsRecovery = (
   { extensions }: { readonly extensions: readonly Extension[] }, open: OpenSpace,
 ): boolean => extensions.some((one) => one instanceof Recovery && one.isNeeded(open));
+
+/** The number of the last own commit before `place` that may still have to return to the space. */
+function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): number | undefined {
+  const { doubted, ground: { log } } = replica.insides.state;
+  const isEarlier = (was: FormerPlace | undefined): boolean =>
+    was?.csns !== undefined && was.history === place.history && was.us < place.us;
+  const last = log.entries.findLast(({ own, update }) => own && isEarlier(update.context.was))?.update
+    ?? doubted.findLast(({ body }) => isEarlier(body?.context.was))?.body;
+  return last?.context.was?.csns?.[space];
+}
 
 /** True if a lost update waits in this space that came before `place` in a space of both. */
 function hasEarlier({ replica }: OpenSpace, place: FormerPlace): boolean {

@@ -416,6 +416,8 @@ export const keystrokeWeight = 1 / 8;
 export const keystrokesKeptMs = 2 * 86_400_000;
 /** In how many other open spaces an own commit notes what it follows. */
 export const seenSpacesMax = 64;
+/** For how many recoveries an own commit remembers the place that they gave it. */
+export const laterPlacesMax = 4;
 /**
  * How many chars of commits a replica still keeps after it has rewritten its pages. Up to
  * `checkpointCharsMin` more arrive before the next time.

@@ -54,6 +54,14 @@ export interface Context {
   readonly was?: FormerPlace | undefined;
 }
 
+/** Names a lost commit by its update, for the cases in which its number is not enough. */
+export interface PriorCommit {
+  readonly id: UpdateId;
+  readonly formerly?: UpdateId | undefined;
+  /** Of the commits between this csn and that one, only those of the same replica may return. */
+  readonly after: number;
+}
+
 /** Where an update stood in a history whose end the server has lost. */
 export interface FormerPlace {
   readonly history: string;
@@ -67,6 +75,10 @@ export interface FormerPlace {
    * brings back. Undefined if the update was still pending.
    */
   readonly csns?: Parts | undefined;
+  /** Set if another replica made the commit that `after` names in the update's own space. */
+  readonly prior?: PriorCommit | undefined;
+  /** Where it stood after earlier recoveries, whose histories may be lost as well. */
+  readonly later?: readonly Pick<FormerPlace, 'history' | 'after' | 'csns'>[] | undefined;
   /** How many more such updates its device has for the space. */
   readonly left?: number | undefined;
   /** For the spaces to which those write, `us` of the first one that does. */

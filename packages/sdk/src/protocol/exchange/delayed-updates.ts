@@ -12,7 +12,7 @@ import type { Update } from '../data/update.js';
 
 export class DelayedUpdates implements Delays {
   readonly #mustWait: (update: Update) => boolean;
-  readonly toSend: (update: Update) => Update;
+  toSend: (update: Update) => Update;
   readonly #queues = new Map<ReplicaId, Update[]>();
 
   /** `mustWait` must return false for updates that have their outcome. */

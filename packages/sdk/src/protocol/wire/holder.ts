@@ -66,7 +66,7 @@ export interface Sending {
  */
 export interface Delays {
   /** The form in which an update that need not wait is sent. */
-  toSend(update: Update): Update;
+  toSend: (update: Update) => Update;
   /** Returns true if the update must wait. It is then kept here. */
   keep(update: Update): boolean;
   /** A kept update that need not wait any more. It stays here until `remove` is called. */

@@ -336,12 +336,26 @@ function readContext(value: unknown, at: number): Context {
   return context;
 }
 
+const readNumbers = (
+  { history, after, csns }: Fields,
+): Pick<FormerPlace, 'history' | 'after' | 'csns'> => ({
+  history: replicaId(history, 'history'), after: vector(after, 'after', spaceId, 0),
+  ...(csns !== undefined && { csns: vector(csns, 'csns', spaceId) }),
+});
+
+const readPrior = ({ id, formerly, after }: Fields): FormerPlace['prior'] => ({
+  id: readId(id, 'id'), after: integer(after, 'after'),
+  ...(formerly !== undefined && { formerly: readId(formerly, 'formerly') }),
+});
+
 function readFormerPlace(fields: Fields): FormerPlace {
-  const { history, at, us, after, csns, left, next, isLost } = fields;
+  const { at, us, prior, later, left, next, isLost } = fields;
   return {
-    history: replicaId(history, 'history'), at: integer(at, 'at'), us: integer(us, 'us'),
-    after: vector(after, 'after', spaceId, 0),
-    ...(csns !== undefined && { csns: vector(csns, 'csns', spaceId) }),
+    ...readNumbers(fields), at: integer(at, 'at'), us: integer(us, 'us'),
+    ...(prior !== undefined && { prior: inField(prior, 'prior', readPrior) }),
+    ...(later !== undefined && {
+      later: list(later, 'later', limits.laterPlacesMax, (one) => readNumbers(fieldsOf(one, ''))),
+    }),
     ...(left !== undefined && { left: integer(left, 'left') }),
     ...(next !== undefined && { next: vector(next, 'next', spaceId, 0) }),
     ...(isLost === true && { isLost }),

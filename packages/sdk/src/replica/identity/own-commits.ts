@@ -6,7 +6,7 @@
 import type { AppDefinition } from '../../model/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { realHistory } from '../../protocol/index.js';
-import type { CommitEntry, FormerPlace, Parts, SpaceId } from '../../protocol/index.js';
+import type { CommitEntry, FormerPlace, Parts, PriorCommit, SpaceId } from '../../protocol/index.js';
 import type { RecentLog } from '../log/recent-log.js';
 import type { OwnIds } from './own-ids.js';
 import { isOwnCommit } from './rolled-back.js';
@@ -43,6 +43,14 @@ function isKnownToStayLost(kept: RecentLog, csn: number): boolean {
   return entry !== undefined && !mayReturn(entry);
 }
 
+/** See `FormerPlace.prior`. `csn` comes from `lastToReturn`. */
+export function priorAt(state: Committer, csn: number, replica?: string): PriorCommit | undefined {
+  const { id, of, body } = state.kept.at(csn) ?? {};
+  if (id === undefined || of !== undefined || id.replica === replica) return undefined;
+  while (state.kept.at(csn)?.id.replica === id.replica) csn = lastToReturn(state, csn - 1);
+  return { id, formerly: body?.formerly, after: csn };
+}
+
 export const timeUsOf = ({ timestampUs, at }: CommitEntry): number => timestampUs ?? at * 1_000;
 
 export function withPlace(entry: CommitEntry, was: FormerPlace | undefined): CommitEntry {
@@ -56,20 +64,29 @@ export const withoutPlace = (entry: CommitEntry): CommitEntry =>
 
 /**
  * The own commit with its place. A commit that was recovered keeps its first place, because devices
- * that have not returned yet still count in that history. `seen`: see `FormerPlace.after`.
+ * that have not returned yet still count in that history, and adds the new one to `later`.
+ * `seen`: see `FormerPlace.after`.
  */
 export function placed(state: Committer, entry: CommitEntry, seen?: Parts): CommitEntry {
-  if (entry.body?.context.was?.csns || !mayReturn(entry)) return entry;
-  const { space, kept, history } = state;
+  const { space, kept } = state;
   const { csn, parts = {} } = entry;
+  const history = realHistory(state.history);
+  const was = entry.body?.context.was;
+  const isRecent = seen !== undefined || kept.at(csn) === entry;
+  const isPlaced = was?.csns && (!isRecent || (was.later?.at(-1) ?? was).history === history);
+  if (isPlaced || !mayReturn(entry)) return entry;
   const beforeParts = Object.fromEntries(Object.entries(parts).map(([of, at]) => [of, at - 1]));
   let through = csn;
   while (isKnownToStayLost(kept, through + 1)) through++;
-  return withPlace(entry, {
-    history: realHistory(history), at: entry.at, us: timeUsOf(entry),
-    csns: { ...parts, [space]: through },
-    after: { ...beforeParts, ...seen, [space]: lastToReturn(state, csn - 1) },
-  });
+  const last = lastToReturn(state, csn - 1);
+  const after = { ...beforeParts, ...seen, [space]: last };
+  const place = { history, after, csns: { ...parts, [space]: through } };
+  if (was?.csns) {
+    const later = [...was.later ?? [], place].slice(-limits.laterPlacesMax);
+    return withPlace(entry, { ...was, later });
+  }
+  const prior = priorAt(state, last, entry.id.replica);
+  return withPlace(entry, { ...place, at: entry.at, us: timeUsOf(entry), prior });
 }
 
 export const ownIn = ({ ids, user }: Committer, entries: readonly CommitEntry[]): CommitEntry[] =>
@@ -125,7 +142,7 @@ export function seenBefore(
   return seen.length > 0 ? Object.fromEntries(seen.slice(0, limits.seenSpacesMax)) : undefined;
 }
 
-function ruleOf({ runner, space }: Committer): string {
+export function ruleOf({ runner, space }: Committer): string {
   try {
     return runner.app.access?.from(space) ?? space;
   } catch {

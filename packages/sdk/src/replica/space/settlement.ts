@@ -29,8 +29,8 @@ import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
 import {
-  isLost, lastSurplus, lastToReturn, mayReturn, ownCommits, ownIn, placed, seenBefore, withoutRows,
-  withPlace,
+  isLost, lastSurplus, lastToReturn, mayReturn, ownCommits, ownIn, placed, priorAt, seenBefore,
+  withoutRows, withPlace,
 } from '../identity/own-commits.js';
 import { forgottenError, isThereAfter, rolledBack, type RolledBack } from '../identity/rolled-back.js';
 import type { FinalOutcome } from '../log/receipt.js';
@@ -297,6 +297,7 @@ export class Settler<A extends AppDefinition> {
     const state = this.#state;
     const { ground: { log }, space, history } = state;
     const last = lastToReturn(state, state.csn);
+    const prior = priorAt(state, last);
     const awaited = new Map<ReplicaId, number>();
     for (const entry of log.entries) {
       if (!entry.isAwaited) {
@@ -309,7 +310,8 @@ export class Settler<A extends AppDefinition> {
       if (isRecoveringHistory(next) && context.was === undefined) {
         const us = (state.at + 1) * 1_000;
         const after = { ...context.spaces, [space]: last };
-        context = { ...context, was: { history: realHistory(history), at: state.at, us, after } };
+        const was = { history: realHistory(history), at: state.at, us, after, prior };
+        context = { ...context, was };
       }
       entry.update = { ...update, context };
       this.#owner.changes.updateAdded({ update: entry.update });

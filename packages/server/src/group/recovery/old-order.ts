@@ -157,7 +157,10 @@ export class OldOrder {
     const waiter = this.#line.enter(space, whoOf(home, id), elapsedMs);
     const maySkip = (): boolean => this.#overtimeMs(waiter) >= GATHER_MS
       && !this.#line.hasEarlier({ ...waiter, us, after }, elapsedMs);
-    const isTurn = actor.recovered?.has({ history, csn: after }) !== false || maySkip();
+    const was = this.#asking.get(waiter)?.was;
+    const isReached = (was && isPriorBack(actor, was, after))
+      ?? actor.recovered?.has({ history, csn: after }) !== false;
+    const isTurn = isReached || maySkip();
     waiter.us = writes ? us : Infinity;
     waiter.after = after;
     waiter.untilMs = elapsedMs + (isTurn && space !== home ? LINGER_MS : SILENT_MS);
@@ -203,7 +206,9 @@ export class OldOrder {
 
   /** Call it for each executed update. Its device keeps a place in the line for its next one. */
   executed(home: SpaceId, { id, outcome, body }: CommitEntry): void {
-    const waiter = body?.formerly && this.#line.find(home, whoOf(home, id));
+    // The commit of an update for an erased space leaves out `formerly`.
+    if (body?.formerly === undefined && outcome.kind !== 'rejected') return;
+    const waiter = this.#line.find(home, whoOf(home, id));
     const asking = waiter && this.#asking.get(waiter);
     if (waiter === undefined || asking?.seq !== id.seq) return;
     const { left = 0, next = {}, csns } = asking.was;
@@ -283,6 +288,20 @@ export class OldOrder {
 }
 
 const whoOf = (home: SpaceId, { replica }: UpdateId): string => `${replica} ${home}`;
+
+/**
+ * Decides by the id of the preceding update where its number `csn` misleads. An author who never
+ * heard of their commit brings it back without a number, and a server that went on with old data
+ * has given the number to another commit. Undefined: the number decides.
+ */
+function isPriorBack(actor: SpaceActor, was: FormerPlace, csn: number): boolean | undefined {
+  const { history, prior, csns } = was;
+  const { recovered } = actor;
+  if (prior === undefined || recovered === undefined) return undefined;
+  const isHere = [prior.id, prior.formerly].some((id) => id && actor.standingOf(id));
+  if (csns !== undefined && csn <= recovered.restoredCsn) return isHere;
+  return isHere && recovered.has({ history, csn: prior.after }) ? true : undefined;
+}
 
 function rightsOf({ rightTo }: Author, space: SpaceId): Pick<TurnQuestion, 'given' | 'users'> {
   const users: string[] = [];

@@ -10,11 +10,18 @@ export const RECOVERED_TABLE = '.recovered';
 const KEY = keyText('recovered');
 /** Devices name the histories. Only repeated restores lose more than one. */
 const HISTORIES_MAX = 16;
+/** What follows a stretch for which there is no room waits until the period ends. */
+const STRETCHES_MAX = 32;
 
 /** A commit of a history that the server has lost. */
 export interface LostCommit {
   readonly history: string;
   readonly csn: number;
+}
+
+/** The commits from `after` + 1 to `csn`. */
+interface Stretch extends LostCommit {
+  readonly after: number;
 }
 
 type Recovered = {
@@ -23,6 +30,11 @@ type Recovered = {
   /** The last commit of the restored data. It counts for the histories that `reached` lacks. */
   readonly restoredCsn: number;
   readonly reached: readonly LostCommit[];
+  /**
+   * What is back beyond `reached`. An update that returns a second time runs at its first place, so
+   * it can overtake the new work that preceded it in the first recovery.
+   */
+  readonly ahead?: readonly Stretch[];
 };
 
 export class RecoveredRow {
@@ -37,17 +49,21 @@ export class RecoveredRow {
   }
 
   /** True if the space has come as far as this commit. */
-  has({ history, csn }: LostCommit): boolean {
-    const { reached, restoredCsn } = this.#present;
-    return csn <= (reached.find((one) => one.history === history)?.csn ?? restoredCsn);
+  has(commit: LostCommit): boolean {
+    return isReached(this.#present, commit);
+  }
+
+  get restoredCsn(): number {
+    return this.#present.restoredCsn;
   }
 
   /** Adds the row to the effects of the next commit, if that is the first one or brings `back`. */
-  completed(effects: readonly Effect[], back?: LostCommit): readonly Effect[] {
+  completed(
+    effects: readonly Effect[], back?: LostCommit & { readonly later?: readonly Stretch[] },
+  ): readonly Effect[] {
     let row = this.#present;
-    if (back !== undefined && !this.has(back)) {
-      const others = row.reached.filter(({ history }) => history !== back.history);
-      row = { ...row, reached: [...others, back].slice(-HISTORIES_MAX) };
+    if (back !== undefined) {
+      row = [{ ...back, after: 0 }, ...back.later ?? []].reduce(withStretch, row);
     }
     const isDone = row === this.#stored || effects.some(({ table }) => table === RECOVERED_TABLE);
     return isDone ? effects : [...effects, { table: RECOVERED_TABLE, key: KEY, row }];
@@ -66,4 +82,22 @@ export class RecoveredRow {
     const reached = [...stored.reached, { history: stored.history, csn }].slice(-HISTORIES_MAX);
     return { ...stored, history, reached };
   }
+}
+
+const isReached = ({ reached, restoredCsn }: Recovered, { history, csn }: LostCommit): boolean =>
+  csn <= (reached.find((one) => one.history === history)?.csn ?? restoredCsn);
+
+function withStretch(row: Recovered, stretch: Stretch): Recovered {
+  if (isReached(row, stretch)) return row;
+  const { history } = stretch;
+  const touching = (row.ahead ?? []).filter((one) =>
+    one.history === history && one.after <= stretch.csn && stretch.after <= one.csn);
+  const ahead = (row.ahead ?? []).filter((one) => !touching.includes(one));
+  const after = Math.min(stretch.after, ...touching.map((one) => one.after));
+  const csn = Math.max(stretch.csn, ...touching.map((one) => one.csn));
+  if (!isReached(row, { history, csn: after })) {
+    return { ...row, ahead: [...ahead, { history, after, csn }].slice(0, STRETCHES_MAX) };
+  }
+  const others = row.reached.filter((one) => one.history !== history);
+  return { ...row, ahead, reached: [...others, { history, csn }].slice(-HISTORIES_MAX) };
 }
