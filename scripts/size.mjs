@@ -15,7 +15,7 @@ const from = (names, entry) => `export ${names} from '${entry.startsWith('@') ? 
 /** What the page of create-oxbow's template imports of the SDK, and the two parts that it waits for. */
 function starter() {
   const folder = `${root}packages/create-oxbow/template/src/`;
-  const source = readdirSync(folder, { recursive: true }).filter((file) => /\.tsx?$/.test(file) && !/test|offline/.test(file))
+  const source = readdirSync(folder, { recursive: true }).filter((file) => /\.tsx?$/.test(file) && !/test|offline|Description/.test(file))
     .map((file) => readFileSync(folder + file, 'utf8')).join('\n');
   const imported = [...source.matchAll(/^import \{([^}]*)\} from '@oxbow\/sdk(.*)'/gm)]
     .flatMap(([, names, entry]) => names.split(',').map((name) => name.trim())
@@ -26,6 +26,7 @@ function starter() {
 
 /** In KiB, by the names below. Tests check the two further limits in that file. */
 const LIMITS = JSON.parse(readFileSync(`${root}scripts/size-limits.json`, 'utf8'));
+const HOOKS = '{ useReplica, useSpace, useLive, useHealth, useConflicts }';
 const CASES = [
   ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', '')],
   ['whole entry', from('*', '')],
@@ -49,6 +50,8 @@ const CASES = [
   ['its binding for CodeMirror', from('*', '/text/codemirror')],
   ['its binding for ProseMirror', from('*', '/text/prosemirror')],
   ['React hooks', from('*', '/react')],
+  ['Vue hooks, without named queries', from(HOOKS, '/vue')],
+  ['Svelte hooks, without named queries', from(HOOKS, '/svelte')],
   ['TanStack DB collections', from('*', '/tanstack')],
   ['inspector', from('*', '/inspector')],
 ];
@@ -65,7 +68,7 @@ async function kib(contents, plugins) {
   const result = await build({
     stdin: { contents, resolveDir: `${root}packages/sdk` },
     bundle: true, minify: true, write: false, format: 'esm', target: 'es2022', platform: 'browser',
-    conditions: ['oxbow-source'], external: ['react', '@codemirror/*', 'prosemirror-*'], legalComments: 'none', plugins,
+    conditions: ['oxbow-source'], external: ['react', 'vue', '@codemirror/*', 'prosemirror-*'], legalComments: 'none', plugins,
   });
   return gzipSync(result.outputFiles[0].contents, { level: 9 }).length / 1024;
 }
