@@ -68,7 +68,9 @@ test('the order holds although the server has gone on with old data', async () =
   bob.goOffline();
 
   await stage.restartOn(snapshot);
-  await append(await (await stage.device('cid')).open('team'), 'x');
+  const theirs = await (await stage.device('cid')).open('team');
+  await onServer(theirs);
+  await append(theirs, 'x');
   await stage.accept('--recover');
   ann.goOnline();
   await untilWaiting(hers);
@@ -82,7 +84,9 @@ test('a second recovery also brings back the work that followed the first', asyn
   await append(hers, '1');
   ann.goOffline();
   await stage.restore(backup, '--recover');
-  await append(await (await stage.device('cid')).open('team'), 'x');
+  const theirs = await (await stage.device('cid')).open('team');
+  await onServer(theirs);
+  await append(theirs, 'x');
   ann.goOnline();
   await append(hers, '2');
 
