@@ -4,7 +4,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { defineApp, defineClient, openReplica, type Client } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { newDevice } from './device.js';
 import { app, ids, newApp, type Todos } from './todo-app.js';
 
@@ -53,7 +54,7 @@ describe('a client', () => {
     await expect.poll(openReplicas).toBe(1);
   });
 
-  test('posts to its token route, and takes no login page for a token', async () => {
+  test('posts to its token route, and takes no login page or JSON for a token', async () => {
     const { stage } = await newDevice();
     let answer = '<!doctype html>';
     const web = createServer(({ method }, response) => response.writeHead(method === 'POST' ? 200 : 405).end(answer));
@@ -63,6 +64,8 @@ describe('a client', () => {
     const replica = await defineClient({ app, url: stage.url, tokenUrl, onReport: () => undefined }).open('ann');
     onTestFinished(() => replica.close());
     await expect.poll(() => replica.health.links[0]?.reason).toContain('has answered with a web page');
+    answer = '{"token":"ann"}';
+    await expect.poll(() => replica.health.links[0]?.reason).toContain('Return the token as plain text');
     answer = 'ann\n';
     await expect.poll(() => replica.health.online).toBe(true);
   });
@@ -124,6 +127,36 @@ describe('signing out', () => {
     await stage.restartOn(whole);
     await home(client, 'ann');
     await expect.poll(() => client.signOut('ann')).toEqual(SIGNED_OUT);
+  });
+
+  test.each([
+    ['accepts', SIGNED_OUT], ['rejects', refused({ conflicts: 1 })],
+  ])('waits for an update on its way, which the server %s', async (verdict, result) => {
+    const { stage, newTab, addElsewhere } = await newDevice();
+    const link = await stage.link();
+    const client = newTab({ url: link.url });
+    const space = await home(client, 'ann');
+    await space.mutate.add('tea').until('committed');
+    // A busy machine must not run out of time.
+    const { clock } = (await client.open('ann'))[INSIDES];
+    const after = clock.after.bind(clock);
+    const slowed = vi.spyOn(clock, 'after').mockImplementation((ms, task) => after(ms >= 3_000 ? 100 * ms : ms, task));
+    onTestFinished(() => slowed.mockRestore());
+    link.quality = { bytesPerSecond: 0 };
+    if (verdict === 'rejects') await addElsewhere('home', 'milk');
+    const receipt = space.mutate.add('milk');
+    link.quality = { roundTripMs: 50 };
+    expect(await client.signOut('ann')).toEqual(result);
+    expect(receipt.stage).toBe('committed');
+  });
+
+  test('counts the work of a replica that the app has closed itself', async () => {
+    const client = (await newDevice()).newTab({ offline: true });
+    await (await client.open('ann')).close();
+    expect(await client.signOut('ann')).toEqual(SIGNED_OUT);
+    (await home(client, 'ann')).mutate.add('milk');
+    void client.replicaOf('ann')?.close();
+    expect(await client.signOut('ann')).toEqual(refused({ updates: 1 }));
   });
 
   test('is refused if the store cannot be read', async () => {

@@ -11,7 +11,7 @@ import { indexedDb } from './drivers/storage/storage-indexeddb.js';
 import type { Storage } from './drivers/storage/storage.js';
 import { fetchToken } from './drivers/transport/token-route.js';
 import {
-  isNothing, untilCounted, workOn, type UnsentWork,
+  isNothing, untilCounted, untilSent, workOn, type UnsentWork,
 } from './features/stored-spaces/unsent-work.js';
 import { destroyStorage } from './features/tabs/destroy-storage.js';
 import { canShare, tabs } from './features/tabs/tabs.js';
@@ -143,6 +143,7 @@ export class Client<A extends AppDefinition> {
    * offline, and doesn't end the session in your login system, so do that afterwards.
    *
    * If work would be lost, the result is `refused` and says how much, unless you pass `discard`.
+   * A replica that is online first gets up to three seconds to send that work.
    *
    * Errors: those of `destroyStorage`. The replica is closed by then, and you can try again.
    *
@@ -161,6 +162,7 @@ export class Client<A extends AppDefinition> {
       let replica = login?.replica;
       if (options.discard !== true) {
         replica = await this.#counted(user, storage);
+        if (replica !== undefined) await untilSent(replica);
         // Nothing may be awaited between this count and closing, or a write could slip in.
         const work = workOn(replica);
         if (!isNothing(work)) {
@@ -262,8 +264,13 @@ export class Client<A extends AppDefinition> {
 
   /** If the user's replica is not open, this opens one, which the caller must close. */
   async #counted(user: string, storage: Storage): Promise<Replica<A> | undefined> {
-    const replica = this.replicaOf(user) ??
-      await this.#openReplica(user, storage).catch(this.#report);
+    let replica = this.replicaOf(user);
+    if (replica?.[INSIDES].closing.isOpen !== true) {
+      // The app may have closed the replica itself, and its last writes must be on disk first.
+      replica = await Promise.resolve(replica?.close())
+        .then(() => this.#openReplica(user, storage))
+        .catch(this.#report);
+    }
     if (replica !== undefined) await untilCounted(replica);
     return replica;
   }

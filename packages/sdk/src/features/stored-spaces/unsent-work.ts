@@ -21,6 +21,7 @@ export interface UnsentWork {
 }
 
 const COUNT_MS_MAX = 10_000;
+const SEND_MS_MAX = 3_000;
 const OF_RECOVERY: readonly unknown[] = ['history-ahead', 'recovery-waits'];
 
 export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
@@ -41,15 +42,37 @@ export const isNothing = (work: UnsentWork): boolean =>
 
 /** Resolves when the replica has read its store, or has had enough time for that. */
 export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
+  return until(replica, () => hasCounts(replica), COUNT_MS_MAX);
+}
+
+/** Gives a connected replica a moment to send its work, so that the user isn't warned in vain. */
+export function untilSent<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
+  const { health } = replica;
+  const { closing, page } = replica[INSIDES];
+  if (closing.isOpen) closing.writeDrafts();
+  // An update that a peer or a node has stored can still be rejected.
+  const isUndecided = (): boolean =>
+    [...page.present.machine.spaces.values()].some((open) => open.replica.stages.hasUnsettled);
+  const isOver = (): boolean =>
+    !health.online || (health.unsynced === 0 && !health.files?.unsynced && !isUndecided());
+  return until(replica, isOver, SEND_MS_MAX);
+}
+
+function until<A extends AppDefinition>(
+  replica: Replica<A>, isOver: () => boolean, msMax: number,
+): Promise<void> {
+  const { closing, clock } = replica[INSIDES];
   return new Promise((resolve) => {
-    if (hasCounts(replica)) return resolve();
+    if (!closing.isOpen || isOver()) return resolve();
     const end = (): void => {
-      stop();
-      cancel();
+      for (const stop of stops) stop();
       resolve();
     };
-    const stop = replica.health.subscribe(() => hasCounts(replica) && end());
-    const cancel = replica[INSIDES].clock.after(COUNT_MS_MAX, end);
+    const stops = [
+      replica.health.subscribe(() => isOver() && end()),
+      closing.withdrawal.subscribe(end),
+      clock.after(msMax, end),
+    ];
   });
 }
 
