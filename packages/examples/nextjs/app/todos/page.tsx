@@ -1,4 +1,4 @@
-import { redirect } from 'next/navigation';
+import Link from 'next/link';
 import { connection } from 'next/server';
 import { currentUser } from '@/lib/auth';
 import { todosOf } from '@/lib/server';
@@ -8,7 +8,8 @@ import { Todos } from './todos';
 
 export default async function Page() {
   await connection();
-  const user = (await currentUser()) || redirect('/login');
+  const user = await currentUser();
+  if (!user) return <Link href="/login">Log in</Link>;
   return (
     <>
       <Todos user={user} server={await todosOf(user)} />

@@ -11,7 +11,7 @@ export function Todos({ user, server }: { user: string; server?: Todo[] }) {
   return (
     <fieldset disabled={!mutate}>
       <form action={(form) => void mutate?.add(String(form.get('title')))}>
-        <input name="title" aria-label="New todo" required maxLength={200} />
+        <input name="title" placeholder="New todo" required maxLength={200} />
         <button>Add</button>
       </form>
       {list.value?.map(({ id, title, done }) => (
