@@ -7,8 +7,9 @@ import { openText, type TextEdit } from '@oxbow/sdk/text';
 import { anchorAtPos, posOfAnchor, proseMirrorText, setDoc } from '@oxbow/sdk/text/prosemirror';
 import { Editor, Extension, Node, type Extensions } from '@tiptap/core';
 import Image from '@tiptap/extension-image';
+import { TableKit } from '@tiptap/extension-table';
 import StarterKit from '@tiptap/starter-kit';
-import { closeHistory, history, undo } from 'prosemirror-history';
+import { closeHistory, history, redo, undo } from 'prosemirror-history';
 import { Plugin } from 'prosemirror-state';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { notes } from './notes-app.js';
@@ -126,14 +127,66 @@ it('undo gives words their anchors back after their emptied line has become a he
   expect(anchors.map((anchor) => posOfAnchor(ann.state, anchor))).toEqual([range.from, range.to]);
 });
 
-it('a cursor on an empty line stays there when another person makes it a heading', async () => {
+it.each([
+  ['## ', '<h2>here</h2>'], ['- ', `<ul>${items('here')}</ul>`], ['> ', '<blockquote><p>here</p></blockquote>'],
+])('a cursor on an empty line stays there when another person types "%s" on it', async (keys, html) => {
   const { ann, bob, sync, expectBoth } = await page('<p>one</p><p></p><p>end</p>');
   bob.commands.setTextSelection(6);
-  ann.chain().setTextSelection(6).toggleHeading({ level: 2 }).run();
+  ann.commands.setTextSelection(6);
+  type(ann, keys);
   sync();
   type(bob, 'here');
   sync(false);
-  expectBoth('<p>one</p><h2>here</h2><p>end</p>');
+  expectBoth(`<p>one</p>${html}<p>end</p>`);
+});
+
+it.each([
+  ['addRowBefore', 'one', '<p>end</p>'], ['addRowAfter', 'one', '<p>end</p>'], ['addRowAfter', 'two', '<p>end</p>'], ['addRowAfter', 'two', ''],
+] as const)('two typists fill up a short row only once, after %s at "%s" in a table before "%s"', async (addRow, word, rest) => {
+  const html = `<table><tr><td>one</td></tr><tr><td>two</td></tr></table>${rest}`;
+  const { ann, bob, sync, reports } = await page(html, [kit({ trailingNode: false }), TableKit]);
+  ann.chain().setTextSelection(find(ann, 'one').to).addColumnAfter().run();
+  ann.commands.addColumnAfter();
+  bob.chain().setTextSelection(find(bob, word).to)[addRow]().run();
+  sync();
+  for (const isAnnFirst of [true, false]) {
+    for (const one of [ann, bob]) type(one, '!');
+    sync(isAnnFirst);
+    expect(ann.state.doc.child(0).children.map(({ childCount }) => childCount)).toEqual([3, 3, 3]);
+    expect([bob.getJSON(), reports]).toEqual([ann.getJSON(), []]);
+  }
+});
+
+describe.each([['a block', false], ['inline', true]])('if an image is %s,', (_, inline) => {
+  const extensions = [kit(), Image.configure({ inline })];
+  const image = (attrs: string): string => (inline ? `<p><img ${attrs}></p>` : `<img ${attrs}>`);
+  const change = (one: Editor, attrs: object) => one.chain().setNodeSelection(Number(inline)).updateAttributes('image', attrs);
+
+  it('undo and redo of its description keep the width that another person has set', async () => {
+    const { ann, bob, sync, expectBoth } = await page(`${image('src="roof"')}<p></p>`, extensions);
+    change(ann, { alt: 'Leak' }).run();
+    sync();
+    change(bob, { width: 40 }).run();
+    sync();
+    undoIn(ann);
+    sync();
+    expectBoth(image('src="roof" width="40"'));
+    redo(ann.state, ann.view.dispatch);
+    sync();
+    expectBoth(image('src="roof" alt="Leak" width="40"'));
+  });
+
+  it('undo removes it after an upload has changed its address outside of the history', async () => {
+    const { ann, sync, expectBoth } = await page('<p></p><p>end</p>', extensions);
+    ann.chain().setTextSelection(1).setImage({ src: 'preview' }).run();
+    change(ann, { src: 'roof' }).setMeta('addToHistory', false).run();
+    undoIn(ann);
+    sync();
+    expectBoth('<p>end</p>');
+    redo(ann.state, ann.view.dispatch);
+    sync();
+    expectBoth(`${image('src="roof"')}<p>end</p>`);
+  });
 });
 
 it('blocks and marks keep their attributes in an editor with other defaults', async () => {

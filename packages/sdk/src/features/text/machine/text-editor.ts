@@ -162,7 +162,11 @@ export class TextEditor<R> {
    */
   insertBlock(at: number, marker: BlockMarker, shares: number, isRepair = false): void {
     const next = this.#charAt(at);
-    if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
+    if (next === undefined) {
+      // People who each begin an empty text do not share their first line.
+      return isRepair && marker.keep > 0 ? this.#insertRepair(at, marker, { before: null })
+        : this.#insert(at, marker, undefined, { before: null });
+    }
     if (!isMarker(next.piece)) {
       return this.#insert(at, marker, undefined, this.#lineUpTo(at) ?? { right: idOf(next) });
     }
@@ -173,11 +177,15 @@ export class TextEditor<R> {
       before: idOf(next), ...(isSibling && { shares: most }),
       ...(next.piece.keep > marker.keep && { was: next.piece }),
     };
-    if (!isRepair) return this.#insert(at, marker, undefined, place);
+    if (isRepair) this.#insertRepair(at, marker, place);
+    else this.#insert(at, marker, undefined, place);
+  }
+
+  #insertRepair(at: number, marker: BlockMarker, place: Pick<Insert, 'before' | 'shares' | 'was'>): void {
     const name = JSON.stringify([place.before, marker.block.map(({ type }) => type)]);
     const bunch = this.#unusedBunch((count) => `fill-${checksum(name + count)}`);
     const after = this.#sidesOf(at, at).left ?? null;
-    this.#draft.add({ id: idAt(bunch, 0), add: marker, after, ...place, isRepair });
+    this.#draft.add({ id: idAt(bunch, 0), add: marker, after, ...place, isRepair: true });
   }
 
   /**

@@ -85,7 +85,9 @@ export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {})
   if (before.eq(now)) return;
   text.edit(() => text.editor.editVersion(base, (editor) => {
     writeRepairs(editor, before);
-    writeChange(editor, before, now, new StepMap([0, before.content.size, now.content.size]));
+    writeChange(editor, before, now, {
+      mapping: new StepMap([0, before.content.size, now.content.size]),
+    });
   }));
 }
 

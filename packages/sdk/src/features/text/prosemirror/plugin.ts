@@ -3,7 +3,7 @@ import type { Node } from 'prosemirror-model';
 import {
   Plugin, PluginKey, TextSelection, type EditorState, type PluginView, type Transaction,
 } from 'prosemirror-state';
-import { Mapping } from 'prosemirror-transform';
+import { Mapping, ReplaceStep } from 'prosemirror-transform';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { OxbowError } from '../../../protocol/index.js';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
@@ -115,6 +115,11 @@ interface Shared {
 
 const mappingOf = (transactions: readonly Transaction[]): Mapping =>
   new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
+
+/** The cells with which `prosemirror-tables` has filled up short rows. */
+const fillersOf = (transactions: readonly Transaction[]): Set<Node> => new Set(transactions
+  .flatMap((tr) => (tr.getMeta('fix-tables$') === undefined ? [] : tr.steps))
+  .flatMap((step) => (step instanceof ReplaceStep ? step.slice.content.content : [])));
 
 const isBlank = (node: Node): boolean => !node.isLeaf && node.content.content.every(isBlank);
 
@@ -273,7 +278,8 @@ class Bound implements PluginView, Binding {
         this.#shown = { ...this.#shown, forced: [], isExact: true };
       }
       text.edit(() => {
-        const update = writeChange(text.editor, doc, now, mappingOf(transactions));
+        const [mapping, fillers] = [mappingOf(transactions), fillersOf(transactions)];
+        const update = writeChange(text.editor, doc, now, { mapping, fillers });
         this.#shown = { ...this.#shown, doc: now };
         return update;
       }, { binding: this, isUndo, undone: isUndo ? undoneBy(transactions) : [] });
@@ -351,7 +357,10 @@ class Bound implements PluginView, Binding {
         const to = tr.mapping.map(selection.to, -1);
         const from = Math.min(tr.mapping.map(selection.from, 1), to);
         const [anchor, head] = selection.anchor <= selection.head ? [from, to] : [to, from];
-        const mapped = TextSelection.between(tr.doc.resolve(anchor), tr.doc.resolve(head));
+        const $head = tr.doc.resolve(head);
+        // If a list has replaced the cursor's empty line, the cursor is now behind its last item.
+        const bias = $head.nodeAfter === null ? -1 : 1;
+        const mapped = TextSelection.between(tr.doc.resolve(anchor), $head, bias);
         if (!mapped.eq(tr.selection)) tr.setSelection(mapped);
       }
       if (storedMarks !== null) tr.setStoredMarks(storedMarks);

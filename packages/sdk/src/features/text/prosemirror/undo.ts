@@ -16,9 +16,19 @@ import { sameValue } from '../../../model/index.js';
 import type { TextRange } from '../machine/changes.js';
 import { isCell } from './tokens.js';
 
+/**
+ * The maps of steps that change a leaf outside of the history, as when an upload gives an image its
+ * address. They report a replacement, but the image is still the one that the user has inserted.
+ */
+const leafChanges = new WeakSet<StepMap>();
+
 /** Call this before the history sees the transaction. */
-export function spareOthersInUndo({ steps }: Transaction): void {
+export function spareOthersInUndo(tr: Transaction): void {
+  const { steps, docs, mapping } = tr;
   steps.forEach((step, at) => {
+    const [doc, map] = [docs[at], mapping.maps[at]];
+    const isUntracked = step instanceof ReplaceStep && tr.getMeta('addToHistory') === false;
+    if (isUntracked && doc && map && changedLeaf(step, doc)) leafChanges.add(map);
     // An app's own subclass stays as it is.
     const kind: unknown = step.constructor;
     if (step instanceof ReplaceStep && kind === ReplaceStep) steps[at] = sparing(step);
@@ -76,8 +86,11 @@ export const undoneBy = (transactions: readonly Transaction[]): number[] => tran
   .flatMap((step) => deleters.get(Object(step).slice) ?? [])
   .flatMap(({ turn }) => turn ?? []);
 
-const sparing = (step: ReplaceStep): SparingStep =>
-  new SparingStep(step.from, step.to, step.slice, isStructure(step));
+function sparing(step: ReplaceStep, expected?: Node): SparingStep {
+  const own = new SparingStep(step.from, step.to, step.slice, isStructure(step));
+  own.expected = expected;
+  return own;
+}
 
 function sparingAround(step: ReplaceAroundStep, expected?: Node): SparingAroundStep {
   const { from, to, gapFrom, gapTo, slice, insert } = step;
@@ -89,9 +102,33 @@ function sparingAround(step: ReplaceAroundStep, expected?: Node): SparingAroundS
 /** Such a step fails rather than delete content. The field is not in ProseMirror's types. */
 const isStructure = (step: Step): boolean => Object(step).structure === true;
 
+/** ProseMirror changes the attributes of a leaf by replacing it. Returns the new leaf, if any. */
+function changedLeaf({ from, to, slice }: ReplaceStep, doc: Node): Node | undefined {
+  const leaf = to === from + 1 && slice.content.size === 1 ? slice.content.child(0) : undefined;
+  return leaf?.isText === false && doc.nodeAt(from)?.type === leaf.type ? leaf : undefined;
+}
+
+/** The markup of `target`, with the attributes that others have changed since `expected`. */
+function withAttrsOfOthers(target: Node, expected: Node, now: Node): Slice {
+  const changed = Object.entries(now.attrs)
+    .filter(([name, value]) => !sameValue(value, expected.attrs[name]));
+  const attrs = { ...target.attrs, ...Object.fromEntries(changed) };
+  return new Slice(Fragment.from(target.type.create(attrs, null, target.marks)), 0, 0);
+}
+
 class SparingStep extends ReplaceStep {
+  /** For the inverse of a change of a leaf: that leaf as the user's step has left it. */
+  expected: Node | undefined;
+
+  override apply(doc: Node): StepResult {
+    const { expected, from, to } = this;
+    const [now, target] = expected ? [doc.nodeAt(from), changedLeaf(this, doc)] : [];
+    if (!expected || !now || !target) return super.apply(doc);
+    return StepResult.fromReplace(doc, from, to, withAttrsOfOthers(target, expected, now));
+  }
+
   override invert(doc: Node): ReplaceStep {
-    return sparing(noteDeleter(super.invert(doc), doc));
+    return sparing(noteDeleter(super.invert(doc), doc), changedLeaf(this, doc));
   }
 
   override merge(other: Step): ReplaceStep | null {
@@ -109,7 +146,7 @@ class SparingStep extends ReplaceStep {
     const around = { from: mapping.map(this.from, -1), to: mapping.map(this.to, 1) };
     const own = remainsOf(this, mapping);
     const isAlone = sizeOf(own) === around.to - around.from;
-    if (isAlone) return sparing(mapped);
+    if (isAlone) return sparing(mapped, this.expected);
     const parts = new PartsStep((doc) => partsOf(doc, mapped, own, around), [this.slice.size]);
     // reason: the history takes any step, and only the types of the subclass ask for this kind.
     return parts as Step as ReplaceStep;
@@ -126,10 +163,7 @@ class SparingAroundStep extends ReplaceAroundStep {
     const { expected, from, to, gapFrom, gapTo } = this;
     const [now, target] = [expected && doc.nodeAt(from), this.slice.content.firstChild];
     if (!expected || !now || !target || now.sameMarkup(expected)) return super.apply(doc);
-    const changed = Object.entries(now.attrs)
-      .filter(([name, value]) => !sameValue(value, expected.attrs[name]));
-    const attrs = { ...target.attrs, ...Object.fromEntries(changed) };
-    const slice = new Slice(Fragment.from(target.type.create(attrs, null, target.marks)), 0, 0);
+    const slice = withAttrsOfOthers(target, expected, now);
     return new ReplaceAroundStep(from, to, gapFrom, gapTo, slice, 1, true).apply(doc);
   }
 
@@ -158,9 +192,10 @@ const sizeOf = (ranges: readonly TextRange[]): number =>
   ranges.reduce((size, { from, to }) => size + to - from, 0);
 
 /** Where the content of the range is after the mapping, without what was inserted into it. */
-function remainsOf({ from, to }: TextRange, mapping: Mappable): TextRange[] {
-  const whole = mapping instanceof Mapping ? untouched({ from, to }, mapping) : undefined;
+function remainsOf({ from, to }: TextRange, given: Mappable): TextRange[] {
+  const whole = given instanceof Mapping ? untouched({ from, to }, given) : undefined;
   if (whole !== undefined) return from < to ? [whole] : [];
+  const mapping = given instanceof Mapping ? withoutLeafChanges(given) : given;
   const ranges: { from: number; to: number }[] = [];
   for (let old = from; old < to; old++) {
     const { pos, deleted } = mapping.mapResult(old, 1);
@@ -170,6 +205,11 @@ function remainsOf({ from, to }: TextRange, mapping: Mappable): TextRange[] {
     else ranges.push({ from: pos, to: pos + 1 });
   }
   return ranges;
+}
+
+function withoutLeafChanges(mapping: Mapping): Mapping {
+  const maps = mapping.maps.map((map) => (leafChanges.has(map) ? StepMap.empty : map));
+  return new Mapping(maps, Object(mapping).mirror, mapping.from, mapping.to);
 }
 
 /** The quick case: where the range is after the mapping, if nothing has changed inside it. */

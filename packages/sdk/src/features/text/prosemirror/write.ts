@@ -29,7 +29,8 @@ interface Rewrite {
   readonly fresh: readonly Token[];
   readonly pairing: Pairing;
   readonly schema: Schema;
-  readonly isRepair?: boolean;
+  /** True for a fresh marker that other editors may write, too, and that must not be doubled. */
+  readonly isRepair: (token: Token) => boolean;
   /** The index of an old marker that its partner replaces, instead of changing it. */
   readonly replaced?: number | undefined;
 }
@@ -46,12 +47,23 @@ export function writeRepairs(editor: Editor, doc: Node): TextUpdate {
     return (isKept && shown) || token;
   });
   const pairing = pairs.map((partner, at) => (areAlike(old[at], fresh[partner]) ? partner : -1));
-  return rewrite(editor, { at: 0, old, fresh, pairing, schema: doc.type.schema, isRepair: true });
+  const { schema } = doc.type;
+  return rewrite(editor, { at: 0, old, fresh, pairing, schema, isRepair: () => true });
+}
+
+/** What the editor's transactions tell about a change. */
+interface Steps {
+  readonly mapping: Mappable;
+  /**
+   * The cells that fill up short rows. If each typist stored their own, the other rows would be
+   * short in turn, and the table would grow for as long as two people type in it.
+   */
+  readonly fillers?: ReadonlySet<Node>;
 }
 
 /** The shared text must have one token for each token of `before`. */
 export function writeChange(
-  editor: Editor, before: Node, now: Node, mapping: Mappable,
+  editor: Editor, before: Node, now: Node, { mapping, fillers }: Steps,
 ): TextUpdate {
   const { at, old, fresh } = changedTokens(before, now);
   let next = 0;
@@ -66,7 +78,9 @@ export function writeChange(
   const similar = isEverything ? pairing : pairByDiff(old, fresh, pairing);
   const paired = followContent(old, fresh, pairEnds(old, fresh, similar), (first, second) =>
     undo?.hasUndoneWords({ from: at + first + 1, to: at + second }) === true);
-  const change = { at, old, fresh, pairing: paired, schema: now.type.schema };
+  const isRepair = ({ pos }: Token): boolean =>
+    fillers !== undefined && fillers.size > 0 && fillers.has(now.resolve(pos).parent);
+  const change = { at, old, fresh, pairing: paired, schema: now.type.schema, isRepair };
   if (undo !== undefined) return rewrite(editor, withoutStandIns(undo, change));
   return rewrite(editor, { ...change, replaced: replacedLine(change) });
 }
@@ -223,7 +237,7 @@ function rewrite(editor: Editor, given: Rewrite): TextUpdate {
     // Also if the other operations have done it already, because a replica of 0.4 needs this one.
     const isChanged = wanted !== undefined && !sameValue(wanted, stored);
     if (wanted && !line && (isChanged || !sameValue(wanted, atomAt(editor, at + end)))) {
-      editor.replaceAtom(at + end, wanted, isChanged && isRepair);
+      editor.replaceAtom(at + end, wanted, isChanged && is !== undefined && isRepair(is));
     }
     if (was === undefined || is === undefined) return;
     const marks = was.marks === is.marks ? undefined : marksChange(was.marks, is.marks);
@@ -279,7 +293,7 @@ function ensureAtom(editor: Editor, at: number, atom: Atom): void {
 /** `nextKeep`: the `keep` that the marker behind the tokens will have. */
 function insert(
   editor: Editor, at: number, tokens: readonly Token[],
-  { nextKeep, isRepair }: { readonly nextKeep: number; readonly isRepair: boolean | undefined },
+  { nextKeep, isRepair }: { readonly nextKeep: number } & Pick<Rewrite, 'isRepair'>,
 ): void {
   if (editor.undo?.undelete(at, tokens)) {
     // A block that comes back may have taken over openings which the editor does not show.
@@ -297,9 +311,10 @@ function insert(
     least = Math.min(least, piece.keep);
   }
   let text = '';
-  tokens.forEach(({ piece, marks }, i) => {
+  tokens.forEach((token, i) => {
+    const { piece, marks } = token;
     if (isMarker(piece)) {
-      editor.insertBlock(at + i, piece, shares.get(i) ?? 0, isRepair);
+      editor.insertBlock(at + i, piece, shares.get(i) ?? 0, isRepair(token));
       return ensureAtom(editor, at + i, piece);
     }
     if (typeof piece !== 'string') return editor.insert(at + i, piece, marks);
