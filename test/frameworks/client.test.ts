@@ -113,6 +113,16 @@ describe('signing out', () => {
     expect(await newTab().signOut('ann')).toEqual(refused({ updates: 1 }));
   });
 
+  test('is refused in the leader tab if a write of another tab is still on its way there', async () => {
+    const { newTab } = await newDevice({ rightsOf: () => ({ other: 'rw' }) });
+    const leader = newTab();
+    await home(leader, 'ann');
+    const other = await home(newTab(), 'ann');
+    await leader.unsentWork('ann');
+    other.mutate.add('milk');
+    expect(await leader.signOut('ann')).toEqual(refused({ updates: 1 }));
+  });
+
   test('is refused in every tab while the server lacks commits, even once their space is closed', async () => {
     const { stage, newTab } = await newDevice();
     const [whole, older] = [stage.data, await stage.copyData()];

@@ -22,6 +22,8 @@ export interface UnsentWork {
 
 const COUNT_MS_MAX = 10_000;
 const SEND_MS_MAX = 3_000;
+/** Other tabs get this long to hand over their last writes. A frozen one could never confirm it. */
+const TABS_MS = 250;
 const OF_RECOVERY: readonly unknown[] = ['history-ahead', 'recovery-waits'];
 
 export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
@@ -46,10 +48,11 @@ export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Prom
 }
 
 /** Gives a connected replica a moment to send its work, so that the user isn't warned in vain. */
-export function untilSent<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
+export async function untilSent<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
   const { health } = replica;
   const { closing, page } = replica[INSIDES];
   if (closing.isOpen) closing.writeDrafts();
+  if (page.present.channel !== undefined) await until(replica, () => false, TABS_MS);
   // An update that a peer or a node has stored can still be rejected.
   const isUndecided = (): boolean =>
     [...page.present.machine.spaces.values()].some((open) => open.replica.stages.hasUnsettled);
