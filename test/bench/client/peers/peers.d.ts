@@ -163,6 +163,7 @@ declare module 'yjs' {
     getMap<T>(name: string): Map<T>;
     getXmlFragment(name: string): XmlFragment;
   }
+  export function encodeStateVectorFromUpdate(update: Uint8Array): Uint8Array;
   export class XmlFragment {
     readonly length: number;
   }
