@@ -8,3 +8,6 @@ import { WORLDS } from './worlds.js';
 
 test('a simulation with a shared text and watches keeps every guarantee', () =>
   mustHold(1, 30, WORLDS['text'], COUNTED_CHECKS));
+
+test('a change of a block follows its words past a line that was replaced', () =>
+  mustHold(75_200_161, 75_200_161, WORLDS['text']));

@@ -391,10 +391,11 @@ export function joinLine(rows: TextRows, row: TextRow, { id, was }: Line): void 
 export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
   const [now] = row.parts;
   if (typeof now !== 'object') {
-    if (row.remains?.isReplaced && !op.isRepair) return changeReplaced(rows, row, row.remains, op);
+    if (op.isRepair) return;
     // The block's words may live on behind a line that was typed in front of them and deleted.
     const heir = markerOf(rows, row, op.before);
-    if (heir !== row && op.was !== undefined && !op.isRepair) replaceAtom(rows, heir, op);
+    if (heir !== row && op.was !== undefined) replaceAtom(rows, heir, op);
+    else if (row.remains?.isReplaced) changeReplaced(rows, row, row.remains, op);
     return;
   }
   const { was = now } = op;
