@@ -21,6 +21,8 @@ export class SharedPostgres {
 
   static async join(): Promise<SharedPostgres> {
     const shared = new SharedPostgres();
+    // Without a URL, pg would connect to whichever database listens on its default port.
+    if (!shared.#server) throw new Error('No PostgreSQL was started. See test/start-postgres.ts.');
     shared.#url = await shared.createDatabase();
     return shared;
   }
