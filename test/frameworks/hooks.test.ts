@@ -1,6 +1,6 @@
 /** What the hooks of React, Vue and Svelte have in common. The imports add a page to globalThis. */
 import './page-globals.js';
-import type { Replica } from '@oxbow/sdk';
+import { destroyStorage, openReplica, type Replica } from '@oxbow/sdk';
 import { inspect } from '@oxbow/sdk/inspector';
 import * as forReact from '@oxbow/sdk/react';
 import * as forVue from '@oxbow/sdk/vue';
@@ -92,6 +92,18 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     home.mutate.add('milk');
     await page.mustShow(['milk']);
     replica.goOnline();
+    await page.mustShow([]);
+  });
+
+  test('useLive drops the rows of a store that the app deletes without a client', async () => {
+    const { storage } = await newDevice();
+    const replica = await openReplica({ app: newApp(), storage: storage('ann') });
+    const home = await replica.open('home');
+    const page = show(null, ({ useLive }) => useLive(() => home, ids));
+    home.mutate.add('milk');
+    await page.mustShow(['milk']);
+    await replica.close();
+    await destroyStorage(storage('ann'));
     await page.mustShow([]);
   });
 

@@ -15,12 +15,14 @@ import type { Storage } from './drivers/storage/storage.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
+import { withdrawOnDeletion } from './host/withdrawal.js';
 import { loaded } from './host/on-demand.js';
 import { PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
 import type { Features } from './api/features.js';
 import type { NewPresence } from './api/presence.js';
+import { INSIDES } from './api/insides.js';
 import { Replica } from './api/replica.js';
 import type { Group } from './features/group/group.js';
 import type { HostConfig } from './host/host-config.js';
@@ -167,7 +169,9 @@ export async function openReplica<A extends AppDefinition>(
     void stopChecks.then((stop) => stop?.());
     peers?.close();
   };
-  return new Replica({ app, page, features, peers, clock, onClose, onReport });
+  const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });
+  withdrawOnDeletion(storage, replica[INSIDES].closing.withdrawal, onReport);
+  return replica;
 }
 
 const offlinePart = (what: string) => loaded(what, import('./parts/offline.js'));

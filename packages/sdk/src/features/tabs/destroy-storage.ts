@@ -6,6 +6,7 @@ import type { Storage } from '../../drivers/storage/storage.js';
 import { lockName, webTabs } from './tab-driver.js';
 import { OxbowError } from '../../protocol/index.js';
 import { promised } from '../../host/promised.js';
+import { noteDeletion } from '../../host/withdrawal.js';
 import { deletedWord } from './tab-wire.js';
 
 /**
@@ -39,6 +40,7 @@ export async function destroyStorage(storage: Storage): Promise<void> {
   const lead = await takeLead(storage);
   try {
     await (lead.othersTold ? destroyOnceClosed(storage) : destroyNow(storage));
+    noteDeletion(storage);
   } finally {
     lead.release();
   }
