@@ -1,4 +1,4 @@
-/** A peer can still pass on signed commits that the server has lost by going back to an old disk. */
+/** A peer can still pass on signed commits that the server has lost with its disk. */
 import { expect, it } from 'vitest';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World } from './world.js';

@@ -1,4 +1,4 @@
-/** A real server on an old or an empty data folder. test/ways has the same for every kind of server. */
+/** A real server on an old or an empty data folder. test/ways covers every kind of server. */
 import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

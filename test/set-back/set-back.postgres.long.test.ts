@@ -1,4 +1,4 @@
-/** A real PostgreSQL that goes back without the nodes noticing, and a mirror as the only witness. */
+/** A real PostgreSQL that goes back unnoticed, and a mirror as the only witness. */
 import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
 import pg from 'pg';
 import { expect, onTestFinished, test } from 'vitest';

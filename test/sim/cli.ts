@@ -41,7 +41,7 @@
  * --world recovery: the devices bring a lost day back after `restore --recover` (recovery/).
  * --world train: large transfers over a slow link that never stops breaking (train/).
  * --train '{"bytesPerMs":12}': the same, with some values of the ride fixed (train/draw.ts).
- * --world set-back: the server goes back to old or empty disks, which an operator accepts (set-back/).
+ * --world set-back: the server goes back to old or empty disks, which an operator accepts.
  * --world lost-past: programs read the past while the database fails over and loses commits.
  * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --serverless 1: a device is the primary, and deputies take over (serverless/).

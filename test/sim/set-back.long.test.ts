@@ -1,4 +1,4 @@
-/** Simulates servers that lose commits. `npm run sim -- --world set-back --seeds A..B` runs more. */
+/** Simulates a loss of commits. `npm run sim -- --world set-back --seeds A..B` runs more. */
 import { test } from 'vitest';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';

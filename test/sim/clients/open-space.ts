@@ -46,7 +46,7 @@ export class OpenSpace {
   #checkedCsn = 0;
   /** The csn that the client had when the space was opened. */
   readonly #openedCsn: number;
-  /** The profile at the last look. Commits that end a former profile have come over its connection. */
+  /** The profile at the last look. The commits that end a profile come over its connection. */
   #profile: SpaceReplica<typeof app>['profile'];
 
   constructor(name: string, replica: SpaceReplica<typeof app>, parts: { setting: Setting; viewer: Viewer }) {

@@ -9,7 +9,7 @@ interface Word {
   readonly name: string;
   /** The words of its block, including itself. */
   readonly line: readonly string[];
-  /** Its marks, its block's type, its list's type and depth, its tick, and its quotes and tables. */
+  /** Its marks, its block's type, its list's type and depth, and its tick, quotes and tables. */
   readonly format: readonly unknown[];
 }
 

@@ -200,8 +200,8 @@ function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): numbe
   const { doubted, ground: { log } } = replica.insides.state;
   const isEarlier = (was: FormerPlace | undefined): boolean =>
     was?.csns !== undefined && was.history === place.history && was.us < place.us;
-  const last = log.entries.findLast(({ own, update }) => own && isEarlier(update.context.was))?.update
-    ?? doubted.findLast(({ body }) => isEarlier(body?.context.was))?.body;
+  const pending = log.entries.findLast(({ own, update }) => own && isEarlier(update.context.was));
+  const last = pending?.update ?? doubted.findLast(({ body }) => isEarlier(body?.context.was))?.body;
   return last?.context.was?.csns?.[space];
 }
 

@@ -181,7 +181,9 @@ export class TextEditor<R> {
     else this.#insert(at, marker, undefined, place);
   }
 
-  #insertRepair(at: number, marker: BlockMarker, place: Pick<Insert, 'before' | 'shares' | 'was'>): void {
+  #insertRepair(
+    at: number, marker: BlockMarker, place: Pick<Insert, 'before' | 'shares' | 'was'>,
+  ): void {
     const name = JSON.stringify([place.before, marker.block.map(({ type }) => type)]);
     const bunch = this.#unusedBunch((count) => `fill-${checksum(name + count)}`);
     const after = this.#sidesOf(at, at).left ?? null;
