@@ -1187,9 +1187,10 @@ describe('tabs of one profile', () => {
     const leaderTab = [b, c].find(({ isLeaderTab }) => isLeaderTab);
     expect(leaderTab?.head.former).toContain(former);
     await restoreTo(0, 'three');
-    // The retried update is lost again. Of 'x', only the number is known.
-    expect([inbox(b).length, inbox(c).length]).toEqual([2, 2]);
-    expect([...two.reports, ...three.reports]).toContain('updates-rolled-back');
+    // The retried update is lost again, and so is 'x', which has outlasted the first download.
+    expect([inbox(b).length, inbox(c).length]).toEqual([3, 3]);
+    expect(inbox(b)).toEqual(inbox(c));
+    expect([...two.reports, ...three.reports]).not.toContain('updates-rolled-back');
   });
 });
 
