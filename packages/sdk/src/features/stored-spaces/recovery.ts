@@ -8,6 +8,7 @@
  */
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
+import { seenSpacesMax } from '../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
 import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
 import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
@@ -152,7 +153,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
       const delays = state.ground.neighbours?.delays(link, mustWait)
         ?? new DelayedUpdates(mustWait);
       const { toSend } = delays;
-      delays.toSend = (update) => this.#withRightsInOrder(open, toSend(update));
+      delays.toSend = (update) =>
+        this.#withHeldPlaces(open, this.#withRightsInOrder(open, toSend(update)));
       return delays;
     };
   }
@@ -178,6 +180,27 @@ export class Recovery<A extends AppDefinition> implements Extension {
     return { ...update, context: { ...context, was: { ...was, after } } };
   }
 
+  /**
+   * Names the places of later updates that wait on this device in other spaces. The server has not
+   * seen those, so after the waiting period it would let the updates of others skip them.
+   */
+  #withHeldPlaces(home: OpenSpace<A>, update: Update): Update {
+    const { id, context, context: { was } } = update;
+    if (was?.csns === undefined || home.replica.insides.state.held(id)?.own !== true) return update;
+    const next = new Map(Object.entries(was.next ?? {}));
+    for (const other of this.#host.machine.spaces.values()) {
+      const first = other.replica.insides.state.ground.log.entries.find(({ own }) => own)?.update;
+      const held = first?.context.was;
+      if (!first || !held?.csns || held.us <= was.us || !this.#mustWait(other, first)) continue;
+      const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
+      for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
+        if (!Object.hasOwn(was.after, space)) next.set(space, Math.min(us, next.get(space) ?? us));
+      }
+    }
+    const named = Object.fromEntries([...next].slice(0, seenSpacesMax));
+    return { ...update, context: { ...context, was: { ...was, next: named } } };
+  }
+
   #mustWait(open: OpenSpace<A>, { id, context: { was } }: Update): boolean {
     const { state } = open.replica.insides;
     if (state.held(id)?.own !== true) return false;
@@ -201,7 +224,8 @@ function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): numbe
   const isEarlier = (was: FormerPlace | undefined): boolean =>
     was?.csns !== undefined && was.history === place.history && was.us < place.us;
   const pending = log.entries.findLast(({ own, update }) => own && isEarlier(update.context.was));
-  const last = pending?.update ?? doubted.findLast(({ body }) => isEarlier(body?.context.was))?.body;
+  const last = pending?.update
+    ?? doubted.findLast(({ body }) => isEarlier(body?.context.was))?.body;
   return last?.context.was?.csns?.[space];
 }
 
