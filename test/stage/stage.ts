@@ -4,7 +4,7 @@
  * For several nodes and for crashes, use test/ways, whose servers are processes of their own.
  */
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,6 +18,7 @@ import { expect, onTestFinished } from 'vitest';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { freePort } from '../bench/free-ports.js';
 import { BadLink, type LinkQuality } from './bad-link.js';
+import { copyData } from './copy-data.js';
 
 const OXBOW = fileURLToPath(new URL('../../packages/server/bin/oxbow.js', import.meta.url));
 const ADMIN_TOKEN = 'a-token-for-the-operators-of-this-test';
@@ -153,7 +154,7 @@ export class Stage<A extends AppDefinition> {
   async copyData(): Promise<string> {
     const copy = mkdtempSync(this.path('copy-'));
     await this.stop();
-    cpSync(this.data, copy, { recursive: true });
+    copyData(this.data, copy);
     await this.restart();
     return copy;
   }

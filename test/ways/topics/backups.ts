@@ -1,6 +1,7 @@
-import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { copyData } from '../../stage/copy-data.js';
 import { nameOf } from '../../cluster/nodes.js';
 import { ownersOf, sql } from '../../postgres/tables.js';
 import { Bank, sumOf } from '../bank.js';
@@ -133,7 +134,7 @@ export function backups(site: Site): void {
     const annTeam = await ann.open(team);
     await put(ann, team, '1 saved');
     await site.stop();
-    for (const node of nodes.numbers) cpSync(nodes.data(node), copyOf(node), { recursive: true });
+    for (const node of nodes.numbers) copyData(nodes.data(node), copyOf(node));
     await site.resume();
     await put(ann, team, '2 lost');
     ann.goOffline();
