@@ -587,6 +587,9 @@ export function checkRolledBack(
     if (truth.csnByUpdate.has(key) || keys.has(key)) return false;
     const former = truth.formers.map((each) => each.truth.get(key) ?? each.truth.issuedAnew(key))
       .find((entry) => entry !== undefined);
+    // Another device of the user may have imported the update, which is then no longer lost.
+    const again = truth.issuedAnew(key);
+    if (again !== undefined && again.outcome.kind !== 'rejected' && again.body?.at === former?.body?.at) return false;
     // The side of a split that stays may have got the update from a peer, under its first id.
     const first = former?.body?.formerly;
     const twin = truth.hasBranches && first !== undefined ? truth.get(updateKey(first)) : undefined;
