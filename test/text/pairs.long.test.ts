@@ -24,4 +24,4 @@ it('no pair of everyday actions loses content, or harms content that y-prosemirr
   expect(harmed).toEqual([]);
   // After an improvement, `--update` writes this file anew.
   await expect([JSON.stringify(counts), ...worse, ''].join('\n')).toMatchFileSnapshot('pairs/worse.txt');
-});
+}, 1_800_000);
