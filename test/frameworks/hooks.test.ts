@@ -259,13 +259,9 @@ describe('useReplica in React', () => {
     root.render(route);
     await mustShow(['milk']);
     expect([...texts].join()).not.toContain('spinner');
-    await client.unsentWork('ann');
     const open = vi.spyOn(client, 'open');
     vi.useFakeTimers({ toFake: ['setTimeout'] });
-    const signedOut = client.signOut('ann');
-    // It first gives other tabs a moment to hand over their writes.
-    await vi.advanceTimersByTimeAsync(250);
-    await signedOut.finally(() => vi.useRealTimers());
+    await client.signOut('ann', { discard: true }).finally(() => vi.useRealTimers());
     await mustShow(null);
     expect(open).not.toHaveBeenCalled();
   });
