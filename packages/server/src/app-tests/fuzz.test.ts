@@ -42,7 +42,7 @@ const fuzzJobs = (app: Jobs, runs = 100) => fuzz({
 const failureOf = (fuzzing: Promise<void>) => fuzzing.then(() => 'no failure', (error: Error) => error.message);
 const stepsOf = (message: string) => message.match(/(?<=^ {2}\d+\. ).*/gm) ?? [];
 
-test('an app with its check passes', () => fuzzJobs(jobsWith(), briefly(15)), 60_000);
+test('an app with its check passes', () => fuzzJobs(jobsWith(), briefly(15)));
 
 test('without the check, it finds a double owner in three steps, and the same again', async () => {
   const message = await failureOf(fuzzJobs(jobsWith({ hasCheck: false })));
@@ -50,7 +50,7 @@ test('without the check, it finds a double owner in three steps, and the same ag
   const take: unknown = expect.stringMatching(/^\w+: take\(\{ id: '.+' \}\) -> applied$/);
   expect(stepsOf(message)).toEqual([expect.stringMatching(/^\w+: add\(\) -> applied$/), take, take]);
   if (isAtLength) expect(await failureOf(fuzzJobs(jobsWith({ hasCheck: false })))).toBe(message);
-}, 60_000);
+});
 
 test('it finds a fault that needs a device without a connection', async () => {
   const app = defineApp({
@@ -65,7 +65,7 @@ test('it finds a fault that needs a device without a connection', async () => {
   expect(message).toContain('expected 1 to be 2');
   expect(stepsOf(message)).toHaveLength(4);
   expect(message).toMatch(/goes offline[^]*goes online/);
-}, 60_000);
+});
 
 test('it edits a shared text, and finds that a limit in `allow` lets one edit too many pass', async () => {
   const texts = { body: textTable() };
@@ -78,7 +78,7 @@ test('it edits a shared text, and finds that a limit in `allow` lets one edit to
   await fuzzWith(13, briefly(15));
   expect(stepsOf(await failureOf(fuzzWith(10, 100))).at(-1)).toMatch(/^\w+: write\('plan'\)\.splice\(\d+, \d, "four"\) -> applied$/);
   expect(() => textEdits({ ids: [] })).toThrow('needs the ids');
-}, 60_000);
+});
 
 let counter = 0;
 test.each([
@@ -89,7 +89,7 @@ test.each([
   const message = await failureOf(fuzzJobs(jobsWith({ newId })));
   expect(message).toContain(expected);
   expect(stepsOf(message)).toEqual([expect.stringContaining('add()')]);
-}, 60_000);
+});
 
 test('it runs setup, access and the rules of the server, and reads other spaces', async () => {
   const app = withServerRules(defineApp({
@@ -110,12 +110,12 @@ test('it runs setup, access and the rules of the server, and reads other spaces'
     },
   });
   expect([...seen].sort()).toEqual(['ann applied', 'bob rejected']);
-}, 60_000);
+});
 
 test('it shows a rule of the server that throws', async () => {
   const app = withServerRules(jobsWith(), { add: { authorize: () => JSON.parse('{') as boolean } });
   expect(await failureOf(fuzzJobs(app))).toContain("Mutation 'add' threw on the server");
-}, 60_000);
+});
 
 test.each([
   [{ spaces: {} }, 'names no mutation'],
