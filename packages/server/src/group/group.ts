@@ -22,9 +22,8 @@
  *
  * Connections, tokens, rights and quotas are handled in `clients/`.
  */
-import { isRecoveringHistory } from '@oxbow/sdk/protocol';
 import { Guard } from '@oxbow/sdk/guard';
-import { isLinkUrl } from '@oxbow/sdk/protocol';
+import { invariant, isLinkUrl, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import { queryNames, ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
@@ -45,9 +44,8 @@ import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, type ClientAsk } from './reads/barriers.js';
 import { uptimeMs, type GroupContext } from './parts/config.js';
 import { FileTasks } from './tasks/file-tasks.js';
-import {
-  GroupTransactions, type LoanNews, type Together, type Wait,
-} from './group-transactions.js';
+import type { GroupTransactions, LoanNews, Together, Wait } from './group-transactions.js';
+import type { ShardingCode } from './sharding-code.js';
 import { HeadChanges } from './reads/head-changes.js';
 import { MapWriter, type MapChange } from './spaces/map-writer.js';
 import { Migrations } from './spaces/migrations.js';
@@ -183,8 +181,9 @@ export class Group {
   /** The replica whose update `execute` is running. */
   #executing: ReplicaId | undefined;
 
-  constructor(node: GroupContext) {
+  constructor(node: GroupContext, sharding: ShardingCode | undefined) {
     const { config, outputs } = node;
+    invariant(!config.hasSpace === !sharding, 'a group has the code for sharding if it has others');
     const { app, dev, limits, asApp } = config;
     this.#node = node;
     this.#pipeline = new Pipeline(config, outputs, node.budgets);
@@ -235,7 +234,10 @@ export class Group {
         },
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
-    }, { isHeld: (space) => this.isHeld(space), prepare: (actor) => migrations.prepare(actor) });
+    }, {
+      mapApp: sharding?.mapApp,
+      isHeld: (space) => this.isHeld(space), prepare: (actor) => migrations.prepare(actor),
+    });
     this.watches = rule && new RightWatches({
       rule, spaces: this.spaces, barriers: this.barriers,
       isHeld: (space) => this.isHeld(space),
@@ -253,7 +255,7 @@ export class Group {
     this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.oldOrder = isRecoveringHistory(config.history)
       ? new OldOrder(node, this.spaces, rule) : undefined;
-    this.#transactions = config.hasSpace && new GroupTransactions({
+    this.#transactions = sharding?.transactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
       add: (actor, executed, together, author) => {
         if (author !== undefined) this.#spend(author, executed);

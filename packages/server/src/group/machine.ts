@@ -16,6 +16,7 @@ import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './parts/budgets.js';
 import type { GroupConfig, GroupContext } from './parts/config.js';
 import { emptied, Group } from './group.js';
+import type { ShardingCode } from './sharding-code.js';
 import type { LoanNews } from './group-transactions.js';
 import { KeptUpdates } from './kept-updates.js';
 import { Introductions } from './peers/introductions.js';
@@ -81,7 +82,7 @@ export class GroupMachine {
   /** The connections with waiting updates. The one that has waited longest comes first. */
   readonly #waitingClients = new Set<ServedClient>();
 
-  constructor(config: GroupConfig, outputs: GroupOutputs) {
+  constructor(config: GroupConfig, outputs: GroupOutputs, sharding?: ShardingCode) {
     const { app, limits, certifier } = config;
     const [tally, turn] = [new Tally(), new Turn(limits)];
     this.#node = {
@@ -89,7 +90,7 @@ export class GroupMachine {
       budgets: config.budgets ?? new NodeBudgets(limits), introductions: new Introductions(),
       revocations: new RevocationList(),
     };
-    this.#group = new Group(this.#node);
+    this.#group = new Group(this.#node, sharding);
     this.#group.addPart(this.#kept = new KeptUpdates(this.#node, this.#group));
     const owner: ClientOwner = {
       node: this.#node, group: this.#group,

@@ -26,6 +26,7 @@ import type { Brought } from '../group/kept-updates.js';
 import {
   REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder,
 } from '../group/tasks/rewind-task.js';
+import { shardingCode } from '../group/sharding-code.js';
 import type { SpaceEntries } from '../space/store/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './loop/group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
@@ -272,7 +273,7 @@ export class Node<E extends ServingEngine = Engine> {
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
       search: this.#search, watchHeads: this.#watchHeads,
-      tickets: this.#tickets, calls: clientCalls,
+      tickets: this.#tickets, calls: clientCalls, sharding: among && shardingCode,
       saved: (batches) => {
         saved?.(batches);
         this.files?.replicator?.saved(batches);

@@ -10,7 +10,6 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { mapApp } from '../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { AppCode } from '../../space/running/app-code.js';
 import { SpaceActor } from '../../space/actor.js';
@@ -83,6 +82,8 @@ export type Prepared = Unserved | typeof UNDER_WAY | undefined;
 
 /** What the directory asks its group. */
 export interface DirectoryOwner {
+  /** Undefined if the cluster has one group, and therefore no map. */
+  readonly mapApp: ActorConfig['app'] | undefined;
   /** True while a transaction over several groups holds the space. */
   isHeld(space: SpaceId): boolean;
   /** Called before a guest gets the space. */
@@ -403,7 +404,8 @@ export class SpaceDirectory {
 
   /** The map of a partitioned cluster is a space, too, but with an app of its own. */
   #configOf(space: SpaceId): ActorConfig {
-    if (space !== MAP_SPACE || this.#node.config.hasSpace === undefined) return this.#actorConfig;
+    const { mapApp } = this.#owner;
+    if (space !== MAP_SPACE || mapApp === undefined) return this.#actorConfig;
     const { limits, changed } = this.#actorConfig;
     return { app: mapApp, limits, changed, code: new AppCode() };
   }

@@ -24,6 +24,7 @@ import { nodeLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import { clientCalls } from '../client-calls.js';
 import { GroupMachine } from '../machine.js';
+import { shardingCode } from '../sharding-code.js';
 import type { Claims, LinkId, Refusal } from '../../clients/outputs.js';
 import type { GroupOutputs } from '../parts/outputs.js';
 import { testApp } from './test-app.js';
@@ -132,6 +133,7 @@ export class TestServer {
         certifier: options.certifier, calls: clientCalls,
       },
       this.#outputs(),
+      this.#isOfGroup ? shardingCode : undefined,
     );
   }
 

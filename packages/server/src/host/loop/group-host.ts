@@ -21,6 +21,7 @@ import type { GroupConfig } from '../../group/parts/config.js';
 import { nodeLimits, type NodeLimits } from '../../clients/limits.js';
 import type { LoanNews } from '../../group/group-transactions.js';
 import { GroupMachine, type GroupRequest } from '../../group/machine.js';
+import type { ShardingCode } from '../../group/sharding-code.js';
 import type { MapChange } from '../../group/spaces/map-writer.js';
 import type { Claims } from '../../clients/outputs.js';
 import { isMap } from '../../clients/rights.js';
@@ -76,6 +77,8 @@ export interface GroupHostParts {
   readonly hasOthers?: boolean;
   /** See `GroupConfig.hasSpace`. */
   readonly hasSpace?: GroupConfig['hasSpace'];
+  /** Pass this together with `hasSpace`. */
+  readonly sharding?: ShardingCode | undefined;
   /** See `GroupConfig.share`. */
   readonly share?: GroupConfig['share'];
   /** See `GroupConfig.budgets`. */
@@ -381,7 +384,7 @@ export class GroupHost {
       ...(budgets === undefined ? {} : { budgets }),
     };
     budgets?.noteHistory(cluster);
-    this.#machine = new GroupMachine(config, this.#outputs());
+    this.#machine = new GroupMachine(config, this.#outputs(), this.#parts.sharding);
     store.bind(cluster, (error) => {
       if (error !== undefined) this.#fail(error);
     });
