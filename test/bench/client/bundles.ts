@@ -2,12 +2,14 @@
  * Builds a script for each library that the benchmark compares (each "peer"), and measures how much
  * code an app would load with that library.
  */
-import { basename } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build, type BuildOptions, type OutputFile, type Plugin } from 'esbuild';
 import type { MetricName, PeerName } from './metrics.js';
 
+const benchmarks = fileURLToPath(new URL('..', import.meta.url));
 const here = fileURLToPath(new URL('.', import.meta.url));
 
 /**
@@ -82,19 +84,38 @@ export const gzipKib = (script: string): number => gzipSync(script, { level: 9 }
 export async function pageScript(
   contents: string, folder: string, modules: string, plugins: Plugin[] = [],
 ): Promise<string> {
-  const { outputFiles: [output] } = await build({ ...optionsOf(contents, folder, modules), plugins });
+  const { outputFiles: [output] } = await build(optionsOf(contents, folder, modules, plugins));
   if (output === undefined) throw new Error('a script was bundled into nothing');
   return output.text;
 }
 
 function optionsOf(
-  contents: string, folder: string, modules: string,
+  contents: string, folder: string, modules: string, plugins: Plugin[] = [],
 ): BuildOptions & { readonly write: false } {
   return {
     stdin: { contents, resolveDir: folder, loader: 'ts' },
     bundle: true, minify: true, write: false, format: 'esm', platform: 'browser', target: 'es2022',
     legalComments: 'none', logLevel: 'error',
-    conditions: ['oxbow-source'], nodePaths: [modules],
+    conditions: ['oxbow-source'], plugins: [...plugins, fetchedFirst(modules)],
     define: { global: 'globalThis', 'process.env.NODE_ENV': '"production"' },
+  };
+}
+
+/**
+ * Takes the libraries that a benchmark imports from `modules`, even if the repository has them too.
+ * With esbuild's `nodePaths`, a page would get the repository's Yjs, and y-indexeddb the fetched
+ * one. Two copies weigh twice as much, and one does not understand the objects of the other.
+ */
+function fetchedFirst(modules: string): Plugin {
+  return {
+    name: 'fetched-first',
+    setup(bundler) {
+      bundler.onResolve({ filter: /^[^.]/ }, ({ path, kind, resolveDir }) => {
+        const name = path.split('/').slice(0, path.startsWith('@') ? 2 : 1);
+        const isOfBenchmark = join(resolveDir, '/').startsWith(benchmarks);
+        if (!isOfBenchmark || !existsSync(join(modules, ...name))) return undefined;
+        return bundler.resolve(path, { kind, resolveDir: join(modules, '..') });
+      });
+    },
   };
 }
