@@ -8,7 +8,7 @@ const linksIn = (text, folder) => [...text.matchAll(/^(?:\| |- )\[(.*?)\]\(\.\/(
 const read = (page) => readFileSync(new URL(`../pages/${page}.md`, import.meta.url), 'utf8');
 
 /** The parts of the manual that a newcomer doesn't need yet. */
-const COLLAPSED = ['Scale and repair', 'Reference', 'Contribute'];
+const COLLAPSED = ['Connect your backend', 'Run a server', 'Scale and repair', 'Reference', 'Contribute'];
 
 /** The sidebar is made from the page with the contents. */
 const manual = read('README').split(/^## /m).slice(1).map((part) => {

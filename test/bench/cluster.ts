@@ -70,7 +70,7 @@ async function startOxbow(): Promise<Contender> {
   const folder = mkdtempSync(join(scratch, 'cluster-'));
   const nodes = await Nodes.start({
     folder, app: await bundle('bench-app.ts', scratch),
-    // The README recommends this flag for busy servers.
+    // The manual recommends this flag for busy servers.
     execArgv: ['--max-semi-space-size=128'], env: { NODE_ENV: 'production' },
   });
   const run = async (what: 'commits' | 'reads', [writers, connections, total]: Load) => {

@@ -105,7 +105,7 @@ export function startServer(
 ): Promise<ChildProcess> {
   const child = spawn(process.execPath, [
     // By default, Node reserves so little memory for new objects that it collects garbage too often
-    // under this load. The README recommends this flag to operators.
+    // under this load. The manual recommends this flag to operators.
     '--max-semi-space-size=128', command, 'serve', '--app', app, '--data', data,
     '--port', String(port), '--dev-auth', '--log-level', 'warn',
   ], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'], env: { ...process.env, NODE_ENV: 'production' } });

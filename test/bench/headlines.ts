@@ -1,8 +1,12 @@
 /**
- * Writes the first table of docs/benchmarks.md. Its ratios come from the other tables of the page,
- * so it follows whichever benchmark has run last.
+ * Writes the summaries in docs/benchmarks.md and in the README. Their ratios come from the tables
+ * of docs/benchmarks.md, so they follow whichever benchmark has run last.
  */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { figureText } from './client/figure-text.js';
+
+export const PAGE = new URL('../../docs/benchmarks.md', import.meta.url);
+export const README = new URL('../../README.md', import.meta.url);
 
 interface Headline {
   readonly what: string;
@@ -11,6 +15,7 @@ interface Headline {
   readonly row: string;
   /** The columns with which that of Oxbow is compared. */
   readonly others: readonly string[];
+  readonly isInReadme?: true;
 }
 
 const BROWSER = 'In the browser';
@@ -18,16 +23,16 @@ const SYNC = { section: 'Sync servers', others: ['Zero', 'Hocuspocus'] };
 const ETCD = { section: 'Beside etcd', others: ['etcd'] };
 
 const HEADLINES: readonly Headline[] = [
-  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC },
-  { what: 'processor time of the server per write', row: 'processor time', ...SYNC },
+  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, isInReadme: true },
+  { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, isInReadme: true },
   { what: 'the same at a light load', row: 'the same with only', ...SYNC },
   { what: 'memory of the server', row: 'their memory', ...SYNC },
   { what: 'bytes of a first load, with the default settings', row: 'first load', ...SYNC },
   { what: 'the same if the others compress, too', row: 'the same with WebSocket', ...SYNC },
-  { what: 'weight of the client', row: 'weight of the client', ...SYNC },
-  { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'] },
-  { what: 'time to open one day of 50,000', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'] },
-  { what: 'time of a rebase', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'] },
+  { what: 'weight of the client', row: 'weight of the client', ...SYNC, isInReadme: true },
+  { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'], isInReadme: true },
+  { what: 'time to open one day out of 50,000 rows', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'], isInReadme: true },
+  { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], isInReadme: true },
   { what: 'weight of a first page', section: BROWSER, row: 'Weight of a first page', others: ['Replicache', 'RxDB (Dexie)'] },
   { what: 'processor time per commit, 1 writer', row: '1 writer: processor', ...ETCD },
   { what: 'processor time per commit, 64 writers', row: '64 writers: processor', ...ETCD },
@@ -35,17 +40,34 @@ const HEADLINES: readonly Headline[] = [
 
 const PLACE = /(?<=<!-- headlines -->)[^]*?(?=<!-- end -->)/;
 
-export function withHeadlines(page: string): string {
-  const rows = HEADLINES.map(({ what, section, row, others }) => {
+/** Saves a new text of docs/benchmarks.md, and brings both summaries up to date. */
+export function writePage(page: string): void {
+  writeFileSync(PAGE, withHeadlines(page));
+  writeFileSync(README, readmeWithHeadlines(readFileSync(README, 'utf8'), page));
+}
+
+export const withHeadlines = (page: string): string =>
+  page.replace(PLACE, summaryOf(page, HEADLINES, ''));
+
+export function readmeWithHeadlines(readme: string, page: string): string {
+  const headlines = HEADLINES.filter(({ isInReadme }) => isInReadme);
+  return readme.replace(PLACE, summaryOf(page, headlines, 'docs/benchmarks.md'));
+}
+
+function summaryOf(page: string, headlines: readonly Headline[], pathToPage: string): string {
+  const rows = headlines.map(({ what, section, row, others }) => {
     const figureOf = figuresOf(page, section, row);
-    const ratios = others.map((other) => {
+    const [ahead, behind]: [string[], string[]] = [[], []];
+    for (const other of others) {
       const ratio = figureOf('Oxbow') / figureOf(other);
-      return `${other.replace(/ \(.*/, '')}: ${Number.isFinite(ratio) ? figureText(ratio) : '–'}`;
-    });
-    return `| [${what}](#${section.toLowerCase().replaceAll(' ', '-')}) | ${ratios.join(', ')} |`;
+      const text = `${Number.isFinite(ratio) ? figureText(ratio) : '–'} × ${other.replace(/ \(.*/, '')}`;
+      (ratio < 1 ? ahead : behind).push(text);
+    }
+    const link = `${pathToPage}#${section.toLowerCase().replaceAll(' ', '-')}`;
+    return `| [${what}](${link}) | ${ahead.join(', ')} | ${behind.join(', ')} |`;
   });
-  const table = ['| less is better | Oxbow, as a multiple of |', '| --- | --- |', ...rows];
-  return page.replace(PLACE, `\n\n${table.join('\n')}\n\n`);
+  const titles = '| less is better | Oxbow is ahead | Oxbow is behind |';
+  return `\n\n${[titles, '| --- | --- | --- |', ...rows].join('\n')}\n\n`;
 }
 
 /** Reads a row of the first table in a section. A figure that is missing is NaN. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { withHeadlines } from './headlines.js';
-import { PAGE, TABLES, withTables } from './server-docs.js';
+import { PAGE, README, readmeWithHeadlines, withHeadlines } from './headlines.js';
+import { TABLES, withTables } from './server-docs.js';
 
 test('a benchmark of servers replaces its own table, and marks the figures that it lacks', () => {
   const page = 'Before.\n<!-- bench fan-out -->\nold\n<!-- end -->\nAfter.\n<!-- end -->\n';
@@ -25,4 +25,11 @@ test('the headline ratios of docs/benchmarks.md are those of its tables', () => 
   expect(withHeadlines(page)).toBe(page);
   const slower = withHeadlines(page.replace(/(Cold open, all 10,000, ms \| )[^|]*/, '$1 99,000 '));
   expect(slower.split('<!-- end -->')[0]).not.toBe(headlines);
+});
+
+test('the ratios of the README follow the tables, and change columns when Oxbow falls behind', () => {
+  const [readme, page] = [readFileSync(README, 'utf8'), readFileSync(PAGE, 'utf8')];
+  expect(readmeWithHeadlines(readme, page)).toBe(readme);
+  const slower = page.replace(/(Cold open, all 10,000, ms \| )[^|]*/, '$1 99,000 ');
+  expect(readmeWithHeadlines(readme, slower)).toMatch(/10,000 stored rows\S+ \| +\| \S+ × Replicache/);
 });

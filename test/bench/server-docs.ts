@@ -3,12 +3,12 @@
  * between `<!-- bench NAME -->` and `<!-- end -->`. The text around these places is written by
  * hand, and holds no results.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figureText } from './client/figure-text.js';
 import { MachineLoad } from './client/machine-load.js';
-import { withHeadlines } from './headlines.js';
+import { PAGE, writePage } from './headlines.js';
 
 type Figures = Record<string, number>;
 /** A figure by its name, or the ratio of two. */
@@ -328,7 +328,6 @@ export const TABLES = {
 
 export type Documented = keyof typeof TABLES;
 
-export const PAGE = new URL('../../docs/benchmarks.md', import.meta.url);
 const END = '<!-- end -->';
 /** If other programs use more processor cores than this, they change the results too much. */
 const QUIET_CORES = 0.25;
@@ -354,7 +353,7 @@ export function documented(
     const figures = await measure({ isQuick: false });
     const caption = `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus().length} cores.` +
       (isBusy ? ' **Other programs kept the machine busy: compare within a table only.**' : '');
-    writeFileSync(PAGE, withHeadlines(withTables(readFileSync(PAGE, 'utf8'), name, figures, caption)));
+    writePage(withTables(readFileSync(PAGE, 'utf8'), name, figures, caption));
     return figures;
   };
 }

@@ -31,6 +31,7 @@ async function firstApp(node: string) {
   const save = (name: string, code = ''): void => writeFileSync(join(cwd, name), code);
   mkdirSync(join(cwd, 'node_modules/@oxbow'), { recursive: true });
   symlinkSync(join(root, 'packages/sdk'), join(cwd, 'node_modules/@oxbow/sdk'));
+  symlinkSync(join(root, 'node_modules/zod'), join(cwd, 'node_modules/zod'));
   save('package.json', '{"type":"module"}');
   save('app.ts', versionsOf('app.ts')[0]);
 

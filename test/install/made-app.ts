@@ -253,7 +253,7 @@ async function mustServeWell(origin: string): Promise<void> {
 
 /**
  * Weighs what a signed-in browser with an empty cache and store loads until it shows the jobs. The
- * README quotes these figures. The margin is for new versions of the template's libraries.
+ * manual quotes these figures. The margin is for new versions of the template's libraries.
  */
 async function mustBeLight(browser: Browser, signedIn: Page): Promise<void> {
   const context = await browser.newContext({ storageState: await signedIn.context().storageState(), serviceWorkers: 'block' });

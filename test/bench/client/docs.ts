@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { median } from '../statistics.js';
 import { chartOf } from './chart.js';
 import { wrapped } from '../../docs/wrapped.js';
-import { withHeadlines } from '../headlines.js';
+import { PAGE, writePage } from '../headlines.js';
 import { versionOf } from './fetched-peers.js';
 import { figureText } from './figure-text.js';
 import type { ClientRun } from './measure.js';
@@ -15,11 +15,10 @@ const docs = new URL('../../../docs/', import.meta.url);
 
 export function writeClientDocs(run: ClientRun): void {
   writeFileSync(fileURLToPath(new URL('benchmarks.svg', docs)), chartOf(run));
-  const page = fileURLToPath(new URL('benchmarks.md', docs));
-  const text = readFileSync(page, 'utf8');
+  const text = readFileSync(PAGE, 'utf8');
   const [from, to] = [text.indexOf(FIRST_LINE), text.indexOf(NEXT_SECTION)];
   if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks '${FIRST_LINE}' or '${NEXT_SECTION}'`);
-  writeFileSync(page, withHeadlines(text.slice(0, from) + pageOf(run) + text.slice(to)));
+  writePage(text.slice(0, from) + pageOf(run) + text.slice(to));
 }
 
 const FIRST_LINE = '## In the browser';
