@@ -124,6 +124,14 @@ test('a server with the same secret accepts a token that the command has made', 
   await expect(mintToken({ ...flags, secretFile: '/nowhere' })).rejects.toMatchObject({ code: 'config-invalid' });
 });
 
+test.each(['r', 'w', 'rw', 'ask', 'all'])('a token from the command has the right %s if it follows the name', async (right) => {
+  const [secret, secretFile] = ['x'.repeat(40), join(folder, 'secret')];
+  writeFileSync(secretFile, secret);
+  const token = await mintToken({ user: 'ann', space: [`home/*=${right}`, 'a=b'], secretFile, expires: '1h' });
+  const claims = await new Promise((done) => createVerifier({ secret }).verify(token, 'r' as ReplicaId, done));
+  expect(claims).toMatchObject({ spaces: { 'home/*': right, 'a=b': 'rw' } });
+});
+
 test.each([
   [['serve', '--app', 'a', '--data', 'x', '--prot', '1'], "Unknown option '--prot' (Did you mean --port?)"],
   [['serve', '--data', 'x'], "Required option '--app <file>' not specified."],

@@ -109,7 +109,7 @@ function tokenCommand(): Command {
   return new Command('token')
     .description('Prints a token for tests and development, signed with a secret that the server shares.')
     .requiredOption('--user <name>', 'the user')
-    .requiredOption('--space <patterns...>', 'spaces: `team-42`, `cal/*`; `=r` at the end: read only; `=ask`: the app decides')
+    .requiredOption('--space <patterns...>', 'spaces: `team-42`, `cal/*`; end one with `=r`, `=w`, `=ask` or `=all` for a right other than `rw`')
     .option('--transact <patterns...>', 'spaces that a backend may change without the app\'s rules')
     .option('--claim <pairs...>', 'more claims for the app\'s rules: `role=manager`')
     .requiredOption('--secret-file <file>', 'the same file as --jwt-secret-file of serve')

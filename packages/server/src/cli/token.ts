@@ -70,8 +70,10 @@ function claimOf(text: string): [name: string, value: string] {
   );
 }
 
-function rightOf(text: string): [pattern: string, right: 'r' | 'rw' | 'ask'] {
-  const right = (['r', 'ask'] as const).find((one) => text.endsWith(`=${one}`));
+const RIGHTS = ['r', 'w', 'rw', 'ask', 'all'] as const;
+
+function rightOf(text: string): [pattern: string, right: (typeof RIGHTS)[number]] {
+  const right = RIGHTS.find((one) => text.endsWith(`=${one}`));
   const pattern = right === undefined ? text : text.slice(0, -right.length - 1);
   if (pattern === '*' || isSpaceId(pattern.replace(/\*$/, ''))) return [pattern, right ?? 'rw'];
   throw new OxbowError('config-invalid', `Cannot use the space '${text}': it is no space's name.`);
