@@ -18,6 +18,7 @@ import { isNodeName } from '../cluster/node-name.js';
 import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/order.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { socketLimits } from '../clients/limits.js';
+import { endResponse } from '../drivers/client-links/end-response.js';
 import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
   spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
@@ -403,7 +404,7 @@ function write(response: ServerResponse, status: number, { type, text, headers =
     'Referrer-Policy': 'no-referrer',
     ...headers,
   });
-  response.end(text);
+  endResponse(response, text);
 }
 
 function failure(error: unknown): OrderResult {

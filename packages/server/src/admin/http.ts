@@ -14,6 +14,7 @@ import { isCallPath } from '../calls/call-routes.js';
 import { socketLimits } from '../clients/limits.js';
 import type { CallsHttp } from '../drivers/calls/calls-http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
+import { DISCARDING, endResponse, hasBody } from '../drivers/client-links/end-response.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import { ADMIN_PATH } from './admin-http.js';
 
@@ -90,9 +91,12 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
     if (pathOf(request) === SYNC_PATH) options.upgrade(request, socket, head);
     else endHandshake(socket, { status: '404 Not Found', text: `not-found: use ${SYNC_PATH}` });
   });
+  const refused = new WeakSet<Duplex>();
   server.on('clientError', (_error, socket) => {
     if (socket.writable) endHandshake(socket, { status: '400 Bad Request', text: 'bad-request' });
-    else socket.destroy();
+    // Each further part of a refused request is an error again.
+    else if (!refused.has(socket)) socket.destroy();
+    refused.add(socket);
   });
   const { shared } = options;
   if (shared !== undefined) {
@@ -136,13 +140,17 @@ function boundSockets(server: Server, connectionsMax: number): ReadonlySet<Socke
     strangers.delete(oldest);
     oldest.destroy();
   });
-  server.on('upgrade', ({ socket }) => strangers.delete(socket));
+  server.on('upgrade', ({ socket }) => {
+    strangers.delete(socket);
+    socket.once('finish', () => socket.destroyed || strangers.add(socket));
+  });
   // Backups and files take long, so they are not cut to make room.
-  server.on('request', (request, response) => {
+  server.prependListener('request', (request, response) => {
     if (!isAdmin(pathOf(request)) && !pathOf(request).startsWith(FILES_PATH)) return;
     const { socket } = request;
     strangers.delete(socket);
-    response.on('close', () => socket.destroyed || strangers.add(socket));
+    const done = (): unknown => socket.destroyed || strangers.add(socket);
+    response.on('close', done).on(DISCARDING, done);
   });
   return sockets;
 }
@@ -163,10 +171,9 @@ function answer(request: IncomingMessage, response: ServerResponse, options: Htt
   const path = pathOf(request);
   if (path.startsWith(FILES_PATH)) return options.files(request, response);
   if (options.calls?.has(path) === true) return options.calls.answer(path, request, response);
-  // The other routes read no body. Closing the connection after the answer discards it.
+  // Most other routes read no body, so a connection that has brought one is not used again.
   const isRead = request.method === 'GET' || request.method === 'HEAD';
-  const hasBody = 'content-length' in request.headers || 'transfer-encoding' in request.headers;
-  if (!isRead || hasBody) response.setHeader('Connection', 'close');
+  if (!isRead || hasBody(request)) response.setHeader('Connection', 'close');
   if (isAdmin(path)) return options.admin(request, response);
   if (isCallPath(path)) return reply(response, 404, 'text/plain', 'not-found: this server runs without --calls\n');
   if (!isRead) {
@@ -204,7 +211,7 @@ function reply(response: ServerResponse, status: number, type: string, text: str
     'Cache-Control': 'no-store',
     'X-Content-Type-Options': 'nosniff',
   });
-  response.end(text);
+  endResponse(response, text);
 }
 
 export function pathOf({ url = '' }: { readonly url?: string | undefined }): string {

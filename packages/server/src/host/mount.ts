@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pathOf, type HttpOptions } from '../admin/http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
+import { endResponse } from '../drivers/client-links/end-response.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import type { ClientRoutes } from './client-port.js';
 import type { OxbowServer } from './server-options.js';
@@ -13,6 +14,7 @@ type Request = Parameters<OxbowServer['handleRequest']>;
 type Upgrade = Parameters<OxbowServer['handleUpgrade']>;
 
 const AWAY = JSON.stringify({ code: 'not-leader', message: 'The sync server does not run. Try again.' });
+const AWAY_HEADERS = { 'Content-Type': 'application/json', 'Content-Length': AWAY.length };
 
 /** `routes` is undefined before the server listens, and after it has closed. */
 export function mountedRequest(
@@ -27,7 +29,7 @@ export function mountedRequest(
   }
   if (!path.startsWith(FILES_PATH)) return false;
   if (routes !== undefined) routes.files(request, response);
-  else response.writeHead(503, { 'Content-Type': 'application/json' }).end(AWAY);
+  else endResponse(response.writeHead(503, AWAY_HEADERS), AWAY);
   return true;
 }
 

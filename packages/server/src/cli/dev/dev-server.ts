@@ -18,6 +18,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import { listenError, pathOf } from '../../admin/http.js';
 import { isCallPath } from '../../calls/call-routes.js';
+import { endResponse } from '../../drivers/client-links/end-response.js';
 import { urlOf } from '../../host/client-port.js';
 import { createServer } from '../../host/create-server.js';
 import { mountedRequest } from '../../host/mount.js';
@@ -298,7 +299,8 @@ export class DevServer {
     if (this.#mistake === undefined || this.#files.hasChanged) return;
     const body = JSON.stringify({ code: 'app-invalid', message: this.#mistake.message });
     for (const response of this.#waitingCalls) {
-      response.writeHead(503, { 'Content-Type': 'application/json' }).end(body);
+      response.writeHead(503, { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) });
+      endResponse(response, body);
     }
     this.#waitingCalls.clear();
   }

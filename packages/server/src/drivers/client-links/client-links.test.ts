@@ -105,7 +105,7 @@ test('a refused client that does not hang up is disconnected', async () => {
   const knocks = [
     'GET /sync HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n', 'nonsense\r\n\r\n',
   ];
-  for (const knock of knocks) {
+  await Promise.all(knocks.map(async (knock) => {
     const socket = net.connect({ port, host: '127.0.0.1', allowHalfOpen: true });
     // The system decides whether the end arrives as a normal end or as a reset.
     socket.on('error', () => undefined);
@@ -117,7 +117,7 @@ test('a refused client that does not hang up is disconnected', async () => {
     const words = setInterval(() => socket.write('still here'), 20);
     await closed;
     clearInterval(words);
-  }
+  }));
 });
 
 test('frames arrive in order in both directions, and the end is reported once', async () => {

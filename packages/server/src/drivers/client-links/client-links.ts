@@ -16,6 +16,7 @@ import { afterTurnEnd } from '../process/turn-end.js';
 import { BusySpaces, SWEEP_MS, type BinaryLink } from './busy-spaces.js';
 import { clientAddress } from './client-address.js';
 import { DEFLATE_CHARS_MIN, DeflatedFrames } from './deflated-frame.js';
+import { hasBody } from './end-response.js';
 import { Inbox } from './inbox.js';
 import { mayConnect, type Origins } from './origins.js';
 import type { Accept, ServerLinkEvents } from './server-link.js';
@@ -374,18 +375,23 @@ function refuse(
   if (!spoken.some((protocol) => protocol.trim() === SUBPROTOCOL)) {
     return { status: '400 Bad Request', text: `bad-request: subprotocol '${SUBPROTOCOL}' expected` };
   }
+  // `ws` would close the socket without reading the body.
+  if (hasBody(request)) return { status: '400 Bad Request', text: 'bad-request: a handshake has no body' };
   if (!isFull) return undefined;
   options.full(address);
   return { status: '503 Service Unavailable', text: 'too-many-links: try again later' };
 }
 
+const LINGER_MS = 5_000;
+
 /** Answers a handshake that is refused. */
 export function endHandshake(socket: Duplex, refusal: HandshakeRefusal): void {
   const body = `${refusal.text}\n`;
   socket.on('error', () => socket.destroy());
-  // HTTP sockets may stay half open, so a client that does not hang up would keep this one for
-  // ever.
-  socket.once('finish', () => socket.destroy());
+  // The rest of the request is discarded (see end-response.ts). HTTP sockets may stay half open, so
+  // a client that does not hang up would keep this one for ever.
+  const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref();
+  socket.once('close', () => clearTimeout(timer)).resume();
   socket.end(
     `HTTP/1.1 ${refusal.status}\r\nConnection: close\r\nContent-Type: text/plain\r\n` +
       `Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
 import { bytesFrom, randomFor } from '../../../../../test/chance.js';
@@ -163,11 +164,10 @@ test('a chunk may take longer than any other request', async () => {
   }, WAIT_MS);
 });
 
-test('a silent upload is cut', async () => {
-  const { beginChunk } = await serve({ transferSilentMs: 50 });
-  const socket = beginChunk().resume();
-  await once(socket, 'close');
-  expect(socket.bytesRead).toBe(0);
+test('a silent upload is answered before it is cut, so that a proxy does not blame the node', async () => {
+  const { beginChunk, logged } = await serve({ transferSilentMs: 50 });
+  expect(await text(beginChunk())).toMatch(/^HTTP\/1.1 503 .*no progress/s);
+  expect(logged).toEqual([]);
 });
 
 test('one user gets only half of the transfers, and gets them back when they are cut', async () => {

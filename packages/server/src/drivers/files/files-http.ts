@@ -13,6 +13,7 @@ import type { Admitted, Body, FileRoutes, Reply } from '../../files/file-routes.
 import { readRange } from '../../files/requests.js';
 import type { FileRefusal } from '../../space/file-orders.js';
 import { SYNC_PATH } from '../client-links/client-links.js';
+import { endResponse } from '../client-links/end-response.js';
 import { mayConnect, type Origins } from '../client-links/origins.js';
 import type { Logger } from '../process/log.js';
 
@@ -42,6 +43,8 @@ const SAFE_HEADERS = new Map([
 const PIECE_BYTES_MAX = 1_048_576;
 const SPARE_BUFFERS_MAX = 8;
 const BUSY: FileRefusal = { code: 'server-busy', message: 'Too many files are under way. Try again.' };
+/** It has a code after which every released client tries again. */
+const SILENT: FileRefusal = { code: 'server-busy', message: 'The transfer has made no progress for too long. Try again.' };
 const READ_BEFORE: FileRefusal = {
   code: 'files-unavailable',
   message: 'Other code has read the body of this request. Call handleRequest before any body parser.',
@@ -77,18 +80,24 @@ export class FilesHttp {
     const { origins, logger, limits: { transfersMax, transferSilentMs } = socketLimits } =
       this.#options;
     const { method = '', url = '', headers } = request;
-    response.setTimeout(transferSilentMs, () => response.destroy());
+    let hasTimedOut = false;
+    response.setTimeout(transferSilentMs, () => {
+      hasTimedOut = true;
+      // A proxy would take a cut without an answer for a failure of this node.
+      if (!response.headersSent) send(response, refused(SILENT));
+      setImmediate(() => response.destroy());
+    });
     for (const [name, value] of SAFE_HEADERS) response.setHeader(name, value);
     const host = headers.host ?? String(headers[':authority']);
     if (origins !== undefined && !mayConnect(origins, { ...headers, host })) {
-      return refuseEarly(request, response, FOREIGN);
+      return send(response, refused(FOREIGN));
     }
     response.setHeader('Access-Control-Allow-Origin', origins ? headers.origin ?? '*' : '*');
-    if (method === 'OPTIONS') return void closing(request, response).writeHead(204).end();
+    if (method === 'OPTIONS') return endResponse(response.writeHead(204));
     const routes = this.#options.routes();
-    if ('code' in routes) return refuseEarly(request, response, routes);
+    if ('code' in routes) return send(response, refused(routes));
     const admitted = routes.admit(method === 'HEAD' ? 'GET' : method, url.slice(FILES_PATH.length));
-    if ('code' in admitted) return refuseEarly(request, response, admitted);
+    if ('code' in admitted) return send(response, refused(admitted));
     if (admitted.bodyBytes !== undefined && request.readableEnded) {
       return send(response, refused(READ_BEFORE));
     }
@@ -96,10 +105,11 @@ export class FilesHttp {
     // A user gets no more than is left for all others.
     const { user } = admitted.grant;
     const isRoom = (this.#shares.get(user) ?? 0) < transfersMax - this.#transfers;
-    if (!isRoom) return refuseEarly(request, response, BUSY);
+    if (!isRoom) return send(response, refused(BUSY));
     this.#count(user, 1);
     this.#serve(routes, admitted, request, response).catch((error: unknown) => {
       const isTaken = error instanceof Error && 'code' in error && ANSWERED.has(error.code);
+      if (isTaken && hasTimedOut) return;
       if (isTaken) logger.log('error', 'request-answered-twice', { message: ANSWERED_TWICE });
       else logger.log('error', 'internal-error', { error });
       response.destroy();
@@ -121,7 +131,6 @@ export class FilesHttp {
       const isFull = piece !== 'list' && bodyBytes === PIECE_BYTES_MAX;
       const buffer = (isFull ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(bodyBytes);
       const body = await readBody(request, buffer);
-      if (body === undefined) closing(request, response);
       const reply = await answer(body);
       // After a failure, a store may still be writing the bytes.
       if (isFull && reply.status === 204 && spare.length < SPARE_BUFFERS_MAX) spare.push(buffer);
@@ -178,7 +187,7 @@ async function sendFile(
     'Content-Disposition': dispositionOf(type, admitted.name), ETag: `"${hashOfList(file.id)}"`,
     ...(range && { 'Content-Range': `bytes ${from}-${to - 1}/${size}` }),
   });
-  if (request.method === 'HEAD' || size === 0) return void begin().end();
+  if (request.method === 'HEAD' || size === 0) return endResponse(begin());
   const { chunkBytes } = routes;
   for (let chunk = Math.floor(from / chunkBytes); chunk * chunkBytes < to; chunk++) {
     const bytes = await new Promise<Uint8Array | FileRefusal>((done) =>
@@ -190,7 +199,7 @@ async function sendFile(
     const start = chunk * chunkBytes;
     await written(response, bytes.subarray(Math.max(0, from - start), to - start));
   }
-  response.end();
+  endResponse(response);
 }
 
 function written(response: ServerResponse, bytes: Uint8Array): Promise<void> {
@@ -221,23 +230,9 @@ function dispositionOf(type: string, name = ''): string {
   return name === '' ? kind : `${kind}; filename*=UTF-8''${encoded}`;
 }
 
-/**
- * Node discards the body if the connection stays. If it were closed during the upload, a browser
- * would report a network error, and the client would not learn the code.
- */
-function refuseEarly(request: IncomingMessage, response: ServerResponse, why: FileRefusal): void {
-  const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
-  const isBounded = encoding === undefined && Number(length) <= PIECE_BYTES_MAX;
-  if (!isBounded) closing(request, response);
-  send(response, refused(why));
-}
-
-/** Ends the connection after the answer. In HTTP/2, each request has a stream of its own. */
-const closing = ({ httpVersionMajor }: IncomingMessage, response: ServerResponse): ServerResponse =>
-  (httpVersionMajor < 2 ? response.setHeader('Connection', 'close') : response);
-
 function send(response: ServerResponse, { status, body, isJson }: Reply): void {
   response.writeHead(status, status === 204 ? {} : {
     'Content-Type': isJson ? 'application/json' : OCTET_STREAM, 'Content-Length': body.length,
-  }).end(body);
+  });
+  endResponse(response, body);
 }
