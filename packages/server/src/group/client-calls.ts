@@ -79,16 +79,16 @@ class ClientCalls implements CallsPort {
 
   #resultOf(actor: SpaceActor, { id }: Update, key: CallKey | undefined): Omit<Owed, 'id'> {
     const entry = id.seq <= actor.executedSeq(id.replica) ? actor.commitOf(id) : undefined;
+    const known = key && keyRowIn(actor.rows, key);
     if (entry?.user === this.#parts.user) {
-      return { csn: entry.csn, answer: { entry: withoutWorkIds(entry) } };
+      return { csn: entry.csn, answer: { entry: withoutWorkIds(entry), ids: known?.ids } };
     }
     // The commit that wrote the key may not be chosen yet.
     const csn = actor.nextCsn - 1;
-    const known = key && keyRowIn(actor.rows, key);
     if (known === undefined) return { csn, answer: OUTCOME_LOST };
     if (known.digest !== key?.digest) return { csn, answer: KEY_REUSED };
-    const { outcome, timestampUs } = known;
-    return { csn, answer: { outcome, timestampUs, isRepeat: true } };
+    const { outcome, timestampUs, ids } = known;
+    return { csn, answer: { outcome, timestampUs, ids, isRepeat: true } };
   }
 
   #owe(actor: SpaceActor, owed: Owed): void {

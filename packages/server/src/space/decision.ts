@@ -214,7 +214,7 @@ export class Decider<N extends Neighbour> {
   #withKey(decision: Decision<N>, { call }: Author, now: number): Decision<N> {
     const { outcome, effects } = decision;
     if (call?.key === undefined || outcome.kind === 'rejected') return decision;
-    const ofKey = keyEffects(this.#rows, call.key, outcome, now);
+    const ofKey = keyEffects(this.#rows, call.key, decision, now);
     return { ...decision, effects: [...ofKey, ...effects] };
   }
 

@@ -10,9 +10,12 @@
  * | | `key` | the idempotency key, and a digest of what was asked under it |
  * | `called` | `entry` | the commit of the call |
  * | | `outcome`, `timestampUs` | instead, for a repeat (`isRepeat`) or if the right has ended |
+ * | | `ids` | with either, if the call has a key: the generated ids in the keys of its new rows |
  * | | `code`, `message`, `retryMs` | instead: why the call was not executed |
  */
-import { fieldsOf, integer, name, replicaId, spaceId, text, type Fields } from '../data/check.js';
+import {
+  fieldsOf, integer, list, name, replicaId, spaceId, text, type Fields,
+} from '../data/check.js';
 import type { ReplicaId, SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { CommitEntry, Outcome, Value } from '../data/update.js';
@@ -41,6 +44,7 @@ export interface CallResult {
   readonly outcome: Outcome;
   readonly timestampUs?: number | undefined;
   readonly isRepeat?: boolean | undefined;
+  readonly ids?: readonly { readonly table: string; readonly id: string }[] | undefined;
 }
 
 export interface CallRefusal {
@@ -50,7 +54,8 @@ export interface CallRefusal {
   readonly retryMs?: number | undefined;
 }
 
-export type CallAnswer = { readonly entry: CommitEntry } | CallResult | CallRefusal;
+export type CallAnswer =
+  | { readonly entry: CommitEntry; readonly ids?: CallResult['ids'] } | CallResult | CallRefusal;
 
 /** Errors: `bad-value`. */
 export function encodeCall({ space, id, replica, name, version, args, key }: CallFrame): string {
@@ -82,13 +87,13 @@ const readKey = (fields: Fields): CallFrame['key'] => ({
 export function encodeCalled(space: SpaceId, id: number, answer: CallAnswer): string {
   const start = (fields?: object): string =>
     JSON.stringify({ kind: 'called', space, id, ...fields }).slice(0, -1);
-  if ('entry' in answer) return `${start()},"entry":${encodeEntry(bareEntry(answer.entry))}}`;
+  if ('entry' in answer) return `${start({ ids: answer.ids })},"entry":${encodeEntry(bareEntry(answer.entry))}}`;
   if ('code' in answer) {
     const { code, message, retryMs } = answer;
     return `${start({ code, message: message.slice(0, limits.textCharsMax), retryMs })}}`;
   }
-  const { outcome, timestampUs, isRepeat } = answer;
-  return `${start({ timestampUs, isRepeat })},"outcome":${outcomeText(outcome)}}`;
+  const { outcome, timestampUs, isRepeat, ids } = answer;
+  return `${start({ timestampUs, isRepeat, ids })},"outcome":${outcomeText(outcome)}}`;
 }
 
 /** Errors: `bad-message`, `message-too-large`. */
@@ -101,10 +106,15 @@ export const decodeCalled = (frame: string): readonly [id: number, CallAnswer] =
 function readAnswer(fields: Fields): CallAnswer {
   const optional = (field: string): number | undefined =>
     (fields[field] === undefined ? undefined : integer(fields[field], field));
-  if (fields.entry !== undefined) return { entry: readEntry(fields.entry) };
+  const ids = fields.ids === undefined ? undefined
+    : list(fields.ids, 'ids', limits.effectsPerEntryMax, (item) => {
+      const { table, id } = fieldsOf(item, '');
+      return { table: text(table, 'table', limits.tableCharsMax), id: text(id, 'id', limits.keyCharsMax) };
+    });
+  if (fields.entry !== undefined) return { entry: readEntry(fields.entry), ids };
   if (fields.code === undefined) {
     const isRepeat = fields.isRepeat === true;
-    return { outcome: readOutcome(fields.outcome), timestampUs: optional('timestampUs'), isRepeat };
+    return { outcome: readOutcome(fields.outcome), timestampUs: optional('timestampUs'), isRepeat, ids };
   }
   return {
     code: text(fields.code, 'code', limits.codeCharsMax),

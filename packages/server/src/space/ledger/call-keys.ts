@@ -4,12 +4,13 @@
  * leader, another partition, a backup.
  *
  * The rows share the table of `transact`, which keeps them for seven days and hides them from
- * clients. They hold only hashes and the outcome, because a key or an argument may name a person.
+ * clients. They hold only hashes, generated ids and the outcome, because they outlast an erasure of
+ * the past, and an idempotency key, an argument or the key of a row may name a person.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Reader } from '@oxbow/sdk/model';
-import { limits, type Effect, type Outcome } from '@oxbow/sdk/protocol';
+import { limits, type CommitEntry, type Effect, type Outcome } from '@oxbow/sdk/protocol';
 import { remembered, remembering, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 
 export interface CallKey {
@@ -23,6 +24,12 @@ export interface KeyRow {
   readonly digest: string;
   readonly outcome: Outcome;
   readonly timestampUs?: number;
+  readonly ids?: readonly NewId[];
+}
+
+interface NewId {
+  readonly table: string;
+  readonly id: string;
 }
 
 /** The first 128 bits of SHA-256. */
@@ -38,9 +45,28 @@ export const keyRowIn = (rows: Reader, { id }: CallKey): KeyRow | undefined =>
   remembered(rows, id) as KeyRow | undefined;
 
 /** The key's row comes first, and must stay the first write of its commit. */
-export const keyEffects = (
-  rows: Reader, { id, digest }: CallKey, outcome: Outcome, now: number,
-): readonly Effect[] => remembering(rows, id, now, { digest, outcome });
+export function keyEffects(
+  rows: Reader, { id, digest }: CallKey, done: Pick<CommitEntry, 'outcome' | 'effects'>, now: number,
+): readonly Effect[] {
+  const ids = newIdsIn(done.effects, rows);
+  return remembering(rows, id, now, { digest, outcome: done.outcome, ...ids[0] && { ids } });
+}
+
+/** What `tx.id()` returns: a UUID of version 8. */
+const GENERATED_ID = /[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}/g;
+const IDS_MAX = 1_000;
+
+/** A caller whose answer was lost has no other way to find the rows that its call has added. */
+function newIdsIn(effects: readonly Effect[], before: Reader): readonly NewId[] {
+  const ids = new Map<string, NewId>();
+  for (const { table, key, row } of effects) {
+    if (row === null || table.startsWith('.') || before.row(table, key) !== undefined) continue;
+    for (const id of key.match(GENERATED_ID) ?? []) {
+      if (ids.size < IDS_MAX) ids.set(`${table} ${id}`, { table, id });
+    }
+  }
+  return [...ids.values()];
+}
 
 /** Puts the commit's timestamp into the row of its key. It is known only after the decision. */
 export function withKeyTime(
