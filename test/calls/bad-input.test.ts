@@ -9,9 +9,10 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { callLimits } from '../../packages/server/src/calls/limits.js';
+import { app } from './shop-app.js';
 import { post, Shop, tokenOf } from './shop.js';
 
-const shop = new Shop({ origins: ['https://shop.example'], calls: { issuer: 'https://login.example' } });
+const shop = new Shop({ origins: ['https://shop.example'], calls: { issuer: 'https://login.example', scope: 'shop email' } });
 let ann = '';
 beforeAll(async () => {
   await shop.start();
@@ -141,9 +142,27 @@ it('a page of an allowed origin passes the preflight, and may send no cookies', 
 
 it('a caller without a token is pointed to the OAuth server of the app', async () => {
   const { headers } = await send({ path: 'mcp', headers: { authorization: undefined } });
-  const [, url = ''] = /^Bearer resource_metadata="(.*)"$/.exec(headers.get('www-authenticate') ?? '') ?? [];
-  expect(await (await fetch(url)).json())
-    .toMatchObject({ resource: `${shop.http}/sync/mcp`, authorization_servers: ['https://login.example'] });
+  const [, named = ''] = /^Bearer resource_metadata="(.*)", scope="shop email"$/.exec(headers.get('www-authenticate') ?? '') ?? [];
+  for (const url of [named, `${shop.http}/.well-known/oauth-protected-resource/sync/mcp`]) {
+    expect(await (await fetch(url)).json()).toMatchObject({
+      resource: `${shop.http}/sync/mcp`, authorization_servers: ['https://login.example'], scopes_supported: ['shop', 'email'],
+    });
+  }
+});
+
+it('a caller with an expired token is told to get another', async () => {
+  const { headers } = await send({ headers: { authorization: `Bearer ${await tokenOf('ann', undefined, { exp: 1 })}` } });
+  expect(headers.get('www-authenticate')).toMatch(/, error="invalid_token"$/);
+});
+
+it.each([{ scope: 'shop' }, { issuer: 'https://login.example', scope: '"shop"' }])('a server does not start with the calls %j', (calls) => {
+  expect(() => createServer({ app, data: 'unused', auth: { devAuth: true }, calls })).toThrow(/scope for calls/);
+});
+
+it.each(['openapi.json', 'oauth-protected-resource'])('%s answers HEAD as it answers GET, and refuses POST', async (path) => {
+  const [head, get] = [await send({ path, method: 'HEAD', body: null }), await send({ path, method: 'GET', body: null })];
+  expect([head.status, Number(head.headers.get('content-length'))]).toEqual([200, (await get.arrayBuffer()).byteLength]);
+  expect((await send({ path })).headers.get('allow')).toBe('GET, HEAD');
 });
 
 it('a server without the option answers none of the routes', async () => {

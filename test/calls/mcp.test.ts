@@ -90,8 +90,33 @@ it('an agent finds and changes only the spaces of its token', async () => {
     .toMatchObject({ isError: true, structuredContent: { code: 'forbidden' } });
 });
 
-it('a client that first tries a later revision of the protocol falls back to this one', async () => {
-  expect((await (await agent(ann, { versionNegotiation: { mode: 'auto' } })).listTools()).tools).not.toEqual([]);
+it.each(['auto', { pin: '2026-07-28' }] as const)('a client in the mode %j speaks the revision without a handshake', async (mode) => {
+  const [client, space] = [await agent(ann, { versionNegotiation: { mode } }), await shop.withNails(3)];
+  expect([client.getNegotiatedProtocolVersion(), client.getServerVersion()]).toEqual(['2026-07-28', { name: 'shop', version: '1' }]);
+  expect((await client.listTools()).tools).toEqual((await (await agent()).listTools()).tools);
+  const pick = () => client.callTool({ name: 'pick', arguments: { space, args: { id: 'nail', count: 2 } } });
+  expect([await pick(), await pick()]).toMatchObject([{ structuredContent: { rows: [{ row: { stock: 1 } }] } }, { isError: true }]);
+});
+
+it('a request of 2026-07-28 must name its revision, and its headers must agree with its body', async () => {
+  const metaOf = (version: string) => ({ 'io.modelcontextprotocol/protocolVersion': version, 'io.modelcontextprotocol/clientCapabilities': {} });
+  const answerTo = async (headers: object, method = 'tools/call', _meta: object = metaOf('2026-07-28')) => {
+    const response = await rpc({ jsonrpc: '2.0', id: 7, method, params: { name: 'listSpaces', _meta } },
+      { 'mcp-protocol-version': '2026-07-28', 'mcp-method': method, 'mcp-name': 'listSpaces', ...headers });
+    return [response.status, await response.json() as unknown];
+  };
+  expect(await answerTo({ 'mcp-name': `=?base64?${btoa('listSpaces')}?=` })).toMatchObject([200, { result: { resultType: 'complete' } }]);
+  for (const headers of [{ 'mcp-name': 'total' }, { 'mcp-method': 'tools/list' }, { 'mcp-protocol-version': '2025-11-25' }]) {
+    expect(await answerTo(headers)).toMatchObject([400, { id: 7, error: { code: -32020 } }]);
+  }
+  expect(await answerTo({}, 'tools/list', {})).toMatchObject([400, { error: { code: -32602 } }]);
+  for (const method of ['ping', 'initialize', 'subscriptions/listen']) {
+    expect(await answerTo({}, method)).toMatchObject([404, { error: { code: -32601 } }]);
+  }
+  const data = { requested: '2099-01-01', supported: ['2026-07-28', '2025-11-25', '2025-06-18', '2025-03-26'] };
+  expect(await answerTo({ 'mcp-protocol-version': data.requested }, 'server/discover', metaOf(data.requested)))
+    .toMatchObject([400, { error: { code: -32022, data } }]);
+  expect((await rpc([{ jsonrpc: '2.0', id: 1, method: 'tools/list' }], { 'mcp-protocol-version': '2026-07-28' })).status).toBe(400);
 });
 
 it('the endpoint follows JSON-RPC and the transport', async () => {

@@ -80,10 +80,17 @@ describe('a call', () => {
     expect(stored).toEqual(plan(date));
     expect(body['types']).toHaveLength(5);
     expect(body['types']).toContainEqual([['rows', 0, 'row', 'value', 'pair', 1], 'Date']);
-    for (const due of ['2030-02-30T09:00:00Z', '2030-01-31T09:00:00']) {
+    for (const due of ['2030-02-30T09:00:00Z', '2030-01-31T09:00:00', '2030-01-31T09:00', '2030-01-31T09:00+2500']) {
       expect(await shop.call(ann, 'plan', { space: 'plans', args: { step: { due, steps: [] } } }))
         .toMatchObject({ status: 400, body: { code: 'args-invalid', message: expect.stringContaining('step.due') as string } });
     }
+  });
+
+  it.each([
+    '2030-01-31T09:00Z', '2030-01-31T10:00:00+0100', '2030-01-31t09:00:00z', '2030-01-31 05:30-0330', '2030-01-31T10:00:00.000000+01',
+  ])('takes %s as a date', async (due) => {
+    expect((await shop.call(ann, 'stock', { space: 'dates', args: { id: due, stock: 1, due } })).body)
+      .toMatchObject({ rows: [{ row: { id: due, due: '2030-01-31T09:00:00.000Z' } }] });
   });
 
   it('of one user always writes under the same replica id, even with a new token each time', async () => {
@@ -131,6 +138,20 @@ describe('an idempotency key', () => {
     expect(await shop.nailsIn(space)).toBe(18);
   });
 
+  it('tells a repeat the generated id of a new row', async () => {
+    const note = async () => (await shop.call(ann, 'note', { space: 'ids', args: { value: 1 } }, 'k')).body;
+    const first = await note();
+    const ids = (first['rows'] as { key: string }[]).map(({ key }) => ({ table: 'note', id: key }));
+    expect([first, await note()]).toMatchObject([{ ids }, { ids, repeated: true }]);
+  });
+
+  it('keeps no other part of a key, which may name a person, and no id of an older row', async () => {
+    const id = '01234567-89ab-8def-8123-456789abcdef';
+    const stock = async (count: number) =>
+      (await shop.call(ann, 'stock', { space: 'ids', args: { id: `ann@example.org/${id}`, stock: count } }, `stock-${count}`)).body['ids'];
+    expect([await stock(1), await stock(2)]).toEqual([[{ table: 'item', id }], undefined]);
+  });
+
   it('is refused with other arguments or another mutation', async () => {
     const space = await shop.withNails(20);
     await pick(space, 2, 'k');
@@ -167,13 +188,13 @@ describe('an idempotency key', () => {
   it('survives a restart, and is answered although the quota is used up', async () => {
     const own = await ownShop({ limits: { userUpdatesPerHourMax: 2 } });
     const note = (key: string) => own.call(ann, 'note', { space: 'notes', args: { value: 1 } }, key);
-    const { body: { timestamp } } = await note('k');
+    const { body: { timestamp, ids } } = await note('k');
     await own.restart();
     const statuses: number[] = [];
     for (const key of ['a', 'b', 'c', 'd']) statuses.push((await note(key)).status);
     expect([statuses[0], statuses.at(-1)]).toEqual([200, 429]);
     expect((await note('e')).body['message']).toContain('was not executed');
-    expect(await note('k')).toEqual({ status: 200, body: { outcome: { kind: 'applied' }, timestamp, repeated: true } });
+    expect(await note('k')).toEqual({ status: 200, body: { outcome: { kind: 'applied' }, timestamp, ids, repeated: true } });
   });
 
   it('is not lost by a server that stops while calls are under way', async () => {

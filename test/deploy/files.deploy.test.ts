@@ -54,6 +54,11 @@ test('the chart takes the flags for S3, and its ingress forwards the routes of f
   expect(text).toMatch(/path: \/sync\s+pathType: Prefix/);
 });
 
+test('the ingress of the chart forwards the path at which MCP clients look for the sign-in', async () => {
+  expect(await rendered('postgres', [...ALL_OPTIONS, 'flags.calls=true', 'flags.calls-issuer="https://login.example"']))
+    .toContain('path: /.well-known/oauth-protected-resource/sync/mcp');
+});
+
 test('the chart passes on an account, labels and annotations, and keeps the labels of its selector', async () => {
   const text = await rendered('postgres', [
     'serviceAccount={"create":true,"annotations":{"role":"files"}}', 'service.annotations={"scheme":"internal"}',

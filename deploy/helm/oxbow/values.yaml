@@ -57,6 +57,7 @@ serviceAccount:
   annotations: {}
 
 # Forwards only /sync and the paths below it, which serve files and, with --calls, the HTTP API and MCP.
+# With --calls-issuer, it also forwards the well-known path at which MCP clients look for the sign-in.
 # The other paths are for operators.
 # For files and calls, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
 ingress:

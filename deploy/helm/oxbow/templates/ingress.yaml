@@ -24,4 +24,13 @@ spec:
               service:
                 name: {{ include "oxbow.name" . }}
                 port: { name: http }
+          {{- if hasKey .Values.flags "calls-issuer" }}
+          {{- /* Some controllers refuse a dot in a path of another type. */}}
+          - path: /.well-known/oauth-protected-resource/sync/mcp
+            pathType: ImplementationSpecific
+            backend:
+              service:
+                name: {{ include "oxbow.name" . }}
+                port: { name: http }
+          {{- end }}
 {{- end }}

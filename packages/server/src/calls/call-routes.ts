@@ -2,19 +2,21 @@
  * The routes for calls, without the sockets. A request takes two steps, so that nobody without a
  * valid token can make the server read a body:
  *
- * 1. `admit` checks what the headers say: route, method, token, the user's share and the content
- *    type.
+ * 1. `admit` checks what the headers say: token, route, content type and the user's share.
  * 2. The driver reads the body, and passes it to `answer` of the result.
  */
 import { limits } from '@oxbow/sdk/protocol';
+import type { FairMemory } from '../clients/fair-memory.js';
 import { isTooDeep } from '../clients/nesting.js';
-import type { Caller, Credentials } from './caller.js';
+import type { Caller, Credentials, Requester } from './caller.js';
 import { callLimits } from './limits.js';
-import { Mcp, RPC_ERRORS, rpcFailure } from './mcp.js';
+import { RPC_ERRORS, type McpHeaders } from './mcp-revisions.js';
+import { Mcp, rpcFailure } from './mcp.js';
 import type { Offers } from './offers.js';
 import { openApiOf } from './openapi.js';
 import { Operations, type OperationsParts } from './operations.js';
-import { badRequest, failure, type JsonObject, type Problem, type Reply } from './reply.js';
+import { badRequest, failure, refusable, type Problem, type Reply } from './reply.js';
+import { Responder, type Outlet } from './responder.js';
 
 export const MCP_PATH = '/sync/mcp';
 const OPENAPI_PATH = '/sync/openapi.json';
@@ -23,22 +25,29 @@ const NAMED_PATH = /^\/sync\/(call|query)\/(.*)$/s;
 export const isCallPath = (path: string): boolean =>
   path === MCP_PATH || path === OPENAPI_PATH || NAMED_PATH.test(path);
 
-export const methodFor = (path: string): string => (path === OPENAPI_PATH ? 'GET' : 'POST');
+/** `call`, `query`, `mcp`, or `document` for what describes them. */
+export const routeOf = (path: string): string =>
+  (path === MCP_PATH ? 'mcp' : NAMED_PATH.exec(path)?.[1] ?? 'document');
+
+export const methodsFor = (path: string): readonly string[] =>
+  (routeOf(path) === 'document' ? ['GET', 'HEAD'] : ['POST']);
 
 export interface RequestHead extends Credentials {
-  readonly method: string;
   /** One for which `isCallPath` is true. */
   readonly path: string;
   readonly contentType: string | undefined;
   readonly idempotencyKey: string | undefined;
-  readonly mcpVersion: string | undefined;
+  readonly mcp: McpHeaders;
 }
 
-type Handler = (body: unknown, respond: (reply: Reply) => void) => void;
+type Handler = (who: Requester, body: unknown) => void;
 
 export interface Admitted {
-  answer(body: string, respond: (reply: Reply) => void): void;
-  /** Call this once, when the request has its reply or has ended without one. */
+  readonly needsBody: boolean;
+  answer(body: string): void;
+  /** Call this when the response has closed. */
+  closed(): void;
+  /** Call this once, when the request takes neither work nor memory any more. */
   release(): void;
 }
 
@@ -47,50 +56,53 @@ export class CallRoutes {
   readonly #offers: Offers;
   readonly #operations: Operations;
   readonly #mcp: Mcp;
-  readonly #openApi: JsonObject;
+  readonly #openApi: Reply;
+  readonly #answers: FairMemory;
   /** How many requests each user has under way. */
   readonly #requests = new Map<string | null, number>();
 
-  constructor(offers: Offers, parts: OperationsParts) {
+  constructor(offers: Offers, answers: FairMemory, parts: OperationsParts) {
     const { app, caller } = parts;
     this.#caller = caller;
     this.#offers = offers;
     this.#operations = new Operations(parts);
     this.#mcp = new Mcp(app, offers, this.#operations);
-    this.#openApi = openApiOf(app, offers);
+    this.#openApi = refusable({ status: 200, body: openApiOf(app, offers) });
+    this.#answers = answers;
   }
 
-  admit(head: RequestHead, done: (result: Admitted | Reply) => void): void {
-    const { method, path, contentType = '' } = head;
-    if (method !== methodFor(path)) {
-      return done(failure({ code: 'method-not-allowed', message: `Use ${methodFor(path)} for this route.` }));
-    }
+  admit(head: RequestHead, outlet: Outlet, done: (result: Admitted | Problem) => void): void {
+    const { path, token, address, contentType = '' } = head;
     this.#caller.identify(head, (identity) => {
-      if ('code' in identity) return done(failure(identity));
-      if (path === OPENAPI_PATH) return done({ status: 200, body: this.#openApi });
+      if ('code' in identity) return done(identity);
       const handler = this.#handlerOf(head);
-      if ('code' in handler) return done(failure(handler));
-      if (!JSON_TYPE.test(contentType)) return done(failure(NOT_JSON));
+      if ('code' in handler) return done(handler);
+      const needsBody = path !== OPENAPI_PATH;
+      if (needsBody && !JSON_TYPE.test(contentType)) return done(NOT_JSON);
       const { user } = identity;
       const underWay = this.#requests.get(user) ?? 0;
-      if (underWay >= callLimits.requestsPerUserMax) return done(failure(TOO_MANY));
+      if (underWay >= callLimits.requestsPerUserMax) return done(TOO_MANY);
       this.#count(user, 1);
+      const responder = new Responder(user, this.#answers, outlet);
       done({
+        needsBody,
+        closed: () => responder.closed(),
         release: () => this.#count(user, -1),
-        answer: (text, respond) => {
-          const body = parse(text);
-          if ('json' in body) return handler(body.json, respond);
-          respond(path === MCP_PATH ? rpcFailure(RPC_ERRORS.parse, body.message) : failure(body));
+        answer: (text) => {
+          const body = needsBody ? parse(text) : { json: undefined };
+          if ('json' in body) handler({ token, address, responder }, body.json);
+          else if (path === MCP_PATH) responder.send(rpcFailure(RPC_ERRORS.parse, body.message));
+          else responder.send(failure(body));
         },
       });
     });
   }
 
-  #handlerOf(head: RequestHead): Handler | Problem {
-    const { path, idempotencyKey, mcpVersion } = head;
+  #handlerOf({ path, idempotencyKey, mcp }: RequestHead): Handler | Problem {
+    if (path === OPENAPI_PATH) return ({ responder }) => responder.send(this.#openApi);
     if (path === MCP_PATH) {
       if (idempotencyKey !== undefined) return KEY_IN_HEADER;
-      return (body, respond) => this.#mcp.answer(head, body, mcpVersion, respond);
+      return (who, body) => this.#mcp.answer(who, body, mcp);
     }
     const [, route, name = ''] = NAMED_PATH.exec(path) ?? [];
     const kind = route === 'call' ? 'mutation' : 'query';
@@ -99,10 +111,10 @@ export class CallRoutes {
       const message = `The app offers no ${kind} '${name.slice(0, limits.nameCharsMax)}'. Only those with a \`description\` are offered.`;
       return { code: kind === 'mutation' ? 'mutation-unknown' : 'query-unknown', message };
     }
-    if (kind === 'query') return (body, respond) => this.#operations.query(head, offer, body, respond);
+    if (kind === 'query') return (who, body) => this.#operations.query(who, offer, body, who.responder.send);
     // The IETF's draft for this header puts the key in quotes, but most clients do not.
     const key = idempotencyKey?.replace(/^"(.*)"$/, '$1');
-    return (body, respond) => this.#operations.mutate(head, offer, { body, key }, respond);
+    return (who, body) => this.#operations.mutate(who, offer, { body, key }, who.responder.send);
   }
 
   #count(user: string | null, by: number): void {

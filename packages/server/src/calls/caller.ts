@@ -14,13 +14,18 @@ import {
   CallLink, type Call, type Called, type Done, type GiveUp, type Listed, type Setback,
 } from './call-link.js';
 import { callLimits } from './limits.js';
-import { statusOf, type Problem } from './reply.js';
+import { NO_ROOM, statusOf, type Problem } from './reply.js';
+import type { Responder } from './responder.js';
 import { Writers } from './writers.js';
 
 export interface Credentials {
   readonly token: string | undefined;
   /** For the log. */
   readonly address?: string | undefined;
+}
+
+export interface Requester extends Credentials {
+  readonly responder: Responder;
 }
 
 /** The server's end of a new link. It must not call `events` from within these functions. */
@@ -61,6 +66,8 @@ interface TokenLink {
   expiresAtMs: number;
 }
 
+/** What a string takes at most. */
+const BYTES_PER_CHAR = 2;
 /** The pause before the next attempt. A server that asks for a longer one is not waited for. */
 const PAUSE_MS = { min: 10, max: 250, askedMax: 5_000 };
 /** Asking this node again would not help within the time of a request. */
@@ -123,15 +130,18 @@ export class Caller {
 
   /** Asks a few spaces at a time. The results are in the order of the spaces. */
   query(
-    who: Credentials, spaces: readonly SpaceId[], question: Omit<QueryQuestion, 'space'>,
+    who: Requester, spaces: readonly SpaceId[], question: Omit<QueryQuestion, 'space'>,
     done: Answer<{ readonly parts: readonly EncodedValue[] }>,
   ): void {
     const { clock } = this.#parts;
     const deadlineMs = clock.now() + callLimits.answerMs;
     const parts: EncodedValue[] = [];
     let [asked, answered, chars, hasFailed] = [0, 0, 0, false];
+    const open = new Map<number, GiveUp>();
     const fail = (problem: Problem): void => {
       hasFailed = true;
+      parts.length = 0;
+      for (const giveUp of open.values()) giveUp({ code: problem.code, message: problem.message });
       done(problem);
     };
     const askNext = (): void => {
@@ -140,16 +150,18 @@ export class Caller {
       asked += 1;
       const attempt = (link: CallLink, next: Done<{ readonly value: EncodedValue }>): GiveUp =>
         link.query({ ...question, space }, next);
-      this.#persist(who, attempt, (result) => {
+      open.set(at, this.#persist(who, attempt, (result) => {
+        open.delete(at);
         if (hasFailed) return;
         if ('code' in result) return fail(result);
         parts[at] = result.value;
         chars += result.value.json.length + (result.value.meta?.length ?? 0);
         answered += 1;
-        if (chars > callLimits.queryCharsMax) fail(TOO_LARGE);
-        else if (answered === spaces.length) done({ parts });
-        else askNext();
-      }, Math.min(callLimits.answerMs, deadlineMs - clock.now()));
+        if (chars > callLimits.queryCharsMax) return fail(TOO_LARGE);
+        if (answered === spaces.length) return done({ parts });
+        who.responder.hold(BYTES_PER_CHAR * chars, () => fail(NO_ROOM));
+        askNext();
+      }, Math.min(callLimits.answerMs, deadlineMs - clock.now())));
     };
     if (spaces.length === 0) done({ parts });
     for (let i = 0; i < callLimits.querySpacesAtOnce; i++) askNext();
@@ -165,10 +177,11 @@ export class Caller {
   #persist<Result extends object>(
     who: Credentials, attempt: (link: CallLink, done: Done<Result>) => GiveUp, done: Answer<Result>,
     withinMs: number = callLimits.answerMs,
-  ): void {
+  ): GiveUp {
     const { clock } = this.#parts;
     let attempts = 0;
     let timeOut = (): void => undefined;
+    let giveUp: GiveUp = () => undefined;
     const cancelDeadline = clock.after(withinMs, () => timeOut());
     const finish = (result: Result | Problem): void => {
       cancelDeadline();
@@ -177,10 +190,11 @@ export class Caller {
     const pauseAfter = (setback: Setback, askedMs: number): void => {
       const pauseMs = Math.min(Math.max(askedMs, PAUSE_MS.min * attempts), PAUSE_MS.max);
       const cancelPause = clock.after(pauseMs, begin);
-      timeOut = () => {
+      giveUp = (why) => {
         cancelPause();
-        finish(setback);
+        finish(why);
       };
+      timeOut = () => giveUp(setback);
     };
     const begin = (): void => {
       if (this.#isStopped) return finish(STOPPING);
@@ -191,12 +205,13 @@ export class Caller {
         link.retire();
         giveUp(NO_ANSWER);
       };
-      const giveUp = attempt(link, (result) => {
+      giveUp = attempt(link, (result) => {
         if (isSetback(result) && isPassing(result)) pauseAfter(result, result.retryMs ?? 0);
         else finish(result);
       });
     };
     begin();
+    return (why) => giveUp(why);
   }
 
   #linkOf(who: Credentials): CallLink {

@@ -145,12 +145,22 @@ const mapValues = (object: JsonObject, map: (value: unknown, key: string) => unk
 
 // Dates.
 
+/** Java leaves out zero seconds, `strftime` writes +0100, and RFC 3339 allows small letters. */
+const LOOSE_DATE = /^(\d{4}-\d\d-\d\d[T ]\d\d:\d\d)(:[\d.]{2,12})?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
+
+/** Returns undefined unless the value is the text of a date with its time zone. */
+function dateIn(value: unknown): unknown {
+  if (typeof value !== 'string') return undefined;
+  const [, start, seconds = ':00', hours = '+00', minutes = '00'] = LOOSE_DATE.exec(value) ?? [];
+  return asType(start ? `${start.toUpperCase()}${seconds}${hours}:${minutes}` : value, 'Date')[0];
+}
+
 export const hasDates = (schema: JsonObject): boolean =>
   JSON.stringify(schema).includes(`"$comment":"${DATE.$comment}"`);
 
 /** True if some text in the JSON could stand for a date. */
 export const hasDateText = (json: unknown): boolean => (typeof json === 'object' && json !== null
-  ? Object.values(json).some(hasDateText) : asType(json, 'Date').length > 0);
+  ? Object.values(json).some(hasDateText) : dateIn(json) !== undefined);
 
 /** Returns the arguments with their dates, and the paths of texts that should have been dates. */
 export function withDates(
@@ -161,7 +171,7 @@ export function withDates(
     const schemas = given.flatMap((schema) => schemasFor(value, schema, root, new Set()));
     if (schemas.length === 0) return value;
     if (typeof value === 'string' && schemas.some(isDate)) {
-      const [date] = asType(value, 'Date');
+      const date = dateIn(value);
       if (date === undefined) badDates.push(path.join('.'));
       return date;
     }
@@ -201,7 +211,7 @@ function schemasFor(
   const fitting = branches.filter((branch) => branch.every((part) => fits(value, part)));
   // A date goes to its branch rather than to a text of some other form, and any other text to a
   // branch that is no date. The app's own patterns are not run here, outside the watchdog.
-  const isUnlikely = fitting.length > 1 && asType(value, 'Date').length > 0 ? isOtherText : isDate;
+  const isUnlikely = fitting.length > 1 && dateIn(value) !== undefined ? isOtherText : isDate;
   const branch = fitting.find((one) => !one.some(isUnlikely)) ?? fitting[0];
   if (branches.length > 0 && branch === undefined) return [NOTHING];
   return [schema, ...expand(target), ...listIn(allOf).flatMap(expand), ...branch ?? []];

@@ -8,6 +8,8 @@ export const callLimits = {
   bodyBytesMax: protocolLimits.updateCharsMax,
   /** The bodies of all requests that a node is working on (`server-busy`). */
   bodiesBytesMax: 256 * MI,
+  /** An answer of this size takes less than its connection, so it is never refused or cut. */
+  smallAnswerBytes: 4_096,
   /** How long a caller may take to send its body (`body-too-slow`). */
   bodyMs: 10_000,
   /** How long a request waits for a leader and its answer. */

@@ -7,20 +7,30 @@
  * `isError`. Only a request that breaks the protocol gets an error of JSON-RPC.
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import type { Credentials } from './caller.js';
+import type { Requester } from './caller.js';
 import { definitionsOf } from './json-schema.js';
+import {
+  eraOf, fieldsOf, hasHandshake, META, REVISIONS, RPC_ERRORS, WITH_HANDSHAKE,
+  type Era, type McpHeaders, type RpcError,
+} from './mcp-revisions.js';
 import { KEY_SCHEMA, LIST_SPACES, requestSchema, type Offer, type Offers } from './offers.js';
 import type { Operations } from './operations.js';
-import { isObject, type JsonObject, type Reply } from './reply.js';
+import { isObject, NO_ROOM, type JsonObject, type Reply } from './reply.js';
+import type { Respond } from './responder.js';
 
-const NEWEST = '2025-11-25';
-const VERSIONS: readonly unknown[] = [NEWEST, '2025-06-18', '2025-03-26'];
-/** Only the oldest of these versions has batches. */
+/** Only 2025-03-26 has batches, but they are accepted in every revision with a handshake. */
 const BATCH_MAX = 16;
 
-export const RPC_ERRORS = { parse: -32700, request: -32600, method: -32601, params: -32602 };
+/** See `Reply` for `shorter`. */
+type Answer =
+  | { readonly result: object; readonly shorter?: Answer | undefined }
+  | { readonly error: RpcError };
 
-type Answer = { readonly result: object } | { readonly error: object };
+interface RpcRequest {
+  readonly era: Era;
+  readonly method: string;
+  readonly params: JsonObject;
+}
 
 const error = (code: number, message: string): Answer => ({ error: { code, message } });
 
@@ -29,93 +39,90 @@ export const rpcFailure = (code: number, message: string): Reply =>
   ({ status: 400, body: { jsonrpc: '2.0', id: null, ...error(code, message) } });
 
 const ACCEPTED: Reply = { status: 202, body: undefined };
+/** The app can be updated at any time, and only users with a token may see its tools. */
+const NOT_CACHED = { ttlMs: 0, cacheScope: 'private' };
 
 export class Mcp {
-  readonly #app: Pick<AppDefinition, 'name' | 'version'>;
+  readonly #serverInfo: JsonObject;
   readonly #offers: Offers;
   readonly #operations: Operations;
   readonly #tools: readonly JsonObject[];
 
-  constructor(app: AppDefinition, offers: Offers, operations: Operations) {
-    this.#app = app;
+  constructor({ name, version }: AppDefinition, offers: Offers, operations: Operations) {
+    this.#serverInfo = { name, version: String(version) };
     this.#offers = offers;
     this.#operations = operations;
     this.#tools = [...[...offers.values()].map(toolOf), LIST_TOOL];
   }
 
-  /** `version`: the header `MCP-Protocol-Version`. */
-  answer(
-    who: Credentials, body: unknown, version: string | undefined, respond: (reply: Reply) => void,
-  ): void {
-    const isGreeting = isObject(body) && body['method'] === 'initialize';
-    if (version !== undefined && !VERSIONS.includes(version) && !isGreeting) {
-      return respond(rpcFailure(RPC_ERRORS.request, `This server speaks the versions ${VERSIONS.join(', ')} of MCP.`));
+  answer(who: Requester, body: unknown, headers: McpHeaders): void {
+    const { responder } = who;
+    if (!Array.isArray(body)) return this.#message(who, body, headers, responder.send);
+    if (body.length === 0 || body.length > BATCH_MAX || !hasHandshake(headers.version)) {
+      const message = `A batch must have 1 to ${BATCH_MAX} messages, in one of the versions ${WITH_HANDSHAKE.join(', ')}.`;
+      return responder.send(rpcFailure(RPC_ERRORS.request, message));
     }
-    if (!Array.isArray(body)) return this.#message(who, body, respond);
-    if (body.length === 0 || body.length > BATCH_MAX) {
-      return respond(rpcFailure(RPC_ERRORS.request, `A batch must have 1 to ${BATCH_MAX} messages.`));
-    }
-    const next = (at: number, answers: readonly object[]): void => {
-      if (at === body.length) {
-        return respond(answers.length === 0 ? ACCEPTED : { status: 200, body: answers });
-      }
-      this.#message(who, body[at], (reply) =>
-        next(at + 1, reply.body === undefined ? answers : [...answers, reply.body]));
-    };
-    next(0, []);
+    responder.sendList(
+      body.map((message) => (respond) => this.#message(who, message, headers, respond)), ACCEPTED);
   }
 
-  #message(who: Credentials, message: unknown, respond: (reply: Reply) => void): void {
-    const { jsonrpc, id, method, params = {}, result, error: failed } =
-      isObject(message) ? message : NO_FIELDS;
+  #message(who: Requester, message: unknown, headers: McpHeaders, respond: Respond): void {
+    const { jsonrpc, id, method, params = {}, result, error: failed } = fieldsOf(message);
     const isResponse = method === undefined && (result ?? failed) !== undefined;
     const isNotification = typeof method === 'string' && id === undefined;
     if (jsonrpc === '2.0' && (isResponse || isNotification)) return respond(ACCEPTED);
     if (jsonrpc !== '2.0' || typeof method !== 'string' || !['string', 'number'].includes(typeof id)) {
       return respond(rpcFailure(RPC_ERRORS.request, 'Expected a request of JSON-RPC 2.0, with `id` and `method`.'));
     }
-    const done = (answer: Answer): void =>
-      respond({ status: 200, body: { jsonrpc, id, ...answer } });
-    if (isObject(params)) this.#request(who, method, params, done);
+    const era = eraOf(headers, method, params);
+    if (typeof era !== 'string') return respond({ status: 400, body: { jsonrpc, id, error: era } });
+    const done = (answer: Answer): void => respond(this.#replyOf(era, id, answer));
+    if (isObject(params)) this.#request(who, { era, method, params }, done);
     else done(error(RPC_ERRORS.params, '`params` must be an object.'));
   }
 
-  #request(
-    who: Credentials, method: string, params: JsonObject, done: (answer: Answer) => void,
-  ): void {
-    switch (method) {
-      case 'initialize': {
-        const { protocolVersion: asked } = params;
-        const { name, version } = this.#app;
-        return done({
-          result: {
-            protocolVersion: VERSIONS.includes(asked) ? asked : NEWEST,
-            capabilities: { tools: {} }, serverInfo: { name, version: String(version) },
-            instructions: INSTRUCTIONS,
-          },
-        });
-      }
-      case 'ping':
-        return done({ result: {} });
-      case 'tools/list':
-        return done(params['cursor'] === undefined ? { result: { tools: this.#tools } }
-          : error(RPC_ERRORS.params, 'All tools are on the first page, so there is no cursor.'));
-      case 'tools/call':
-        return this.#callTool(who, params, done);
-      default:
-        return done(error(RPC_ERRORS.method, 'This server has only tools.'));
+  #replyOf(era: Era, id: unknown, answer: Answer): Reply {
+    if ('error' in answer) {
+      const isUnknown = era === 'stateless' && answer.error.code === RPC_ERRORS.method;
+      return { status: isUnknown ? 404 : 200, body: { jsonrpc: '2.0', id, ...answer } };
     }
+    const result = era === 'handshake' ? answer.result
+      : { ...answer.result, resultType: 'complete', _meta: { [`${META}serverInfo`]: this.#serverInfo } };
+    const shorter = answer.shorter && this.#replyOf(era, id, answer.shorter);
+    return { status: 200, body: { jsonrpc: '2.0', id, result }, shorter };
   }
 
-  #callTool(who: Credentials, params: JsonObject, done: (answer: Answer) => void): void {
+  #request(who: Requester, request: RpcRequest, done: (answer: Answer) => void): void {
+    const { era, method, params } = request;
+    if (method === 'tools/call') return this.#callTool(who, params, done);
+    if (method === 'tools/list') return done(this.#listTools(request));
+    const about = { capabilities: { tools: {} }, instructions: INSTRUCTIONS };
+    if (era === 'stateless' && method === 'server/discover') {
+      return done({ result: { supportedVersions: REVISIONS, ...about, ...NOT_CACHED } });
+    }
+    if (era === 'handshake' && method === 'initialize') {
+      const { protocolVersion: asked } = params;
+      const protocolVersion = WITH_HANDSHAKE.includes(asked) ? asked : WITH_HANDSHAKE[0];
+      return done({ result: { protocolVersion, serverInfo: this.#serverInfo, ...about } });
+    }
+    if (era === 'handshake' && method === 'ping') return done({ result: {} });
+    done(error(RPC_ERRORS.method, 'This server has only tools.'));
+  }
+
+  #listTools({ era, params }: RpcRequest): Answer {
+    if (params['cursor'] !== undefined) {
+      return error(RPC_ERRORS.params, 'All tools are on the first page, so there is no cursor.');
+    }
+    return {
+      result: { tools: this.#tools, ...(era === 'stateless' && NOT_CACHED) },
+      shorter: error(RPC_ERRORS.internal, NO_ROOM.message),
+    };
+  }
+
+  #callTool(who: Requester, params: JsonObject, done: (answer: Answer) => void): void {
     const { name, arguments: given = {} } = params;
     if (!isObject(given)) return done(error(RPC_ERRORS.params, '`arguments` must be an object.'));
-    const respond = ({ status, body }: Reply): void => done({
-      result: {
-        content: [{ type: 'text', text: JSON.stringify(body) }], structuredContent: body,
-        isError: status !== 200,
-      },
-    });
+    const respond: Respond = (reply) => done(toolAnswer(reply));
     if (name === LIST_SPACES) return this.#operations.listSpaces(who, given, respond);
     const offer = typeof name === 'string' ? this.#offers.get(name) : undefined;
     if (offer === undefined) return done(error(RPC_ERRORS.params, 'There is no tool of this name.'));
@@ -124,7 +131,13 @@ export class Mcp {
   }
 }
 
-const NO_FIELDS: JsonObject = {};
+const toolAnswer = ({ status, body, shorter }: Reply): Answer => ({
+  result: {
+    content: [{ type: 'text', text: JSON.stringify(body) }], structuredContent: body,
+    isError: status !== 200,
+  },
+  shorter: shorter && toolAnswer(shorter),
+});
 
 const INSTRUCTIONS = `The data of this app is divided into spaces, and each tool works on the spaces that you name. ` +
   `${LIST_SPACES} tells you which spaces this user has.`;

@@ -31,6 +31,11 @@ const REPLIES = {
         row: { type: ['object', 'null'], additionalProperties: true, description: 'Null if the row was deleted.' },
       }, ['table', 'key', 'row']),
     },
+    ids: {
+      type: 'array', description: 'The generated IDs in the keys of new rows, if the call has an idempotency key. A repeat has them too.',
+      items: object({ table: { type: 'string' }, id: { type: 'string' } }, ['table', 'id']),
+    },
+    truncated: { type: 'boolean', description: 'True if `rows` and `ids` are left out because the user has too many unread answers.' },
     repeated: { type: 'boolean', description: 'True if an earlier call with this key has taken effect.' },
     types: TYPES,
   }, ['outcome']),

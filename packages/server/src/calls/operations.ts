@@ -9,15 +9,16 @@ import type { SpaceId, Value } from '@oxbow/sdk/protocol';
 import { reduceParts } from '@oxbow/sdk/several-spaces';
 import { wasStopped, type AppCall, type Ran } from '../space/running/app-code.js';
 import type { Called } from './call-link.js';
-import type { Caller, Credentials } from './caller.js';
+import type { Caller, Credentials, Requester } from './caller.js';
 import { callLimits } from './limits.js';
 import type { Offer } from './offers.js';
-import { badRequest, failure, replyWith, statusOf, type Problem, type Reply } from './reply.js';
+import {
+  badRequest, failure, refusable, replyWith, statusOf, type Problem, type Reply,
+} from './reply.js';
 import {
   AHEAD, badArgs, callIn, isPattern, listingIn, queryIn, tooManySpaces, type CallRequest,
 } from './requests.js';
-
-type Respond = (reply: Reply) => void;
+import type { Respond } from './responder.js';
 
 export interface OperationsParts {
   readonly app: AppDefinition;
@@ -50,7 +51,7 @@ export class Operations {
     });
   }
 
-  query(who: Credentials, offer: Offer, body: unknown, respond: Respond): void {
+  query(who: Requester, offer: Offer, body: unknown, respond: Respond): void {
     const request = reading(() => queryIn(offer, body, this.#parts.now()), respond);
     if (request === undefined) return;
     const { spaces, question } = request;
@@ -59,7 +60,7 @@ export class Operations {
       this.#caller.query(who, names, question, (result) => {
         if ('code' in result) return respond(failure(result.code === 'moment-ahead' ? AHEAD : result));
         const reply = reading(() => this.#reduce(offer, names, result.parts), respond);
-        if (reply !== undefined) respond(reply);
+        if (reply !== undefined) respond(refusable(reply));
       });
     });
   }
@@ -108,7 +109,7 @@ export class Operations {
     if (question === undefined) return;
     this.#caller.list(who, { ...question, countMax: LISTED_NAMES_MAX }, (result) =>
       respond('code' in result ? failure(result)
-        : replyWith(200, { spaces: result.names, hasMore: !result.isEnd })));
+        : refusable(replyWith(200, { spaces: result.names, hasMore: !result.isEnd }))));
   }
 }
 
@@ -128,13 +129,17 @@ const forbidden = (space: SpaceId): Problem =>
 
 function replyTo(called: Called): Reply {
   const { outcome, timestampUs } = 'entry' in called ? called.entry : called;
-  if (outcome.kind === 'rejected') return replyWith(409, { outcome });
+  if (outcome.kind === 'rejected') return refusable(replyWith(409, { outcome }));
   const timestamp = timestampUs && timestampUs / 1_000;
-  if (!('entry' in called)) {
-    return replyWith(200, { outcome, timestamp, repeated: called.isRepeat || undefined });
-  }
+  const repeated = ('isRepeat' in called && called.isRepeat) || undefined;
   // The names of the server's own tables begin with a dot.
-  const rows = called.entry.effects.filter(({ table }) => !table.startsWith('.'))
-    .map(({ table, key, row }) => ({ table, key: keyValue(key), row }));
-  return replyWith(200, { outcome, timestamp, rows });
+  const rows = 'entry' in called
+    ? called.entry.effects.filter(({ table }) => !table.startsWith('.'))
+      .map(({ table, key, row }) => ({ table, key: keyValue(key), row }))
+    : undefined;
+  return {
+    ...replyWith(200, { outcome, timestamp, repeated, rows, ids: called.ids }),
+    // The call has taken effect, so a refusal would be a lie.
+    shorter: replyWith(200, { outcome, timestamp, repeated, truncated: true }),
+  };
 }

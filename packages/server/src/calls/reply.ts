@@ -14,8 +14,18 @@ export interface Reply {
   /** Undefined: the reply has no body. */
   readonly body: object | undefined;
   /** After how many seconds another attempt makes sense. */
-  readonly retryAfterS?: number;
+  readonly retryAfterS?: number | undefined;
+  /** Replaces a large reply for which there is no memory. It must be true as well. */
+  readonly shorter?: Reply | undefined;
 }
+
+export interface ReplyText extends Pick<Reply, 'status' | 'retryAfterS'> {
+  /** Empty if the reply has no body. */
+  readonly text: string;
+}
+
+export const textOf = ({ status, body, retryAfterS }: Reply): ReplyText =>
+  ({ status, retryAfterS, text: body === undefined ? '' : JSON.stringify(body) });
 
 const QUOTA_USED = 'user-quota-used';
 
@@ -62,6 +72,14 @@ export function replyWith(status: number, fields: Readonly<Record<string, Value>
   const { json, types } = withTypes(Object.fromEntries(given));
   return { status, body: types.length === 0 ? json : { ...json, types } };
 }
+
+export const NO_ROOM: Problem = {
+  code: 'too-many-calls',
+  message: "The server's memory for answers is full, and yours take the most. Read them, or ask for less at once, and try again.",
+};
+
+/** Marks the reply to a request that has changed nothing, and so can still be refused. */
+export const refusable = (reply: Reply): Reply => ({ ...reply, shorter: failure(NO_ROOM) });
 
 export const badRequest = (message: string): Problem => ({ code: 'bad-request', message });
 

@@ -133,10 +133,12 @@ export function keepOf(text: string): NonNullable<CommonOptions['keep']> {
   throw new OxbowError('config-invalid', `Cannot use --keep '${text}': give n, w and r at most once each, as in n=3,w=1,r=2.`);
 }
 
-function callsIssuerOf({ calls, callsIssuer: issuer }: ServeFlags): Pick<CommonOptions, 'calls'> {
-  if (issuer === undefined) return {};
-  if (calls === true) return { calls: { issuer } };
-  throw new OxbowError('config-invalid', 'Cannot use --calls-issuer without --calls. Give both, or neither.');
+function callsIssuerOf(flags: ServeFlags): Pick<CommonOptions, 'calls'> {
+  const { calls, callsIssuer: issuer, callsScope: scope } = flags;
+  if (issuer === undefined && scope === undefined) return {};
+  if (calls === true) return { calls: { issuer, scope } };
+  const flag = issuer === undefined ? '--calls-scope' : '--calls-issuer';
+  throw new OxbowError('config-invalid', `Cannot use ${flag} without --calls. Give both, or neither.`);
 }
 
 function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {

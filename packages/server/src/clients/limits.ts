@@ -188,6 +188,12 @@ export interface NodeLimits {
    * gets `too-many-queries`. The default depends on how much memory the process has.
    */
   readonly queriesBytesMax: number;
+  /**
+   * The memory for the answers to calls over HTTP, until their callers have read them. When it is
+   * full, the user who takes the most gets `too-many-calls`, or loses an unread answer. Default: an
+   * eighth of the process's memory, but 64 to 256 MiB.
+   */
+  readonly answersBytesMax: number;
   /** A space that a query has read stays in memory for this long, unless memory is short. */
   readonly queriedIdleMs: number;
   /**
@@ -282,6 +288,7 @@ export const nodeLimits: NodeLimits = {
   migrationMsPerTurn: 50,
   reportMapMs: 500,
   queriesBytesMax: 300 * MI,
+  answersBytesMax: 256 * MI,
   queriedIdleMs: 60 * 60_000,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,
@@ -402,6 +409,8 @@ export function resolveNodeLimits(
     ...nodeLimits, ...room,
     keptCharsInAllMax: Math.max(nodeLimits.keptCharsMax, Math.floor(keptCharsInAllMax)),
     queriesBytesMax: Math.min(nodeLimits.queriesBytesMax, Math.floor(room.spacesBytesMax / 8)),
+    answersBytesMax:
+      Math.min(nodeLimits.answersBytesMax, Math.max(64 * MI, Math.floor(processBytes / 8))),
     ...given,
   };
   checkNodeLimits(limits);

@@ -222,18 +222,20 @@ export class NodeServer implements OxbowServer {
     });
     const hasDevAuth = 'devAuth' in options.auth && options.auth.devAuth;
     this.#origins = options.origins?.map(mustBeOrigin) ?? (hasDevAuth ? 'near' : undefined);
-    this.#calls = openCalls(options, {
-      logger: this.#logger, origins: this.#origins, linksMax: this.#limits.linksMax,
-      accept: (link) => this.#node?.acceptCaller(link) ?? notYet(link),
-      runApp: (call, run) => (this.#asApp ?? plainly)(call, this.#limits.appCodeMs, run),
-    });
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
         ...this.#prepared?.figures(), node: this.#gauges(), appVersion: options.app.version,
+        answersBytes: this.#calls?.answers.bytes,
         files: this.#node?.files?.replicator?.status(), kept: this.#node?.keep?.figures,
         damage: this.#node?.damage,
       }),
+    });
+    this.#calls = openCalls(options, {
+      logger: this.#logger, origins: this.#origins, linksMax: this.#limits.linksMax,
+      meter: metrics, answersBytesMax: this.#limits.answersBytesMax,
+      accept: (link) => this.#node?.acceptCaller(link) ?? notYet(link),
+      runApp: (call, run) => (this.#asApp ?? plainly)(call, this.#limits.appCodeMs, run),
     });
     this.#metrics = {
       ...metrics,

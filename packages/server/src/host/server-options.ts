@@ -70,9 +70,13 @@ export interface ServerOptions {
   /**
    * Offers every mutation and query that has a `description` over HTTP, with an OpenAPI document,
    * and as an MCP tool. `issuer` is the URL of your OAuth server, where MCP clients without a token
-   * are sent. Default: false. See docs/calls.md.
+   * are sent, and `scope` is what they ask it for, separated by blanks. Default: false. See
+   * docs/calls.md.
    */
-  readonly calls?: boolean | { readonly issuer?: string | undefined };
+  readonly calls?: boolean | {
+    readonly issuer?: string | undefined;
+    readonly scope?: string | undefined;
+  };
   /**
    * Receives the server's log. By default, events of level `info` and above are written to standard
    * output as JSON.

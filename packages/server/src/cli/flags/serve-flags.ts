@@ -72,6 +72,7 @@ const PRODUCTION = {
   },
   calls: { help: 'offer the mutations and queries that have a description over HTTP and MCP', option: 'calls' },
   callsIssuer: { takes: '<url>', help: 'with --calls: the OAuth server at which the users of MCP clients sign in' },
+  callsScope: { takes: '<names>', help: 'with --calls-issuer: the OAuth scopes that MCP clients ask for, separated by blanks' },
   adminTokenFile: { takes: '<file>', help: 'opens /cluster (default: made of the cluster\'s secret)' },
   logLevel: {
     takes: '<level>', help: 'least level that is logged',

@@ -7,16 +7,21 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import { limits } from '@oxbow/sdk/protocol';
 import {
-  isCallPath, MCP_PATH, methodFor, type Admitted, type CallRoutes, type RequestHead,
+  isCallPath, MCP_PATH, methodsFor, routeOf, type Admitted, type CallRoutes, type RequestHead,
 } from '../../calls/call-routes.js';
 import { callLimits } from '../../calls/limits.js';
-import { badRequest, failure, type Problem, type Reply } from '../../calls/reply.js';
+import { badRequest, failure, textOf, type Problem, type Reply } from '../../calls/reply.js';
 import { clientAddress } from '../client-links/client-address.js';
 import { mayConnect, type Origins } from '../client-links/origins.js';
 import type { Logger } from '../process/log.js';
+import { HttpOutlet, type OutletParts } from './http-outlet.js';
 
-/** Tells an MCP client where its user can sign in (RFC 9728). */
+/**
+ * Both tell an MCP client where its user can sign in (RFC 9728). A 401 names the first, because a
+ * proxy may forward only /sync. A client that has not seen the 401 tries the second.
+ */
 const RESOURCE_PATH = '/sync/oauth-protected-resource';
+const RESOURCE_PATHS = [RESOURCE_PATH, `/.well-known/oauth-protected-resource${MCP_PATH}`];
 
 export interface CallsHttpOptions {
   readonly routes: CallRoutes;
@@ -25,13 +30,16 @@ export interface CallsHttpOptions {
   readonly behindProxy: boolean;
   /** The address of the app's OAuth server. */
   readonly issuer: string | undefined;
+  /** What a client asks that server for, separated by blanks. */
+  readonly scope: string | undefined;
+  readonly meter: OutletParts['meter'];
   readonly logger: Logger;
   readonly limits?: { readonly bodyMs: number; readonly bodiesBytesMax: number };
 }
 
 const PREFLIGHT = {
-  'Access-Control-Allow-Methods': 'GET, POST',
-  'Access-Control-Allow-Headers': 'Authorization, Content-Type, Idempotency-Key, MCP-Protocol-Version',
+  'Access-Control-Allow-Methods': 'GET, HEAD, POST',
+  'Access-Control-Allow-Headers': 'Authorization, Content-Type, Idempotency-Key, MCP-Protocol-Version, Mcp-Method, Mcp-Name',
   'Access-Control-Max-Age': '7200',
 };
 
@@ -44,7 +52,7 @@ export class CallsHttp {
   }
 
   has(path: string): boolean {
-    return isCallPath(path) || (path === RESOURCE_PATH && this.#options.issuer !== undefined);
+    return RESOURCE_PATHS.includes(path) ? this.#options.issuer !== undefined : isCallPath(path);
   }
 
   answer(path: string, request: IncomingMessage, response: ServerResponse): void {
@@ -53,17 +61,28 @@ export class CallsHttp {
       response.once('socket', () => queueMicrotask(() => this.answer(path, request, response)));
       return;
     }
-    this.#serve(path, request, response).catch((error: unknown) => {
-      this.#options.logger.log('error', 'internal-error', { error });
+    const { logger, meter } = this.#options;
+    const failed = (error: unknown): void => logger.log('error', 'internal-error', { error });
+    const outlet = new HttpOutlet(response, {
+      meter, failed, route: routeOf(path),
+      headersFor: (status) => ({
+        ...(status === 401 && { 'WWW-Authenticate': this.#challenge(request) }),
+        ...(status === 405 && { Allow: methodsFor(path).join(', ') }),
+      }),
+    });
+    this.#serve(path, request, response, outlet).catch((error: unknown) => {
+      failed(error);
       if (response.headersSent) response.destroy();
-      else this.#send(path, request, response, failure(FAILED));
+      else outlet.send(textOf(failure(FAILED)));
     });
   }
 
-  async #serve(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { routes, origins, issuer, behindProxy } = this.#options;
-    const { method, headers } = request;
-    const send = (reply: Reply): void => this.#send(path, request, response, reply);
+  async #serve(
+    path: string, request: IncomingMessage, response: ServerResponse, outlet: HttpOutlet,
+  ): Promise<void> {
+    const { routes, origins, behindProxy } = this.#options;
+    const { method = '', headers } = request;
+    const send = (reply: Reply): void => outlet.send(textOf(reply));
     if (origins !== undefined && !mayConnect(origins, { ...headers, host: hostOf(request) })) {
       return send(failure(FOREIGN));
     }
@@ -75,58 +94,67 @@ export class CallsHttp {
       for (const [name, value] of Object.entries(PREFLIGHT)) response.setHeader(name, value);
       return send({ status: 204, body: undefined });
     }
-    if (path === RESOURCE_PATH) {
-      const resource = this.#originOf(request) + MCP_PATH;
-      const body = { resource, authorization_servers: [issuer], bearer_methods_supported: ['header'] };
-      return send({ status: 200, body });
+    const methods = methodsFor(path);
+    if (!methods.includes(method)) {
+      return send(failure({ code: 'method-not-allowed', message: `Use ${methods.join(' or ')} for this route.` }));
     }
+    if (RESOURCE_PATHS.includes(path)) return send({ status: 200, body: this.#resource(request) });
     const head = headOf(path, request, behindProxy);
     if ('code' in head) return send(failure(head));
-    const admitted = await new Promise<Admitted | Reply>((done) => routes.admit(head, done));
-    if ('status' in admitted) return send(admitted);
+    const admitted = await new Promise<Admitted | Problem>((done) =>
+      routes.admit(head, outlet, done));
+    if ('code' in admitted) return send(failure(admitted));
     try {
-      send(await this.#answerBody(admitted, request));
+      const problem = await this.#answerBody(admitted, request, outlet);
+      if (problem !== undefined) send(failure(problem));
     } finally {
       admitted.release();
     }
   }
 
-  async #answerBody(admitted: Admitted, request: IncomingMessage): Promise<Reply> {
+  /** Resolves when the work is done and the response has closed, or with why the body is bad. */
+  async #answerBody(
+    admitted: Admitted, request: IncomingMessage, outlet: HttpOutlet,
+  ): Promise<Problem | undefined> {
+    const closed = outlet.closed.then(() => admitted.closed());
+    const answer = async (body: string): Promise<undefined> => {
+      admitted.answer(body);
+      await Promise.all([outlet.answered, closed]);
+    };
+    if (!admitted.needsBody) return answer('');
     const { bodyMs, bodiesBytesMax } = this.#options.limits ?? callLimits;
     const { 'content-length': length, 'content-encoding': encoding = 'identity' } = request.headers;
     const bytes = Number(length ?? callLimits.bodyBytesMax);
-    if (encoding !== 'identity') return failure(COMPRESSED);
-    if (bytes > callLimits.bodyBytesMax) return failure(TOO_LARGE);
-    if (request.readableEnded) return failure(READ_BEFORE);
-    if (this.#bodiesBytes + bytes > bodiesBytesMax) return failure(BUSY);
+    if (encoding !== 'identity') return COMPRESSED;
+    if (bytes > callLimits.bodyBytesMax) return TOO_LARGE;
+    if (request.readableEnded) return READ_BEFORE;
+    if (this.#bodiesBytes + bytes > bodiesBytesMax) return BUSY;
     this.#bodiesBytes += bytes;
     try {
       const body = await readBody(request, bodyMs);
-      if (typeof body !== 'string') return failure(body);
-      return await new Promise<Reply>((done) => admitted.answer(body, done));
+      return typeof body === 'string' ? await answer(body) : body;
     } finally {
       this.#bodiesBytes -= bytes;
     }
   }
 
-  #send(path: string, request: IncomingMessage, response: ServerResponse, reply: Reply): void {
-    const { status, body, retryAfterS } = reply;
-    const text = body === undefined ? '' : JSON.stringify(body);
-    response.writeHead(status, {
-      'Cache-Control': 'no-store',
-      'X-Content-Type-Options': 'nosniff',
-      ...(body !== undefined && { 'Content-Type': 'application/json' }),
-      ...(status !== 204 && { 'Content-Length': Buffer.byteLength(text) }),
-      ...(status === 401 && { 'WWW-Authenticate': this.#challenge(request) }),
-      ...(status === 405 && { Allow: methodFor(path) }),
-      ...(retryAfterS !== undefined && { 'Retry-After': retryAfterS }),
-    }).end(text);
-    if (!request.complete) discardBody(request);
+  #resource(request: IncomingMessage): object {
+    const { issuer, scope } = this.#options;
+    return {
+      resource: this.#originOf(request) + MCP_PATH, authorization_servers: [issuer],
+      bearer_methods_supported: ['header'], scopes_supported: scope?.split(' '),
+    };
   }
 
+  /** RFC 6750 names an error only if the request had a bearer token. */
   #challenge(request: IncomingMessage): string {
-    if (this.#options.issuer === undefined) return 'Bearer realm="oxbow"';
-    return `Bearer resource_metadata="${this.#originOf(request)}${RESOURCE_PATH}"`;
+    const { issuer, scope } = this.#options;
+    return [
+      issuer === undefined ? 'Bearer realm="oxbow"'
+        : `Bearer resource_metadata="${this.#originOf(request)}${RESOURCE_PATH}"`,
+      ...scope === undefined ? [] : [`scope="${scope}"`],
+      ...BEARER.test(request.headers.authorization ?? '') ? ['error="invalid_token"'] : [],
+    ].join(', ');
   }
 
   /** The address under which the caller has reached this server. */
@@ -139,15 +167,17 @@ export class CallsHttp {
   }
 }
 
+const BEARER = /^Bearer +(.+)$/i;
+
 const hostOf = ({ headers }: IncomingMessage): string =>
   headers.host ?? String(headers[':authority']);
 
 function headOf(
   path: string, request: IncomingMessage, behindProxy: boolean,
 ): RequestHead | Problem {
-  const { method = '', headers, rawHeaders } = request;
+  const { headers, rawHeaders } = request;
   const { authorization } = headers;
-  const token = /^Bearer +(.+)$/i.exec(authorization ?? '')?.[1];
+  const token = BEARER.exec(authorization ?? '')?.[1];
   if (authorization !== undefined && (token === undefined || token.length > limits.tokenCharsMax)) {
     return { code: 'token-invalid', message: 'Send the token in the header Authorization: Bearer TOKEN.' };
   }
@@ -156,9 +186,13 @@ function headOf(
     at % 2 === 1 && rawHeaders[at - 1]?.toLowerCase() === 'idempotency-key');
   if (keys.length > 1) return badRequest('Send only one Idempotency-Key.');
   return {
-    method, path, token, address: clientAddress(request, behindProxy),
+    path, token, address: clientAddress(request, behindProxy),
     contentType: headers['content-type'], idempotencyKey: keys[0],
-    mcpVersion: headers['mcp-protocol-version']?.toString(),
+    mcp: {
+      version: headers['mcp-protocol-version']?.toString(), method: headers['mcp-method']?.toString(),
+      name: headers['mcp-name']?.toString()
+        .replace(/^=\?base64\?([A-Za-z\d+/]*={0,2})\?=$/, (_, name: string) => Buffer.from(name, 'base64').toString()),
+    },
   };
 }
 
@@ -176,6 +210,7 @@ function readBody(request: IncomingMessage, withinMs: number): Promise<string | 
     const end = (result: string | Problem): void => {
       clearTimeout(timer);
       request.off('data', add);
+      parts.length = 0;
       resolve(result);
     };
     request.on('data', add);
@@ -186,15 +221,6 @@ function readBody(request: IncomingMessage, withinMs: number): Promise<string | 
       end(isUtf8(body) ? body.toString().replace(/^\uFEFF/, '') : badRequest('The body is not valid UTF-8.'));
     });
   });
-}
-
-/** How long the rest of a refused body is read before the connection is cut. */
-const DISCARD_MS = 2_000;
-
-/** Many clients read the answer only after they have sent their body, so a cut would hide it. */
-function discardBody(request: IncomingMessage): void {
-  const timer = setTimeout(() => request.complete || request.destroy(), DISCARD_MS).unref();
-  request.once('end', () => clearTimeout(timer)).resume();
 }
 
 const tooSlow = (withinMs: number): Problem => ({

@@ -66,6 +66,7 @@ export interface EngineFigures {
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
   readonly appVersion?: number | undefined;
+  readonly answersBytes?: number | undefined;
   readonly files?: CopiesStatus | undefined;
   readonly kept?: KeptFigures | undefined;
   readonly damage?: readonly Damage[] | undefined;
@@ -131,6 +132,11 @@ const CLIENTS = {
   barriers_answered_total: counter('Linearizable reads that were confirmed to clients'),
   report_tasks_total: counter('Spaces on which the map of a report has run'),
   query_runs_total: counter('Runs of a named query in one space'),
+  calls_total: counter(
+    'Requests to the HTTP API, by HTTP status. `route` is `call`, `query`, `mcp` or `document`', 'route', 'status'),
+  call_seconds: histogram('Time from the headers of a request to the HTTP API until its answer is ready', LONGER_SECONDS),
+  call_answers_bytes: gauge('Memory for answers of the HTTP API that callers have yet to read', ({ answersBytes }) => answersBytes),
+  call_answers_cut_total: counter('Answers of the HTTP API that were cut off because their callers read too slowly'),
   user_quota_used_ratio: gauge(
     'The part of the hourly quota that the busiest user has used', ({ node }) => node.userQuotaUsed),
 };

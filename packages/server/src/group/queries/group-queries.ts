@@ -4,7 +4,7 @@
  * at a time, so that a search in a thousand spaces holds only a few of them.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { Tenant } from '../parts/query-room.js';
+import type { Tenant } from '../../clients/fair-memory.js';
 import type { Barriers } from '../reads/barriers.js';
 import type { SpaceDirectory } from '../spaces/space-directory.js';
 import type { ReportTasks, ReportTasksParts } from '../tasks/report-tasks.js';
