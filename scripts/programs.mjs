@@ -26,6 +26,7 @@ const PROBES = {
 const NEEDS = {
   postgres: ['postgres'],
   patroni: ['postgres', 'patroni', 'etcd'],
+  nginx: ['nginx'],
   promtool: ['promtool'],
   actionlint: ['actionlint'],
   prometheus: ['prometheus', 'promtool', 'postgres', 'weed'],
