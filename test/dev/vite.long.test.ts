@@ -1,5 +1,6 @@
 /** What developers do while Vite runs with the plugin. The clients are replicas in Node. */
 import { readFileSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
@@ -107,6 +108,30 @@ test('in middleware mode the plugin serves on its own port, where calls wait for
   expect(await (await client(url)).run('add', 'a')).toEqual(APPLIED);
   save('mark.ts', markSource('second'));
   expect(await askMark(url)).toMatchObject({ value: ['second'] });
+});
+
+test('the connection of a caller outlives a restart, because its next call may be on the way', async () => {
+  const { root, save } = newProject();
+  const port = await freePort();
+  const { plugin } = await startVite(root, { port, calls: true });
+  const socket = connect(port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  let received = '';
+  socket.on('data', (bytes) => { received += bytes; });
+  const body = '{"spaces":["home"]}';
+  const call = [
+    'POST /sync/query/mark HTTP/1.1', 'Host: localhost', 'Authorization: Bearer dev:ann',
+    'Content-Type: application/json', `Content-Length: ${body.length}`, '', body,
+  ].join('\r\n');
+  socket.write(call);
+  await expect.poll(() => received).toContain('first');
+
+  const first = plugin.api.server;
+  save('mark.ts', markSource('second'));
+  await expect.poll(() => [undefined, first].includes(plugin.api.server)).toBe(false);
+  expect(socket.readyState).toBe('open');
+  socket.write(call);
+  await expect.poll(() => received).toContain('second');
 });
 
 test('files go through Vite, and the routes for operators do not', async () => {

@@ -86,6 +86,11 @@ export class DevServer {
   readonly #upgrades = new WeakMap<Duplex, IncomingMessage>();
   /** Each connection that was let through, with its connection to the server. */
   readonly #passed = new Map<Duplex, Duplex>();
+  /**
+   * The connections whose last request was a call. They outlive a restart, because the caller may
+   * be sending its next call at that moment, and `fetch` doesn't repeat a POST request.
+   */
+  readonly #callers = new WeakMap<Duplex, 'asked' | 'answered'>();
   /** The calls that came through Vite's HTTP server: those that wait, and those under way. */
   readonly #waitingCalls = new Set<ServerResponse>();
   readonly #passedCalls = new Set<ServerResponse>();
@@ -186,7 +191,8 @@ export class DevServer {
     this.#port?.close();
     await this.#loop;
     await this.#stop();
-    for (const client of [...this.#waiting.keys(), ...this.#waitingCalls]) client.destroy();
+    const clients = [...this.#passed.keys(), ...this.#waiting.keys(), ...this.#waitingCalls];
+    for (const client of clients) client.destroy();
     this.#stopSurviving?.();
   }
 
@@ -215,10 +221,10 @@ export class DevServer {
   async #stop(): Promise<void> {
     const server = this.#server;
     this.#server = undefined;
-    for (const client of this.#passed.keys()) client.destroy();
-    for (let ms = 0; this.#passedCalls.size > 0 && ms < CALLS_END_MS; ms += SETTLE_MS) {
-      await sleep(SETTLE_MS);
-    }
+    for (const client of this.#passed.keys()) if (!this.#callers.has(client)) client.destroy();
+    const hasCalls = (): boolean => this.#passedCalls.size > 0 ||
+      [...this.#passed.keys()].some((client) => this.#callers.get(client) === 'asked');
+    for (let ms = 0; hasCalls() && ms < CALLS_END_MS; ms += SETTLE_MS) await sleep(SETTLE_MS);
     // The backend needs the server to give its locks back.
     await this.#backend?.stop();
     await server?.close();
@@ -279,11 +285,16 @@ export class DevServer {
     for (const [client, sent] of this.#waiting) {
       const request = this.#upgrades.get(client);
       const server = request ? upgraded(running, request) : connect({ ...address, noDelay: true });
-      server.on('close', () => this.#passed.get(client) === server && client.end());
+      server.on('close', () => {
+        if (this.#passed.get(client) !== server) return;
+        if (this.#callers.get(client) === 'answered' && this.#isOutdated) this.#holdAgain(client);
+        else client.end();
+      });
+      server.on('data', () => this.#callers.has(client) && this.#callers.set(client, 'answered'));
       server.on('error', () => client.destroy());
       server.on('drain', () => client.resume());
       server.write(sent);
-      server.pipe(client);
+      server.pipe(client, { end: request !== undefined });
       this.#passed.set(client, server);
     }
     this.#waiting.clear();
@@ -305,24 +316,34 @@ export class DevServer {
     this.#waitingCalls.clear();
   }
 
-  /** Callers keep their connections, so a call after a save may come on one that has passed. */
+  /** Whether the connections that have passed lead to a server that is being replaced. */
+  get #isOutdated(): boolean {
+    return this.#server === undefined || this.#files.hasChanged;
+  }
+
   #holdAgain(client: Duplex): void {
     const server = this.#passed.get(client);
-    if (server === undefined || !this.#files.hasChanged) return;
+    if (server === undefined) return;
     this.#passed.delete(client);
     this.#waiting.set(client, Buffer.alloc(0));
     server.unpipe(client).destroy();
   }
 
   #received(client: Duplex, bytes: Buffer): void {
-    if (CALL_START.equals(bytes.subarray(0, CALL_START.length))) this.#holdAgain(client);
+    if (CALL_START.equals(bytes.subarray(0, CALL_START.length))) {
+      this.#callers.set(client, 'asked');
+      if (this.#isOutdated) this.#holdAgain(client);
+    } else if (this.#callers.get(client) === 'answered') {
+      this.#callers.delete(client);
+    }
     const sent = this.#waiting.get(client);
     if (sent !== undefined && sent.length + bytes.length <= WAITING_BYTES_MAX) {
       this.#waiting.set(client, Buffer.concat([sent, bytes]));
       return;
     }
     // An old connection can bring updates of new code: tabs share one connection.
-    const server = this.#files.hasChanged ? undefined : this.#passed.get(client);
+    const mayPass = this.#callers.has(client) || !this.#files.hasChanged;
+    const server = mayPass ? this.#passed.get(client) : undefined;
     if (server === undefined) client.destroy();
     else if (!server.write(bytes)) client.pause();
   }
