@@ -1,7 +1,9 @@
 /** The MCP endpoint, with the protocol's official client. The server is mounted in Express. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
+import { connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { AjvJsonSchemaValidator } from '@modelcontextprotocol/client/validators/ajv';
 import express from 'express';
@@ -142,4 +144,18 @@ it('the endpoint follows JSON-RPC and the transport', async () => {
   }
   const stream = await fetch(`${origin}/sync/mcp`, { headers: { authorization: `Bearer ${ann}`, accept: 'text/event-stream' } });
   expect([stream.status, stream.headers.get('allow')]).toEqual([405, 'POST']);
+});
+
+it('over HTTP/2, the endpoint answers a batch and refuses a large body', async () => {
+  const own = createServer((request, response) => shop.server.handleRequest(request, response)).listen(0, '127.0.0.1');
+  await once(own, 'listening');
+  const session = connect(`http://127.0.0.1:${(own.address() as AddressInfo).port}`);
+  onTestFinished(() => {
+    session.destroy();
+    own.close();
+  });
+  const headers = { ':method': 'POST', ':path': '/sync/mcp', authorization: `Bearer ${ann}`, 'content-type': 'application/json' };
+  const answerTo = (body: unknown) => json(session.request(headers).end(JSON.stringify(body)));
+  expect(await answerTo([1, 2].map((id) => ({ jsonrpc: '2.0', id, method: 'tools/list' })))).toMatchObject([{ id: 1 }, { id: 2 }]);
+  expect(await answerTo('x'.repeat(2_000_000))).toMatchObject({ code: 'body-too-large' });
 });
