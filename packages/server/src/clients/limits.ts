@@ -229,10 +229,11 @@ export interface NodeLimits {
   readonly slotsUnappliedMax: number;
   /**
    * How many of its newest commits each space keeps in memory. A client that was offline only
-   * briefly gets these commits instead of all rows.
+   * briefly gets these commits instead of all rows. A large space keeps this many for each 32,768
+   * rows, and at most eight times as many.
    */
   readonly keptEntriesMax: number;
-  /** The total size of the commits that each space keeps in memory. */
+  /** The total size of the commits that each space keeps in memory. It grows in the same way. */
   readonly keptCharsMax: number;
   /**
    * The total size of the commits that all spaces keep in memory. Above it, the spaces with the

@@ -376,7 +376,8 @@ export class SpaceFeed implements Holder {
   #wouldMiss(settled: readonly ReplicaId[], csn: number): boolean {
     const { writers, replicas } = this.#actor;
     if (this.#isOfGroup || writers.listedTo(null).length > replicas) return false;
-    const coming = csn === 0 ? 'trimmed' : this.#actor.entriesAfter(csn, Infinity);
+    const { keptEntriesMax } = this.#node.config.limits;
+    const coming = csn === 0 ? 'trimmed' : this.#actor.entriesAfter(csn, keptEntriesMax);
     const told = new Set(coming === 'trimmed'
       ? this.#usualFor(this.#client.author()) : coming.map(({ id }) => id.replica));
     return settled.some((replica) => !told.has(replica));

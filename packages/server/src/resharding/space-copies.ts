@@ -194,7 +194,9 @@ function* addCommits(
     const span = { start: formerKey(row, 0), end: formerKey(row, Infinity) };
     yield* past.copy(span, before.number, target.put);
   }
-  const bounds = { keptEntriesMax: record.csn - record.first + 1, keptCharsMax: Infinity };
+  const bounds = {
+    keptEntriesMax: record.csn - record.first + 1, keptCharsMax: Infinity, factor: 1,
+  };
   const run = { batches: [{ space, entries }], spaces: 0 };
   let after = before;
   yield* writeRun(run, formerOf(target.view), bounds, (key, value) => {

@@ -32,7 +32,7 @@ import {
 import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
 import { IndexedRows, tablesWithoutIndexes } from './running/indexed-rows.js';
-import { RecentLog, type RecentLogBounds } from './store/recent-log.js';
+import { keptFactorOf, RecentLog, type RecentLogBounds } from './store/recent-log.js';
 import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger/ledger.js';
 import { birthEffects, hasManyMigrated, isAhead, isBehind, LIFT, LIFTER, migrate } from './running/lift.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
@@ -178,19 +178,21 @@ export class SpaceActor {
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
     const { entries, entriesChars } = recentOf(stored, mark?.endCsn);
-    this.#recent = new RecentLog(config.limits, entries, this.#head.csn, entriesChars);
+    this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
+    const { keptEntriesMax, keptCharsMax } = config.limits;
+    const bounds = { keptEntriesMax, keptCharsMax, factor: () => this.keptFactor };
+    this.#recent = new RecentLog(bounds, entries, this.#head.csn, entriesChars);
     this.#refusals = new Refusals({
       ledger: stored?.ledger ?? [],
-      older: () => this.#recentEntries(),
+      older: () => this.#recent.deciding(),
       settledSeq: (replica) => this.#ledger.executedSeq(replica),
       isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
     });
     this.#reissued = new Reissued({
-      stored: entries,
-      present: () => [...this.#recentEntries(), ...this.#inFlight],
+      stored: this.keptFactor > 1 ? entries.slice(-keptEntriesMax) : entries,
+      present: () => [...this.#recent.deciding(), ...this.#inFlight],
       executedSeq: (replica) => this.#ledger.executedSeq(replica),
     });
-    this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
     this.files = new SpaceFiles(this.#tables);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
     this.#isBehind = this.#head.csn > 0 && !this.#isImporting && isBehind(config.app, this.#tables);
@@ -350,7 +352,8 @@ export class SpaceActor {
     // had, and `Reissued` those that are kept, so only the commits in between are in doubt. The
     // work of `transact` has an id of its own.
     // A second restore may bring back the commit of a recovered update, unseen by its sender.
-    const isRuledOut = context.was?.csns === undefined && context.csn + 1 >= this.#recent.firstCsn;
+    const isRuledOut = context.was?.csns === undefined
+      && context.csn + 1 >= this.#recent.firstDecidingCsn;
     if (isRuledOut || update.name === TRANSACT) return false;
     const last = this.#ledger.newestOf(first.replica);
     if (last?.seq === first.seq && last.madeAt !== at) return false;
@@ -745,16 +748,14 @@ export class SpaceActor {
     return this.#recent.chars;
   }
 
+  get keptFactor(): number {
+    return keptFactorOf(this.#size.rowCount);
+  }
+
   halveRecentLog(): void {
     this.#recent.halve();
     this.snapshots.trimmed(this.#recent.firstCsn);
     this.#config.changed?.(this.space);
-  }
-
-  #recentEntries(): readonly CommitEntry[] {
-    const entries = this.#recent.after(this.#recent.firstCsn - 1, Infinity);
-    invariant(entries !== 'trimmed', 'what is kept reaches back to its first');
-    return entries;
   }
 
   /**

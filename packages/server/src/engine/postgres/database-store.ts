@@ -7,6 +7,7 @@
  * So each read ends with a batch, which succeeds only if neither has happened.
  */
 import { decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
+import { keptFactorOf } from '../../space/store/recent-log.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound,
@@ -25,7 +26,7 @@ export interface DatabaseStoreParts {
   readonly database: Database;
   readonly calls: Calls;
   readonly time: DatabaseTime;
-  readonly tidying: Pick<Tidying, 'loaded' | 'shorten' | 'hasDeletedRows'>;
+  readonly tidying: Pick<Tidying, 'loaded' | 'scale' | 'shorten' | 'hasDeletedRows'>;
   readonly history: string;
   readonly historyMs: number;
   /** See `Batches`. */
@@ -33,6 +34,9 @@ export interface DatabaseStoreParts {
   readonly afterProof: (then: () => void) => void;
   readonly locked: Pick<LockedSpaces, 'whenOpen'>;
 }
+
+/** How many commits are decoded before other work gets its turn. */
+const COMMITS_AT_ONCE = 2_048;
 
 type Rows = StoredSpace['rows'][number][];
 type Loaded = Parameters<GroupStore['load']>[1];
@@ -68,12 +72,25 @@ export class DatabaseStore implements GroupStore {
       database.loadSpace(space, done), (found) => {
       if (found === undefined) return then(() => undefined);
       const reading = new RowReading(space, bytesMax);
-      this.#readRows(reading, undefined, () => this.loadLog(space, (log) => then(() => {
-        const stored = { ...found, rows: reading.finish(), ...decoded(space, log) };
+      const commits = new StoredCommits();
+      const finish = (log: SpaceLog): StoredSpace => {
+        const stored = { ...found, rows: reading.finish(), ...decoded(space, log, commits) };
         time.raise(log.commits.at(-1)?.timestampUs ?? 0);
+        tidying.scale(space, keptFactorOf(stored.rows.length));
         tidying.loaded(space, { entries: log.commits.length, chars: stored.entriesChars });
         return stored;
-      })));
+      };
+      const decode = (log: SpaceLog, from = 0): void => {
+        const to = from + COMMITS_AT_ONCE;
+        try {
+          for (const { csn, entry } of log.commits.slice(from, to)) commits.add(csn, entry);
+        } catch (error) {
+          return then(() => { throw error; });
+        }
+        if (to < log.commits.length) calls.after(0, () => decode(log, to));
+        else then(() => finish(log));
+      };
+      this.#readRows(reading, undefined, () => this.loadLog(space, decode));
     });
   }
 
@@ -97,6 +114,10 @@ export class DatabaseStore implements GroupStore {
 
   dropCommits(space: SpaceId, kept: number): void {
     this.#parts.tidying.shorten(space, kept);
+  }
+
+  scaleCommits(space: SpaceId, factor: number): void {
+    this.#parts.tidying.scale(space, factor);
   }
 
   readPast(
@@ -195,14 +216,12 @@ function rowsOf(page: RowPage): Rows {
 }
 
 function decoded(
-  space: SpaceId, { commits, ledger: lines }: SpaceLog,
+  space: SpaceId, { commits, ledger: lines }: SpaceLog, reading: StoredCommits,
 ): Pick<StoredSpace, 'head' | 'ledger' | 'entries'> & { readonly entriesChars: number } {
   const ledger = lines.flatMap((line) => line ?? []);
   if (ledger.length < lines.length) {
     throw new Error(`A line in the ledger of '${space}' cannot be decoded. Restore a backup.`);
   }
-  const reading = new StoredCommits();
-  for (const { csn, entry } of commits) reading.add(csn, entry);
   const stored = reading.finish();
   const [first, last] = [commits[0], stored.entries.at(-1)];
   if (first === undefined || last?.csn !== first.csn + commits.length - 1) {

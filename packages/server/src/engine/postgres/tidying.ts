@@ -11,7 +11,7 @@ export interface TidyingParts {
   readonly database: Pick<Database, 'trim' | 'sweep' | 'trimPast'>;
   readonly calls: Calls;
   readonly time: DatabaseTime;
-  /** How many commits a space keeps. */
+  /** How many commits a small space keeps. */
   readonly kept: Kept;
   readonly historyMs: number;
   /** True on one node, which trims the past of all spaces. */
@@ -30,6 +30,8 @@ export class Tidying {
   readonly #counted = new Map<SpaceId, Kept>();
   /** With how much each space is to keep. */
   readonly #toTrim = new Map<SpaceId, Kept>();
+  /** Only for the large spaces, which keep more. */
+  readonly #scaled = new Map<SpaceId, Kept>();
   readonly #toSweep = new Set<SpaceId>();
   #isTrimming = false;
 
@@ -42,6 +44,12 @@ export class Tidying {
     const pauseMs = Math.min(ROUND_MS, Math.max(1_000, historyMs || ROUND_MS));
     calls.after(pauseMs, () =>
       this.#sweep(this.#toSweep.size, () => this.#trimPast(() => this.start())));
+  }
+
+  scale(space: SpaceId, factor: number): void {
+    const { entries, chars } = this.#parts.kept;
+    if (factor === 1) this.#scaled.delete(space);
+    else this.#scaled.set(space, { entries: factor * entries, chars: factor * chars });
   }
 
   loaded(space: SpaceId, kept: Kept): void {
@@ -76,7 +84,7 @@ export class Tidying {
   }
 
   #add(space: SpaceId, moreEntries: number, moreChars: number): void {
-    const { kept } = this.#parts;
+    const kept = this.#scaled.get(space) ?? this.#parts.kept;
     const before = this.#counted.get(space);
     if (before === undefined && this.#counted.size >= COUNTED_MAX) this.#counted.clear();
     const entries = (before?.entries ?? 0) + moreEntries;

@@ -36,6 +36,8 @@ export interface GroupOutputs extends ConnectionOutputs {
   loadSpace(space: SpaceId, bytesMax: number): void;
   /** See `GroupStore.dropCommits`. */
   dropCommits?(space: SpaceId, kept: number): void;
+  /** See `GroupStore.scaleCommits`. */
+  scaleCommits?(space: SpaceId, factor: number): void;
   /**
    * Reads from the database which transactions over several groups are not settled, after
    * everything that was passed to `apply` before. The answer is `unsettledLoaded`.

@@ -282,6 +282,7 @@ export class SpaceDirectory {
       this.#memory.set(space, bytes);
       // A snapshot goes when the commits after it do, so a shorter log frees both.
       this.#keptChars.set(space, keptChars + snapshots.begun.chars);
+      this.#node.outputs.scaleCommits?.(space, held.actor.keptFactor);
       this.#fullness.set(space, fullness);
       if (fullness >= FILLING) this.#warnOnce('space-nearly-full', space, { bytes, replicas });
       this.#maybeEndImport(space, held);

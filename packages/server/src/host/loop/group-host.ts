@@ -420,6 +420,7 @@ export class GroupHost {
       ...this.#sockets.outputs,
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
       dropCommits: (space, kept) => this.#parts.store.dropCommits?.(space, kept),
+      scaleCommits: (space, factor) => this.#parts.store.scaleCommits?.(space, factor),
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
       readHeads: (ask, done) => this.readNames({ ...ask, wantsHeads: true }, (found) =>

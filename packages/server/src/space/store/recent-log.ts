@@ -1,14 +1,25 @@
 /**
  * The newest commits of a space, in memory. Most clients that connect lack only a few commits, and
  * get them from here. If a client lacks more, it gets all rows of the space.
+ *
+ * Those rows cost more in a large space, so it keeps more commits. The additional ones only serve
+ * clients that catch up. No decision about an update looks at them, so nodes decide alike even if
+ * some are of a version that does not keep them.
  */
-import { decodeEntry, encodeEntry } from '@oxbow/sdk/protocol';
+import { decodeEntry, encodeEntry, storedEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
 
 export interface RecentLogBounds {
   readonly keptEntriesMax: number;
   readonly keptCharsMax: number;
 }
+
+export const ROWS_PER_KEPT_FACTOR = 32_768;
+const KEPT_FACTOR_MAX = 8;
+
+/** What both bounds are multiplied by in a space with so many rows, in memory and on disk. */
+export const keptFactorOf = (rows: number): number =>
+  Math.min(KEPT_FACTOR_MAX, Math.floor(rows / ROWS_PER_KEPT_FACTOR) || 1);
 
 /**
  * How many of the newest commits are kept as objects, because they are about to be sent. Older ones
@@ -22,8 +33,13 @@ const WARM = 8;
  */
 const COMPACT_AT = 1_024;
 
+interface ScaledBounds extends RecentLogBounds {
+  /** Returns the space's present `keptFactorOf`. Default: 1. */
+  readonly factor?: () => number;
+}
+
 export class RecentLog {
-  readonly #bounds: RecentLogBounds;
+  readonly #bounds: ScaledBounds;
   readonly #entries: (CommitEntry | string)[];
   readonly #chars: number[];
   #start = 0;
@@ -44,19 +60,37 @@ export class RecentLog {
    * all of them.
    */
   constructor(
-    bounds: RecentLogBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
+    bounds: ScaledBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
   ) {
     this.#bounds = bounds;
     this.#storedCsn = csn;
-    this.#entries = stored.slice(-bounds.keptEntriesMax);
+    const factor = bounds.factor?.() ?? 1;
+    const kept = stored.slice(-factor * bounds.keptEntriesMax);
     const each = Math.ceil(storedChars / Math.max(1, stored.length));
-    this.#chars = new Array<number>(this.#entries.length).fill(each);
-    this.#charsSum = each * this.#entries.length;
+    // So many objects would take too much memory, and an average would say too little about them.
+    this.#entries = factor > 1 ? kept.map(asTextIfDecoded) : kept;
+    this.#chars = kept.map((entry) => (factor > 1 ? encodeEntry(entry).length : each));
+    this.#charsSum = this.#chars.reduce((sum, chars) => sum + chars, 0);
     this.#first = csn + 1 - this.#entries.length;
   }
 
   get firstCsn(): number {
     return this.#first;
+  }
+
+  /** The first commit that decisions about updates may look at. */
+  get firstDecidingCsn(): number {
+    return this.#first + this.#decidingStart - this.#start;
+  }
+
+  /** The commits from `firstDecidingCsn` on. */
+  deciding(): CommitEntry[] {
+    return this.#entries.slice(this.#decidingStart)
+      .map((kept) => (typeof kept === 'string' ? storedEntry(kept) : kept));
+  }
+
+  get #decidingStart(): number {
+    return Math.max(this.#start, this.#entries.length - this.#bounds.keptEntriesMax);
   }
 
   get chars(): number {
@@ -93,11 +127,11 @@ export class RecentLog {
       .map((kept) => (typeof kept === 'string' ? decodeEntry(kept) : kept));
   }
 
-  /** The commit of this update, if it is kept. */
+  /** The commit of this update, if it is among the deciding ones. */
   find({ replica, seq }: UpdateId): CommitEntry | undefined {
     // Searching the texts takes far less time than decoding all of them.
     const idText = JSON.stringify({ replica, seq });
-    for (let at = this.#entries.length - 1; at >= this.#start; at--) {
+    for (let at = this.#entries.length - 1; at >= this.#decidingStart; at--) {
       const kept = this.#entries[at] ?? '';
       if (typeof kept === 'string' && !kept.includes(idText)) continue;
       const entry = typeof kept === 'string' ? decodeEntry(kept) : kept;
@@ -118,7 +152,8 @@ export class RecentLog {
   #isOver(): boolean {
     const count = this.#count;
     const { keptEntriesMax, keptCharsMax } = this.#bounds;
-    return count > 1 && (count > keptEntriesMax || this.#charsSum > keptCharsMax);
+    const factor = this.#bounds.factor?.() ?? 1;
+    return count > 1 && (count > factor * keptEntriesMax || this.#charsSum > factor * keptCharsMax);
   }
 
   #dropFirst(): void {
@@ -130,3 +165,7 @@ export class RecentLog {
     this.#first += 1;
   }
 }
+
+/** A long stored commit decodes its rows only when they are read, which may fail. */
+const asTextIfDecoded = (entry: CommitEntry): CommitEntry | string =>
+  (Object.getOwnPropertyDescriptor(entry, 'effects')?.get ? entry : encodeEntry(entry));

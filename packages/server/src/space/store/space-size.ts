@@ -45,6 +45,8 @@ interface Bytes {
   readonly app: number;
   /** The ids of `transact`. */
   readonly ids: number;
+  /** How many rows these are. */
+  readonly count: number;
 }
 
 /**
@@ -65,12 +67,16 @@ export class SpaceSize {
     this.#app = app;
     this.#bounds = bounds;
     this.#rows = rows;
-    this.#bytes = sum(app, { all: 0, app: 0, ids: 0 }, stored, undefined);
+    this.#bytes = sum(app, { all: 0, app: 0, ids: 0, count: 0 }, stored, undefined);
     this.#checkedBytes = this.#bytes;
   }
 
   get bytes(): number {
     return this.#bytes.all;
+  }
+
+  get rowCount(): number {
+    return this.#bytes.count;
   }
 
   get hasAppRows(): boolean {
@@ -113,18 +119,20 @@ export class SpaceSize {
 
 /** Adds the effects to these sizes. `replaced` has the rows that the effects replace. */
 function sum(
-  { shapes }: Shapes, { all, app, ids }: Bytes, effects: readonly Effect[],
+  { shapes }: Shapes, { all, app, ids, count }: Bytes, effects: readonly Effect[],
   replaced: Reader | undefined,
 ): Bytes {
   for (const { table, key, row } of effects) {
     const shape = shapes.get(table);
-    const growth = bytesOf(shape, key, row) - bytesOf(shape, key, replaced?.row(table, key));
+    const old = replaced?.row(table, key);
+    const growth = bytesOf(shape, key, row) - bytesOf(shape, key, old);
+    count += Number(row !== null) - Number(old !== undefined);
     all += growth;
     // Names of the app's tables contain no dot.
     if (!table.startsWith('.')) app += growth;
     else if (table === TRANSACTED_TABLE) ids += growth;
   }
-  return { all, app, ids };
+  return { all, app, ids, count };
 }
 
 /** The entries of a multi-entry index can take many times the memory of their row. */

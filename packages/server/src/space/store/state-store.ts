@@ -172,6 +172,8 @@ export interface GroupStore {
    * decoded. A store with checksums finds such damage itself, and does not have this method.
    */
   dropCommits?(space: SpaceId, kept: number): void;
+  /** Tells a store that does not count rows the present `keptFactorOf` of an open space. */
+  scaleCommits?(space: SpaceId, factor: number): void;
   /**
    * Reads the transactions of all spaces that are not settled (transactions/unsettled.ts). Usually
    * there are none. The result includes all earlier calls of `apply`. Errors: `store-damaged`.

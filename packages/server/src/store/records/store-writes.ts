@@ -1,7 +1,8 @@
 /**
  * Turns several entries of the log into the records that a state store must write or delete. All
  * kinds of stores use this. However the entries were grouped, the records must be the same in the
- * end, because the nodes compare the digests of their states.
+ * end, because the nodes compare the digests of their states. Only the number of kept commits may
+ * differ (`sharedOf`).
  *
  * The records of a space are its rows, its newest commits, and its ledger. The ledger has a line
  * for each replica, which says which of its updates was executed last.
@@ -10,6 +11,7 @@ import { FORM_TABLE } from '@oxbow/sdk/model';
 import { invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
 import { ANY_USER, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { LIFTER } from '../../space/running/lift.js';
+import { keptFactorOf } from '../../space/store/recent-log.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import { gatherChanges, type SpaceChanges } from './state-changes.js';
 import {
@@ -35,6 +37,8 @@ export interface Former {
 export interface RecentBounds {
   readonly keptEntriesMax: number;
   readonly keptCharsMax: number;
+  /** What both are multiplied by. By default that depends on the size of the space. */
+  readonly factor?: number;
 }
 
 export interface Run {
@@ -265,13 +269,15 @@ class SpaceWrite {
 
   /** Stores the new commits. Then deletes the oldest ones until the rest is within its limits. */
   #entries(
-    { entries, head }: SpaceChanges, { keptEntriesMax, keptCharsMax }: RecentBounds,
+    { entries, head }: SpaceChanges,
+    { keptEntriesMax, keptCharsMax, factor = keptFactorOf(this.#count) }: RecentBounds,
   ): { first: number; chars: number } {
     const firstNew = entries[0]?.csn ?? head.csn;
     const newChars = entries.reduce((sum, { text }) => sum + text.length, 0);
     let chars = newChars + (this.#before?.chars ?? 0);
     let first = this.#before?.first ?? firstNew;
-    const isTooMuch = (): boolean => head.csn - first + 1 > keptEntriesMax || chars > keptCharsMax;
+    const isTooMuch = (): boolean =>
+      head.csn - first + 1 > factor * keptEntriesMax || chars > factor * keptCharsMax;
     while (first < head.csn && isTooMuch()) {
       const length = first < firstNew
         ? this.#forget(first) : entries[first - firstNew]?.text.length ?? 0;
