@@ -27,6 +27,7 @@ import { newListeners } from './primitives/listeners.js';
 import {
   SyncLink, type NewTogether, type SyncLinkConfig, type SyncLinkOwner,
 } from './links/sync-link.js';
+import type { IndexBuilds } from './disk/paged-table.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
 import type { MemberLinks } from './links/member-links.js';
@@ -397,7 +398,7 @@ implements SessionOwner, SyncLinkOwner {
     const open = this.spaces.get(space);
     if (open !== undefined) return open.replica;
     const { app, dev } = this;
-    const reading = readSpace(space, stored, { replica: this.identity.replica });
+    const reading = readSpace(space, stored, { app, replica: this.identity.replica });
     this.turn(now, () => {
       const opened = new OpenSpace({
         app, space, dev, reading, now, guard: this.#guard, owner: this,
@@ -566,6 +567,8 @@ implements SessionOwner, SyncLinkOwner {
     this.#armedMs = Infinity;
     this.turn(now, () => {
       this.saving.tick(now);
+      const builds = this.#builds;
+      if (builds?.[0]?.() === false) builds.shift();
       this.#unasked.tick(now);
       this.sessions.tick(now);
       for (const extension of this.extensions) extension.tick?.();
@@ -741,6 +744,15 @@ implements SessionOwner, SyncLinkOwner {
     this.onHealth();
   }
 
+  /** The indexes that wait to be built in some space. Undefined if there are none. */
+  get #builds(): IndexBuilds | undefined {
+    for (const { replica } of this.spaces.values()) {
+      const { builds } = replica.insides.state;
+      if (builds.length > 0) return builds;
+    }
+    return undefined;
+  }
+
   #linksOf(replica: ReplicaId): SyncLink[] {
     return [...this.syncLinks.values()].filter((peer) => peer.replica === replica);
   }
@@ -834,6 +846,7 @@ implements SessionOwner, SyncLinkOwner {
     let next = Math.min(
       this.saving.deadlineMs, this.sessions.deadlineMs, this.reads.deadlineMs,
       this.#unasked.deadlineMs, this.joint?.order.deadlineMs ?? Infinity,
+      this.#builds ? this.#nowMs + 1 : Infinity,
     );
     for (const { deadlineMs = next } of this.extensions) next = Math.min(next, deadlineMs);
     for (const peer of this.syncLinks.values()) next = Math.min(next, peer.deadlineMs);

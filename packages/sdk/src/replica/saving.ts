@@ -13,7 +13,7 @@ import type { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import { Backoff } from './primitives/backoff.js';
 import type { Identity } from './identity/identity.js';
-import type { Change, ReplicaOutputs, Token } from './primitives/outputs.js';
+import type { Change, PersistOp, ReplicaOutputs, Token } from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
 type Space = Pick<OpenSpace,
@@ -35,6 +35,8 @@ export class Saving {
    * is no such write.
    */
   #batch: readonly Change[] = [];
+  /** The writes that must still come before the batch, beginning with the one under way. */
+  #ahead: PersistOp[][] = [];
   /** The spaces whose changes are in the latest write. */
   readonly #written = new Set<Space>();
   /** The number of the write under way. Undefined while no answer of the disk is expected. */
@@ -118,7 +120,7 @@ export class Saving {
       this.#receivedDueMs = Math.min(this.#receivedDueMs, now + limits.receivedSaveMs);
     } else {
       this.#receivedDueMs = Infinity;
-      this.#writeNext();
+      this.#writeNext(isLast);
     }
     this.#maybeReleaseUnsaved();
   }
@@ -145,6 +147,10 @@ export class Saving {
   persisted(token: Token, now: number): void {
     if (token !== this.#token) return;
     this.#nowMs = now;
+    if (this.#ahead.shift()) {
+      this.#forgetFailure();
+      return this.#write();
+    }
     this.#savedMs = now;
     const saved = this.#batch;
     this.#forgetWrite();
@@ -182,8 +188,13 @@ export class Saving {
 
   #forgetWrite(): void {
     this.#batch = [];
+    this.#ahead = [];
     this.#token = undefined;
     this.#retryAtMs = Infinity;
+    this.#forgetFailure();
+  }
+
+  #forgetFailure(): void {
     this.#error = undefined;
     this.#failingSinceMs = undefined;
     this.#backoff.succeeded();
@@ -194,15 +205,18 @@ export class Saving {
     return this.#batch.length === 0;
   }
 
-  #writeNext(): void {
+  #writeNext(isLast = false): void {
     if (!this.#isIdle) return;
-    this.#batch = this.#gather();
+    this.#batch = this.#gather(isLast);
+    // Moved out of the batch, so that each write is freed when it is on disk.
+    this.#ahead = this.#batch.flatMap(({ ahead }) => ahead?.splice(0) ?? []);
     if (!this.#isIdle) this.#write();
   }
 
   #write(): void {
     this.#retryAtMs = Infinity;
     this.#token = this.#config.nextNumber();
+    if (this.#ahead[0]) return this.#config.out.persist(this.#ahead[0], this.#token);
     this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);
   }
 
@@ -238,15 +252,16 @@ export class Saving {
    * identity of this replica (the profile) comes first. So no space is ever on disk under a replica
    * id that this record does not have.
    */
-  #gather(): Change[] {
+  #gather(isLast: boolean): Change[] {
     const { identity, spaces } = this.#config;
+    const maySlice = !isLast && !identity.hasChanges;
     const changes: Change[] = identity.hasChanges ? [identity.takeChange()] : [];
     let ops = 0;
     this.#written.clear();
     for (const space of spaces()) {
       if (!space.hasChanges || ops >= limits.persistOpsTarget) continue;
       this.#written.add(space);
-      const change = space.takeChanges();
+      const change = space.takeChanges(maySlice);
       ops += change.ops.length;
       changes.push(change);
     }

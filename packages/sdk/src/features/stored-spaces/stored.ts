@@ -9,7 +9,8 @@ import { isDroppedHistory, isSpaceId, type SpaceId } from '../../protocol/index.
 import type { SpaceHead } from '../../replica/disk/changes.js';
 import type { WrittenHead } from '../../replica/disk/layout.js';
 import {
-  conflictPrefix, doubtedPrefix, headKey, sealed, spaceOfKey, spaceRange, unsealed, type Records,
+  conflictPrefix, doubtedPrefix, headKey, sealed, spaceOfKey, spaceRange, unlistedKey, unsealed,
+  type Records,
 } from '../../replica/disk/store-keys.js';
 import type { PersistOp } from '../../replica/primitives/outputs.js';
 
@@ -100,6 +101,9 @@ function summariesOf(meta: Records): Summaries {
       const text = unsealed(record);
       // reason: the checksum shows that `pinnedFilesOp` has written this text.
       summary.files = text === undefined ? undefined : JSON.parse(text) as Position;
+    } else if (key === unlistedKey(space)) {
+      // The check of closed spaces opens it, which deletes the pages of the interrupted write.
+      summary.hasData = true;
     } else if (key.startsWith(conflictPrefix(space))) {
       summary.conflicts += 1;
       summary.hasData = true;

@@ -291,7 +291,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       readStoredSpace(store, space, this.inTime((read) => {
         if (turn !== this.#turn || this.phase === 'closed') return store.close(() => undefined);
         const reading = read.ok
-          ? caught(() => readSpace(space, read.value, { replica: this.machine.replica }))
+          ? caught(() => readSpace(space, read.value, this.machine))
           : read;
         if (!reading.ok) {
           store.close(() => undefined);

@@ -25,7 +25,7 @@ export interface Sleeper<V> {
    * all pairs for that. A value that was returned once is returned again as the same object, also
    * by `pairs`.
    */
-  within(field: string, range: Range): Iterable<readonly [key: KeyText, value: V]> | undefined;
+  within?(field: string, range: Range): Iterable<readonly [key: KeyText, value: V]> | undefined;
 }
 
 export interface Leaf<V> {

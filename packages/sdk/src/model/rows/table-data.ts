@@ -152,7 +152,7 @@ function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): Index
       }
       continue;
     }
-    for (const [key, row] of leaf.asleep?.within(field, range) ?? pairsOf(leaf)) {
+    for (const [key, row] of leaf.asleep?.within?.(field, range) ?? pairsOf(leaf)) {
       const place = placeWithin(shape, range, row, key);
       if (place === undefined) continue;
       // V8 joins a concatenated string only when a char is read. Read one now, which halves the
@@ -214,7 +214,7 @@ class RowHits extends Hits {
   }
 }
 
-class PartHits extends Hits {
+export class PartHits extends Hits {
   readonly #cursor: MapCursor<IndexHit>;
 
   constructor(cursor: MapCursor<IndexHit>) {

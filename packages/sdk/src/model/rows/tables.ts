@@ -13,9 +13,14 @@ import type { IndexShape, Shapes } from './table-shape.js';
 
 const NO_ROWS = TableData.empty([]);
 
+/** A device has another kind of table for many rows (replica/disk/paged-table.ts). */
+export interface Table extends Omit<TableData, 'clone'> {
+  clone(): Table;
+}
+
 export class Tables implements Reader {
   readonly #app: Shapes;
-  readonly #tables = new Map<string, TableData>();
+  readonly #tables = new Map<string, Table>();
 
   constructor(app: Shapes) {
     this.#app = app;
@@ -49,7 +54,7 @@ export class Tables implements Reader {
 
   /** Replaces all rows of the table, faster than one by one. `rows` must ascend by key. */
   load(table: string, rows: Iterable<PageRow>): void {
-    this.#tables.set(table, TableData.load(this.#indexesOf(table), rows));
+    this.#tables.set(table, TableData.load(indexesOf(this.#app, table), rows));
   }
 
   /**
@@ -57,7 +62,17 @@ export class Tables implements Reader {
    * are in key order.
    */
   loadAsleep(table: string, pages: readonly Sleeper<Row>[]): void {
-    this.#tables.set(table, TableData.asleep(this.#indexesOf(table), pages));
+    this.#tables.set(table, TableData.asleep(indexesOf(this.#app, table), pages));
+  }
+
+  /** The object that holds the rows of the table. */
+  get(table: string): Table | undefined {
+    return this.#tables.get(table);
+  }
+
+  /** Replaces all rows of the table by those that `data` holds. */
+  set(table: string, data: Table): void {
+    this.#tables.set(table, data);
   }
 
   /**
@@ -89,12 +104,11 @@ export class Tables implements Reader {
   }
 
   #create(name: string): TableData {
-    const data = TableData.empty(this.#indexesOf(name));
+    const data = TableData.empty(indexesOf(this.#app, name));
     this.#tables.set(name, data);
     return data;
   }
-
-  #indexesOf(table: string): readonly IndexShape[] {
-    return this.#app.shapes.get(table)?.indexes ?? [];
-  }
 }
+
+export const indexesOf = (app: Shapes | undefined, table: string): readonly IndexShape[] =>
+  app?.shapes.get(table)?.indexes ?? [];

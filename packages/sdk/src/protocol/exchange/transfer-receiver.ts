@@ -57,6 +57,7 @@ export class TransferReceiver {
     else {
       this.#pages.push({ table: page.table, hash: page.hash, rows });
       this.#rows += rows.length;
+      sink.pageArrived?.(this.#pages);
     }
     return 'ok';
   }

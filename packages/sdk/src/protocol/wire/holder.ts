@@ -165,6 +165,8 @@ export interface HolderSink {
   receiveBase(base: ReceivedBase): Reception;
   /** The rows of the page with this hash, if `havePages` named it. */
   pageByHash(hash: string): readonly PageRow[] | undefined;
+  /** Called after each page of a full transfer, with all of its pages so far. */
+  pageArrived?(pages: readonly SnapshotPage[]): void;
   /** Called with what the other side says that it has, in its `open` or `opened`. */
   learned?(told: Told): void;
   /**

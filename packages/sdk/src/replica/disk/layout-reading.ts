@@ -4,6 +4,7 @@
  * missing, the other rows are useless, so a server sends all of them again. Waiting updates and
  * conflicts do not depend on each other's records, so the intact ones are kept.
  */
+import { indexesOf } from '../../model/rows/tables.js';
 import {
   decodeEntry, decodeUpdate, isSeatOf, LEDGER_TABLE, ledgerLineOf, ledgerRow, OxbowError, seatOf,
   withWholeTimes,
@@ -16,13 +17,15 @@ import type { PersistOp } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
 import { TextPage } from './text-page.js';
 import {
-  LAYOUT_VERSION, SpaceLayout, type LayoutBounds, type OwnedUpdate, type WrittenHead,
+  emptyHead, LAYOUT_BOUNDS, LAYOUT_VERSION, NO_PAGES, SpaceLayout,
+  type LayoutOptions, type OwnedUpdate, type WrittenHead,
 } from './layout.js';
 import { pageEndOf, withPageEnds, type PageEnd } from './page-ends.js';
 import { PageMap, readPage, undamaged, type PageSlot, type ReadPage } from './pages.js';
+import { hasOrders } from './sorted-page.js';
 import {
   conflictPrefix, doubtedPrefix, headKey, isKeyOfExtension, olderPrefix, pageEndsKey, pageKey,
-  pagesKey, replicaOfKey, undoPrefix, unsealed, type StoredRecords,
+  pagesKey, replicaOfKey, undoPrefix, unlistedKey, unsealed, type StoredRecords,
 } from './store-keys.js';
 import { UpdatePacks } from './update-packs.js';
 
@@ -52,10 +55,9 @@ export interface SpaceReading {
   readonly damage: SpaceDamage | undefined;
 }
 
-export interface ReadingOptions {
+export interface ReadingOptions extends LayoutOptions {
   /** The replica id to use if the main record of the space is missing or damaged. */
   readonly replica: ReplicaId;
-  readonly bounds?: LayoutBounds;
 }
 
 /** Errors: `store-newer` if a newer version of the SDK has written the records. */
@@ -69,7 +71,7 @@ export function readSpace(
     head: emptyHead(options.replica), isHeadStored: false, issued: 0,
     updates: new UpdatePacks(space), entries: new EntryPacks(space),
     pages: new PageMap(), reached: 0, garbage: [],
-  }, options.bounds);
+  }, options);
   return { stored: undefined, layout, damage: undefined };
 }
 
@@ -113,6 +115,7 @@ class Reading {
     const base = written && this.#readBase(written.head, meta.get(pagesKey(this.#space)));
     const head = written && base ? written.head : this.#headWithoutBase(written?.head, updates);
     if (base === undefined) this.#dropBase();
+    if (meta.has(unlistedKey(this.#space))) this.#forget('meta', unlistedKey(this.#space));
     const committed = base === undefined ? NOTHING : contents(base);
     const issuedBy = this.#issuedBy(written, head, { updates, ledger: committed.ledger });
     const { 0: issued = 0, ...issuedBySeat } = issuedBy;
@@ -134,7 +137,9 @@ class Reading {
       pageEnds,
       garbage: this.#garbage,
       added: [...meta.keys()].filter(isKeyOfExtension),
-    }, this.#options.bounds);
+      metaKeys: [...meta.keys()],
+      unsorted: base && this.#unsorted(base),
+    }, this.#options);
     if (pageEnds !== ends) layout.pageEndsChanged(pageEnds);
     const stored: StoredReplicaSpace = {
       head: present, issued, issuedBySeat, pageEnds, conflicts, undos, doubted, ...committed,
@@ -237,7 +242,7 @@ class Reading {
   #readDirectory(
     record: string | undefined,
   ): { readonly reached: number; readonly pages: readonly number[] } | undefined {
-    if (record === undefined && this.#records.pages.length === 0) return { reached: 0, pages: [] };
+    if (record === undefined && this.#records.pages.length === 0) return NO_PAGES;
     const text = unsealed(record);
     if (text === undefined) {
       this.#damaged.push(pagesKey(this.#space));
@@ -255,8 +260,20 @@ class Reading {
       const page = readPage(number, records.get(key) ?? '', this.#records.isChecked);
       if (page === undefined) this.#damaged.push(key);
       else pages.push(page);
+      records.delete(key);
     }
+    // The other pages went ahead of a write that never came.
+    for (const key of records.keys()) this.#forget('pages', key);
     return pages.length === numbers.length ? pages : undefined;
+  }
+
+  #unsorted({ pages, map }: Base): PageSlot[] {
+    const { app, bounds = LAYOUT_BOUNDS } = this.#options;
+    return pages.flatMap(({ slot, orders }) => {
+      const { length } = map.slotsByTable.get(slot.table) ?? [];
+      const isLarge = length >= bounds.largeTablePages;
+      return isLarge && !hasOrders(indexesOf(app, slot.table), orders) ? slot : [];
+    });
   }
 
   /**
@@ -365,9 +382,6 @@ function lastSeqs(profile: ReplicaId, { updates, ledger }: HeldNumbers): Record<
   return lasts;
 }
 
-const emptyHead = (replica: ReplicaId): Omit<SpaceHead, 'lost'> =>
-  ({ history: '', csn: 0, at: 0, lamport: 0, replica });
-
 const NOTHING: Committed = { tables: [], ledger: [], entries: [] };
 
 /** Applies the stored commits to the pages, except those that all pages contain already. */
@@ -385,11 +399,13 @@ function contents(base: Base): Committed {
     const [replica, line] = ledgerRow(ledgerLineOf(entry));
     lay(LEDGER_TABLE, replica, line, csn);
   }
-  const linesOf = new Map(base.pages.map(({ slot, lines }) => [slot, lines]));
+  const read = new Map(base.pages.map((page) => [page.slot, page]));
   const tables = [...base.map.slotsByTable].map(([table, slots]) => ({
     table,
-    pages: slots.map((slot) =>
-      new TextPage(slot.from, linesOf.get(slot) ?? '', laidOver.get(slot))),
+    pages: slots.map((slot) => {
+      const { lines = '', orders } = read.get(slot) ?? {};
+      return new TextPage(slot.from, lines, laidOver.get(slot), { hash: slot.hash, orders });
+    }),
   }));
   const ledger = tables.find(({ table }) => table === LEDGER_TABLE);
   return {

@@ -28,7 +28,7 @@ const [ME, ANN] = ['me', 'ann'] as [ReplicaId, ReplicaId];
 const TABLES = ['a', 'b', 'unknown'];
 const BOUNDS: LayoutBounds = {
   pageCharsMin: 120, pageCharsTarget: 240, pageCharsMax: 480, rowsPerPageMax: 8,
-  checkpointEntriesMin: 3, checkpointCharsMin: 1000,
+  checkpointEntriesMin: 3, checkpointCharsMin: 1000, largeTablePages: 3, pagesPerWrite: 1,
 };
 const app = defineApp({ name: 'layout', version: 1, tables: {}, mutations: {} });
 

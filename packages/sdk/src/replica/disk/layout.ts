@@ -8,12 +8,16 @@
  * *checkpoint*), and entries that all pages contain are deleted. After any write, pages and entries
  * together give the rows after the last commit, so a crash needs no repair. `csn` is the number of
  * a commit.
+ *
+ * A page counts only when the list of pages (the *directory*) names it. So the many pages of a
+ * first load can go ahead in small writes, and after a crash the next start deletes them.
  */
-import { PRIMARY, type Hits, type Range } from '../../model/index.js';
+import { PRIMARY, type Hits, type Range, type Shapes } from '../../model/index.js';
+import { indexesOf } from '../../model/rows/tables.js';
 import {
   cutPages, invariant, LEDGER_TABLE, ledgerPages,
   ledgerRow, seatOf,
-  type BaseSnapshot, type CommitEntry, type LedgerLine, type PageRow, type Row,
+  type BaseSnapshot, type CommitEntry, type LedgerLine, type PageRow, type ReplicaId, type Row,
   type SnapshotPage, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
@@ -27,8 +31,10 @@ import type { PersistOp } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
+import { ordersOf } from './sorted-page.js';
 import {
   conflictKey, doubtedKey, headKey, olderPrefix, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
+  unlistedKey,
 } from './store-keys.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import type { UpdatePacks } from './update-packs.js';
@@ -90,6 +96,10 @@ export interface LayoutState {
   readonly garbage: readonly PersistOp[];
   /** The keys of the records in `meta` that extensions have written. */
   readonly added?: readonly string[];
+  /** The keys of all records in `meta`. */
+  readonly metaKeys?: readonly string[];
+  /** The pages of large tables that lack the order of an index. Checkpoints rewrite them. */
+  readonly unsorted?: readonly PageSlot[] | undefined;
 }
 
 /** The main record of a space, as it is on disk. */
@@ -114,16 +124,34 @@ export interface WrittenHead {
  */
 type Pending = Map<string, (() => string) | undefined>;
 
-/** The values are in `limits`. Tests use smaller ones. */
+/** Tests use smaller values. */
 export interface LayoutBounds extends PageBounds {
   readonly checkpointEntriesMin: number;
   readonly checkpointCharsMin: number;
+  /** A table with this many pages is large. A smaller one is parsed and sorted in a few frames. */
+  readonly largeTablePages: number;
+  /** How many pages of a first load share one write. */
+  readonly pagesPerWrite: number;
 }
 
-const LAYOUT_BOUNDS: LayoutBounds = {
+export interface LayoutOptions {
+  readonly bounds?: LayoutBounds;
+  /** The app, for the orders of its indexes. */
+  readonly app?: Shapes;
+}
+
+/**
+ * A few hundred commits can touch every page of a space. So a checkpoint waits for its usual number
+ * of commits once for each so many pages, and a commit costs the disk the same in any large space.
+ */
+const PAGES_PER_CHECKPOINT = 16;
+
+export const LAYOUT_BOUNDS: LayoutBounds = {
   ...PAGE_BOUNDS,
   checkpointEntriesMin: limits.checkpointEntriesMin,
   checkpointCharsMin: limits.checkpointCharsMin,
+  largeTablePages: 12,
+  pagesPerWrite: 8,
 };
 
 export class SpaceLayout implements ReplicaChanges {
@@ -150,8 +178,19 @@ export class SpaceLayout implements ReplicaChanges {
   #expired = 0;
   #nextPage = 1;
   readonly #added: Set<string>;
+  readonly #app: Shapes | undefined;
+  readonly #unsorted: Set<PageSlot>;
+  /** The keys of the records in `meta`, after all writes that were taken. */
+  readonly #metaKeys: Set<string>;
+  /** True until a damaged or replaced disk has had its first write, which must be atomic. */
+  #needsRepair: boolean;
+  #checkpointFactor = 1;
 
-  constructor(space: string, state: LayoutState, bounds = LAYOUT_BOUNDS) {
+  constructor(space: string, state: LayoutState, { bounds = LAYOUT_BOUNDS, app }: LayoutOptions) {
+    this.#app = app;
+    this.#unsorted = new Set(state.unsorted);
+    this.#metaKeys = new Set(state.metaKeys);
+    this.#needsRepair = state.garbage.length > 0;
     this.#space = space;
     this.#bounds = bounds;
     this.#pages = state.pages;
@@ -174,12 +213,39 @@ export class SpaceLayout implements ReplicaChanges {
       this.#nextPage = Math.max(this.#nextPage, page + 1);
     }
     for (const { collection, key } of state.garbage) this.#set(collection, key);
+    this.#countPages();
   }
 
   /** True if `take` would return something. */
   get hasChanges(): boolean {
     if (this.#isHeadDue || this.#updates.hasChanges) return true;
     return this.#entries.added.length + this.#older.added.length + this.#pending.size > 0;
+  }
+
+  /**
+   * If many new pages wait, returns them as several small writes, because one large write would
+   * freeze the app. These must be followed by the write that `take` returns next.
+   */
+  takeAhead(): PersistOp[][] {
+    const { pagesPerWrite } = this.#bounds;
+    const pending = this.#pending.get('pages');
+    const pages = [...pending ?? []].filter(([, text]) => text !== undefined);
+    if (pages.length <= 2 * pagesPerWrite || this.#needsRepair) return [];
+    const space = this.#space;
+    // Any build would take pages without a main record and a directory for damage.
+    const blanks = [
+      [headKey(space), writtenHead(emptyHead(this.#head.replica), new Map())],
+      [pagesKey(space), NO_PAGES],
+      [unlistedKey(space), true],
+    ] as const;
+    const writes = [blanks.flatMap(([key, value]) =>
+      (this.#metaKeys.has(key) ? [] : opOf('meta', key, sealed(JSON.stringify(value)))))];
+    pages.forEach(([key, text], at) => {
+      pending?.delete(key);
+      (writes[Math.floor(at / pagesPerWrite)] ??= []).push(opOf('pages', key, text?.()));
+    });
+    this.#set('meta', unlistedKey(space));
+    return writes;
   }
 
   /**
@@ -197,6 +263,10 @@ export class SpaceLayout implements ReplicaChanges {
     for (const [collection, pending] of this.#pending) {
       for (const [key, text] of pending) ops.push(opOf(collection, key, text?.()));
     }
+    for (const [key, text] of this.#pending.get('meta') ?? []) {
+      if (text) this.#metaKeys.add(key);
+      else this.#metaKeys.delete(key);
+    }
     // These come after the operations that delete damaged records, because a new record may have
     // the same key.
     for (const [key, text] of this.#updates.take(this.#head.replica)) {
@@ -206,7 +276,7 @@ export class SpaceLayout implements ReplicaChanges {
       ops.push(opOf('entries', key, text));
     }
     this.#pending = new Map();
-    this.#isHeadDue = false;
+    this.#isHeadDue = this.#needsRepair = false;
     return ops;
   }
 
@@ -348,6 +418,8 @@ export class SpaceLayout implements ReplicaChanges {
       if (page !== undefined) this.#set('pages', pageKey(this.#space, page));
     }
     this.#pages.clear();
+    this.#unsorted.clear();
+    this.#needsRepair = true;
     this.#arePageEndsDue = this.#pageEnds.length > 0;
     this.headChanged(held.head);
     this.baseReplaced(held.snapshot());
@@ -357,10 +429,19 @@ export class SpaceLayout implements ReplicaChanges {
     this.doubtedReplaced([], held.insides.state.doubted ?? []);
   }
 
-  /** True if so many commits are missing in the pages that the next start would be slow. */
+  /** True if the pages lack so many commits, or orders, that the next start would be slow. */
   get needsCheckpoint(): boolean {
-    return this.#csn - this.#reached >= this.#bounds.checkpointEntriesMin ||
-      this.#entries.charsOver >= this.#bounds.checkpointCharsMin;
+    const factor = this.#checkpointFactor;
+    return this.#csn - this.#reached >= factor * this.#bounds.checkpointEntriesMin ||
+      this.#entries.charsOver >= factor * this.#bounds.checkpointCharsMin ||
+      this.#unsorted.size > 0;
+  }
+
+  /** The first page of each table does not count, because it may be almost empty. */
+  #countPages(): void {
+    let pages = 0;
+    for (const { length } of this.#pages.slotsByTable.values()) pages += length - 1;
+    this.#checkpointFactor = Math.floor(pages / PAGES_PER_CHECKPOINT) || 1;
   }
 
   /**
@@ -373,7 +454,7 @@ export class SpaceLayout implements ReplicaChanges {
     invariant(source.head.csn === this.#csn, 'no commit is missing');
     let chars = 0;
     while (chars < budgetChars) {
-      const slot = this.#pages.oldestDirty();
+      const [slot = this.#pages.oldestDirty()] = this.#unsorted;
       if (slot === undefined) break;
       chars += this.#rewrite(slot, source);
     }
@@ -416,7 +497,10 @@ export class SpaceLayout implements ReplicaChanges {
    */
   #write(cut: Iterable<SnapshotPage>, old: readonly PageSlot[]): PageSlot[] {
     const oldByHash = new Map<string, PageSlot>();
-    for (const slot of old) if (slot.page !== undefined) oldByHash.set(slot.hash, slot);
+    for (const slot of old) {
+      const lacksOrders = this.#unsorted.delete(slot);
+      if (slot.page !== undefined && !lacksOrders) oldByHash.set(slot.hash, slot);
+    }
     const kept = new Set<PageSlot>();
     const slots = [...cut].map((page): PageSlot => {
       const same = oldByHash.get(page.hash);
@@ -440,7 +524,13 @@ export class SpaceLayout implements ReplicaChanges {
     const slot = slotOfPage(cut, page);
     // Also write the main record again, because it says which version of the layout the pages have.
     this.headChanged(this.#head);
-    this.#set('pages', pageKey(this.#space, page), () => pageRecord(slot, cut.rows));
+    this.#set('pages', pageKey(this.#space, page), () => {
+      const { table, rows } = cut;
+      const { length } = this.#pages.slotsByTable.get(table) ?? [];
+      return length < this.#bounds.largeTablePages
+        ? pageRecord(slot, rows)
+        : pageRecord(slot, rows, ordersOf(rows, indexesOf(this.#app, table)));
+    });
     return slot;
   }
 
@@ -465,6 +555,7 @@ export class SpaceLayout implements ReplicaChanges {
     const pages = [...this.#pages.slots()].flatMap(({ page }) => page ?? []);
     const text = JSON.stringify({ reached: this.#reached, pages });
     this.#set('meta', pagesKey(this.#space), () => sealed(text));
+    this.#countPages();
   }
 
   /** Notes a record for the next write. Without a text, the record is deleted. */
@@ -492,6 +583,12 @@ export interface OwnedUpdate extends StoredUpdate {
    */
   readonly own: boolean;
 }
+
+export const emptyHead = (replica: ReplicaId): Omit<SpaceHead, 'lost'> =>
+  ({ history: '', csn: 0, at: 0, lamport: 0, replica });
+
+/** The directory of a space without pages. */
+export const NO_PAGES = { reached: 0, pages: [] };
 
 function writtenHead(head: SpaceHead, issuedBy: ReadonlyMap<number, number>): WrittenHead {
   const others = [...issuedBy].filter(([seat]) => seat > 0);

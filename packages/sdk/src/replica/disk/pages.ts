@@ -13,6 +13,7 @@ import {
 } from '../../protocol/index.js';
 import { ofLines, rowLines } from '../../protocol/wire/record-codec.js';
 import { sealed, unsealed } from './store-keys.js';
+import type { Orders } from './text-page.js';
 
 /** What we know about one page: its rows, its record on disk, and since when it is out of date. */
 export interface PageSlot {
@@ -139,10 +140,11 @@ export function slotOfPage(cut: SnapshotPage, page: number): PageSlot {
 
 /**
  * The text of a page on disk: a line with the table, the first key and the hash of the rows, then
- * one line for each row. The first line has its own checksum.
+ * one line for each row. The first line has its own checksum. In a large table it ends with the
+ * orders, which older builds ignore.
  */
-export function pageRecord(slot: PageSlot, rows: readonly PageRow[]): string {
-  const head = JSON.stringify([slot.table, slot.from, slot.hash]);
+export function pageRecord(slot: PageSlot, rows: readonly PageRow[], orders?: Orders): string {
+  const head = JSON.stringify([slot.table, slot.from, slot.hash, ...orders ? [orders] : []]);
   return `${sealed(head)}\n${rowLines(rows)}`;
 }
 
@@ -150,6 +152,7 @@ export interface ReadPage {
   readonly slot: PageSlot;
   /** One line for each row. */
   readonly lines: string;
+  readonly orders: Orders | undefined;
 }
 
 /**
@@ -163,10 +166,10 @@ export function readPage(
   const head = unsealed(record.slice(0, Math.max(end, 0)));
   if (head === undefined) return undefined;
   // reason: the checksum shows that `pageRecord` has written this text.
-  const [table, from, hash] = JSON.parse(head) as [string, KeyText, string];
+  const [table, from, hash, orders] = JSON.parse(head) as [string, KeyText, string, Orders?];
   const lines = record.slice(end + 1);
   if (!isChecked && pageHash(table, ofLines(lines)) !== hash) return undefined;
-  return { slot: { table, from, page, hash, dirtyCsn: undefined }, lines };
+  return { slot: { table, from, page, hash, dirtyCsn: undefined }, lines, orders };
 }
 
 /** The result of a decoder, or undefined if it refuses the text. */

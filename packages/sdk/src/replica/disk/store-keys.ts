@@ -8,6 +8,7 @@
  * | --- | --- | --- |
  * | meta | space, `head` | the main record, with the number of the last commit |
  * | meta | space, `pages` | the list of pages, and the last commit that is in all of them |
+ * | meta | space, `pages`, `unlisted` | some pages were written ahead of their list |
  * | meta | space, `page-ends` | the last update of each earlier web page (page-ends.ts) |
  * | meta | space, `right` | the user's right, as a server has told it last (known-right.ts) |
  * | meta | space, `conflict`, replica, seq | an update that was not applied as the user asked |
@@ -65,6 +66,8 @@ export const spaceRange = (space: string): StoreRange => ({
 
 export const headKey = (space: string): string => keyOf(space, 'head');
 export const pagesKey = (space: string): string => keyOf(space, 'pages');
+/** Older builds neither read nor delete a key that begins like that of the list. */
+export const unlistedKey = (space: string): string => keyOf(space, 'pages', 'unlisted');
 export const pageEndsKey = (space: string): string => keyOf(space, 'page-ends');
 export const rightKey = (space: string): string => keyOf(space, 'right');
 export const conflictPrefix = (space: string): string => keyOf(space, 'conflict', '');

@@ -10,34 +10,45 @@ import type { KeyText, PageRow, Row } from '../../protocol/index.js';
 import { ofLines } from '../../protocol/wire/record-codec.js';
 import { decodeValue } from '../../protocol/data/value.js';
 
+/**
+ * For each index (`orderName`), the entries of a page in its order, as numbers with commas between
+ * them. The nth entry of a row has the number `line + nth * lines`, counted from 0.
+ */
+export type Orders = Readonly<Record<string, string>>;
+
 export class TextPage implements Sleeper<Row> {
   readonly from: KeyText;
   /** One line for each row, in key order. */
-  readonly #lines: string;
+  readonly lines: string;
   /**
    * Rows that replace those in the text: later versions (null: deleted), and rows that were already
    * created from the text.
    */
-  readonly #over: Map<KeyText, Row | null>;
+  readonly over: Map<KeyText, Row | null>;
+  readonly hash: string;
+  /** Only the pages of large tables have orders (sorted-page.ts). */
+  readonly orders: Orders;
 
-  constructor(from: KeyText, lines: string, over?: ReadonlyMap<KeyText, Row | null>) {
+  constructor(
+    from: KeyText, lines: string, over?: ReadonlyMap<KeyText, Row | null>,
+    { hash = '', orders = {} }: { hash?: string; orders?: Orders | undefined } = {},
+  ) {
     this.from = from;
-    this.#lines = lines;
-    this.#over = new Map(over);
+    this.lines = lines;
+    this.over = new Map(over);
+    this.hash = hash;
+    this.orders = orders;
   }
 
-  pairs(): PageRow[] {
-    // reason: the checksum of the page shows that `pageRecord` has written this text.
-    const rows = (JSON.parse(ofLines(this.#lines)) as Written[]).map(madeOf);
-    if (this.#over.size === 0) return rows;
-    return present([...rows, ...this.#over]).sort(([a], [b]) => (a < b ? -1 : 1));
+  pairs(): readonly PageRow[] {
+    return withChanges(rowsOfLines(this.lines), [...this.over]);
   }
 
   within(field: string, range: Range): PageRow[] | undefined {
     const start = plainStart(range);
     if (start === '') return undefined;
     const mark = `${JSON.stringify(field)}:"`;
-    const lines = this.#lines;
+    const { lines } = this;
     // JSON escapes quotes inside texts, so a text with the same chars is never mistaken for the
     // field.
     let at = -1;
@@ -45,16 +56,23 @@ export class TextPage implements Sleeper<Row> {
       const value = lines.slice(at + mark.length, lines.indexOf('"', at + mark.length));
       if (!value.includes('\\') && isOutside(range, fieldText(value))) continue;
       const line = lines.slice(lines.lastIndexOf('\n', at) + 1, lines.indexOf('\n', at) >>> 0);
-      // reason: the checksum of the page shows that `pageRecord` has written this text.
-      const [key, row] = madeOf(JSON.parse(line) as Written);
-      if (!this.#over.has(key)) this.#over.set(key, row);
+      for (const [key, row] of rowsOfLines(line)) if (!this.over.has(key)) this.over.set(key, row);
     }
-    return present([...this.#over]);
+    return present([...this.over]);
   }
 }
 
+export const rowsOfLines = (lines: string): PageRow[] =>
+  // reason: the checksum of the page shows that `rowLines` has written this text.
+  (JSON.parse(ofLines(lines)) as Written[]).map(madeOf);
+
+type Changes = readonly (readonly [KeyText, Row | null])[];
+
+export const withChanges = (rows: readonly PageRow[], changes: Changes): readonly PageRow[] =>
+  changes.length === 0 ? rows : present([...rows, ...changes]).sort(([a], [b]) => (a < b ? -1 : 1));
+
 /** The latest version of each key, without deleted rows. */
-const present = (pairs: readonly (readonly [KeyText, Row | null])[]): PageRow[] =>
+const present = (pairs: Changes): PageRow[] =>
   [...new Map(pairs)].filter((pair): pair is [KeyText, Row] => pair[1] !== null);
 
 /**

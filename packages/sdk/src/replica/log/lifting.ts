@@ -38,8 +38,11 @@ export class Lifting {
     this.#become(formOf(rows));
   }
 
-  get isIdle(): boolean {
-    return this.#isIdle;
+  /** True if no migration applies to the rows of this table. */
+  leavesAlone(table: string): boolean {
+    const { version, from = version } = this.#form;
+    const steps = [...this.#app.shapes.get(table)?.steps.keys() ?? []];
+    return this.#isIdle || steps.every((step) => step <= Math.min(version, from));
   }
 
   /**

@@ -35,6 +35,8 @@ export type PersistOp =
 /** Changes that belong together: either all of them are on disk, or none. */
 export interface Change {
   readonly ops: readonly PersistOp[];
+  /** Writes that must be on disk before `ops`, and mean nothing without them. */
+  readonly ahead?: PersistOp[][];
   /** Called when this change is on disk, after the `saved` functions of earlier changes. */
   readonly saved: (() => void) | undefined;
 }

@@ -5,10 +5,16 @@
  */
 import { FORM_TABLE, Tables } from '../../model/index.js';
 import type { AppDefinition } from '../../model/index.js';
-import { cutPages, LEDGER_TABLE } from '../../protocol/index.js';
+import { indexesOf } from '../../model/rows/tables.js';
+import { cutPages, invariant, LEDGER_TABLE } from '../../protocol/index.js';
 import type {
   BaseSnapshot, PageRow, ReceivedBase, Row, SnapshotPage,
 } from '../../protocol/index.js';
+import { rowLines } from '../../protocol/wire/record-codec.js';
+import { LAYOUT_BOUNDS } from '../disk/layout.js';
+import { PagedTable, type IndexBuilds } from '../disk/paged-table.js';
+import { ordersOf } from '../disk/sorted-page.js';
+import { TextPage } from '../disk/text-page.js';
 import type { Lifting } from '../log/lifting.js';
 
 type Head = Omit<BaseSnapshot, 'pages'>;
@@ -42,20 +48,28 @@ const asItIs = (row: Row): Row => row;
  * They are kept until the server has sent all others, even if the committed rows change meanwhile.
  */
 export class PromisedPages {
-  #rowsByHash: ReadonlyMap<string, readonly PageRow[]> = new Map();
+  #rowsByHash: ReadonlyMap<string, () => readonly PageRow[]> = new Map();
 
   /**
    * Remembers the present rows. Returns the hashes of their pages, which are sent to the server.
    */
   promise(base: Tables, given: (row: Row) => Row): readonly string[] {
-    const rowsByHash = new Map<string, readonly PageRow[]>();
-    for (const { hash, rows } of pagesOf(base, given)) rowsByHash.set(hash, rows);
+    const rowsByHash = new Map<string, () => readonly PageRow[]>();
+    for (const table of base.names()) {
+      const data = base.get(table);
+      // A large table offers its pages as they were loaded, because new ones would take seconds.
+      const pages = data instanceof PagedTable
+        ? data.pages : cutPages(table, rowsIn(base, table, given));
+      for (const page of pages) {
+        rowsByHash.set(page.hash, () => ('rows' in page ? page.rows : page.pairs()));
+      }
+    }
     this.#rowsByHash = rowsByHash;
     return [...rowsByHash.keys()];
   }
 
   get(hash: string): readonly PageRow[] | undefined {
-    return this.#rowsByHash.get(hash);
+    return this.#rowsByHash.get(hash)?.();
   }
 
   forget(): void {
@@ -64,21 +78,54 @@ export class PromisedPages {
 }
 
 /**
+ * Sorts the pages of a large transfer as they arrive, so that little is left to do at its end. The
+ * first pages came before it was known to be large, so each call also sorts one of those.
+ */
+export function sortArrived(pages: readonly SnapshotPage[], app: AppDefinition): void {
+  const earlier = pages.at(-LAYOUT_BOUNDS.largeTablePages);
+  if (earlier === undefined) return;
+  for (const { table, rows } of [earlier, ...pages.slice(-1)]) {
+    ordersOf(rows, indexesOf(app, table));
+    isAscending(rows);
+    rowLines(rows);
+  }
+}
+
+const ascending = new WeakSet<readonly PageRow[]>();
+
+function isAscending(rows: readonly PageRow[]): boolean {
+  const isSo = ascending.has(rows) || rows.every(([key], at) => key > (rows[at - 1]?.[0] ?? ''));
+  if (isSo) ascending.add(rows);
+  return isSo;
+}
+
+/**
  * Puts the received rows into new tables. Throws if the rows are not in order. An honest sender
  * never sends such rows.
  */
 export function tablesOf(
-  { pages }: ReceivedBase, app: AppDefinition, lifting: Lifting,
+  { pages }: ReceivedBase, app: AppDefinition, lifting: Lifting, builds: IndexBuilds,
 ): Tables {
   const pagesByTable = new Map<string, SnapshotPage[]>();
   for (const page of pages) {
+    if (page.rows.length === 0) continue;
     const parts = pagesByTable.get(page.table);
     if (parts === undefined) pagesByTable.set(page.table, [page]);
     else parts.push(page);
   }
   const tables = new Tables(app);
   const load = (table: string, parts: readonly SnapshotPage[]): void => {
-    tables.load(table, lifting.rows(table, parts.flatMap((page) => page.rows)));
+    if (parts.length < LAYOUT_BOUNDS.largeTablePages || !lifting.leavesAlone(table)) {
+      return tables.load(table, lifting.rows(table, parts.flatMap((page) => page.rows)));
+    }
+    // Only the text is kept, which takes less memory than the rows.
+    const indexes = indexesOf(app, table);
+    tables.set(table, PagedTable.of(indexes, parts.map(({ rows, hash }, at) => {
+      const [before = '', from = ''] = [parts[at - 1]?.rows.at(-1)?.[0], rows[0]?.[0]];
+      invariant(before < from && isAscending(rows), 'rows are loaded in key order');
+      const orders = ordersOf(rows, indexes);
+      return new TextPage(from, rowLines(rows), undefined, { hash, orders });
+    }), builds));
   };
   const form = pagesByTable.get(FORM_TABLE);
   if (form !== undefined) load(FORM_TABLE, form);

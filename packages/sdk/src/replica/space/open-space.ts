@@ -32,6 +32,7 @@ export interface Place {
 interface Records extends ReplicaChanges {
   readonly hasChanges: boolean;
   readonly needsCheckpoint: boolean;
+  takeAhead(): PersistOp[][];
   take(): readonly PersistOp[];
   lastBeyond(keptChars: number): number;
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
@@ -301,14 +302,15 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     return this.#layout.needsCheckpoint;
   }
 
-  /** Everything that changed since the last call, as one atomic write. */
-  takeChanges(): Change {
+  /** Everything that changed since the last call, as one atomic change. */
+  takeChanges(maySlice: boolean): Change {
     const newest = [...this.#newest.values()];
     this.#newest.clear();
     this.#isAcknowledged = false;
     const added = this.#added;
     this.#added = [];
     return {
+      ahead: maySlice ? this.#layout.takeAhead() : [],
       ops: this.right.addTo(this.#layout.take()).concat(...added.map(({ ops }) => ops)),
       saved: () => {
         if (newest.length > 0) {
@@ -490,7 +492,8 @@ const nothing = (): void => undefined;
 /** Ignores all changes. Used in a tab that leaves the disk to another tab. */
 const UNKEPT: Records = {
   hasChanges: false, needsCheckpoint: false,
-  take: () => [], maybeCheckpoint: () => [], startOver: nothing, pageEndsChanged: nothing,
+  take: () => [], takeAhead: () => [], maybeCheckpoint: () => [],
+  startOver: nothing, pageEndsChanged: nothing,
   updateAdded: nothing, updateRemoved: nothing,
   entriesCommitted: nothing, entriesTrimmed: nothing, lastBeyond: () => 0,
   baseReplaced: nothing, headChanged: nothing,

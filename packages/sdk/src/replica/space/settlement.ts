@@ -226,7 +226,8 @@ export class Settler<A extends AppDefinition> {
     const { ground } = state;
     const isNewHistory = state.history !== '' &&
       realHistory(state.history) !== realHistory(base.history);
-    const tables = tablesOf(base, state.runner.app, state.lifting);
+    const tables = tablesOf(base, state.runner.app, state.lifting, state.builds);
+    state.builds.length = 0;
     const before = state.ledger;
     const { ledger, outcomesSince = Infinity } = base;
     const told = new SettledByBase({
@@ -256,7 +257,7 @@ export class Settler<A extends AppDefinition> {
       ...change, kept: own, isOwn: (replica) => state.ids.wasOurs(replica),
       returns: isRecoveringHistory(base.history) ? mayReturn : undefined,
     });
-    state.refusals = state.refusalsSince(told.unknown, () => []);
+    state.refusals = state.refusalsSince(told.unknown, noCommits);
     state.byBase = told.summary;
     state.kept.dropBefore();
     if (!isDroppedHistory(base.history)) this.#setAside(own, gone);
@@ -727,6 +728,9 @@ export class Settler<A extends AppDefinition> {
     return isVoid && isLeaderTab && rescued;
   }
 }
+
+/** As a closure within `replace`, this would keep all received pages in memory. */
+const noCommits = (): CommitEntry[] => [];
 
 const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
   'mutation-unknown',

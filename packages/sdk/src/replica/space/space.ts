@@ -18,7 +18,7 @@ import type {
   UpdateId, Value,
 } from '../../protocol/index.js';
 import { allBuiltOn, type Undone } from './built-on.js';
-import { PromisedPages } from './base-snapshot.js';
+import { PromisedPages, sortArrived } from './base-snapshot.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { newListeners } from '../primitives/listeners.js';
@@ -591,6 +591,10 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     return this.#promised.promise(this.#state.ground.base, (row) => this.given(row));
   }
 
+  pageArrived(pages: ReceivedBase['pages']): void {
+    sortArrived(pages, this.#state.runner.app);
+  }
+
   pageByHash(hash: string): readonly PageRow[] | undefined {
     return this.#promised.get(hash);
   }
@@ -664,9 +668,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   #observe<R>(
     fn: (tx: ReadTx<A>) => R, view: View | undefined, isShared: boolean,
   ): Observed<R> {
-    const { runner } = this.#state;
+    const { runner, builds } = this.#state;
+    const building = builds.length;
     const run = runner.observe(this.rows(view), fn);
     if (isShared && runner.dev && run.ok) freezeValue(run.result);
+    // The end of the turn sets the timer for an index that has become worth building.
+    if (builds.length > building) this.#owner.endTurnSoon();
     return run;
   }
 

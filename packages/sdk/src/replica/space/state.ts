@@ -4,6 +4,7 @@
  * of it.
  */
 import { FORM_TABLE, freezeValue, Refusals, Tables } from '../../model/index.js';
+import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
 import type {
@@ -13,7 +14,10 @@ import type {
 import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';
+import { LAYOUT_BOUNDS } from '../disk/layout.js';
 import type { PageEnd } from '../disk/page-ends.js';
+import { PagedTable, type IndexBuilds } from '../disk/paged-table.js';
+import { hasOrders } from '../disk/sorted-page.js';
 import type { Committer } from '../identity/own-commits.js';
 import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
@@ -71,6 +75,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly runner: Runner<A>;
   readonly ground: Ground;
   readonly kept = new RecentLog();
+  /** The indexes of large tables that the machine builds, a slice at each tick. */
+  readonly builds: IndexBuilds = [];
   /**
    * Own commits from before the rows were last replaced or dropped, because a server may lose them.
    * They are apart from `kept`, in which no own commit may be missing.
@@ -375,8 +381,13 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   #tablesOf(stored: readonly StoredTable[]): Tables {
     const tables = new Tables(this.runner.app);
     const load = ({ table, pages }: StoredTable): void => {
-      if (this.lifting.isIdle) return tables.loadAsleep(table, pages);
-      tables.load(table, this.lifting.rows(table, pages.flatMap((page) => page.pairs())));
+      const indexes = indexesOf(this.runner.app, table);
+      const isPaged = pages.length >= LAYOUT_BOUNDS.largeTablePages
+        && pages.every(({ orders }) => hasOrders(indexes, orders));
+      if (!this.lifting.leavesAlone(table)) {
+        tables.load(table, this.lifting.rows(table, pages.flatMap((page) => page.pairs())));
+      } else if (isPaged) tables.set(table, PagedTable.of(indexes, pages, this.builds));
+      else tables.loadAsleep(table, pages);
     };
     for (const one of stored) if (one.table === FORM_TABLE) load(one);
     this.lifting.begin(tables);

@@ -47,6 +47,7 @@ export const carrierView = (
   receiveCommits: (history, entries) => replica.receiveCommits(history, entries),
   havePages: () => replica.havePages(),
   pageByHash: (hash) => replica.pageByHash(hash),
+  pageArrived: (pages) => replica.pageArrived(pages),
   receiveBase: (base) => replica.receiveBase(base),
   learned: (told) => replica.learned(told),
 });

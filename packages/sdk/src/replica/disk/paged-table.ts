@@ -1,0 +1,218 @@
+/**
+ * A large table on a device: pages that never change, and the rows that were written since. An
+ * ordinary table parses and sorts all rows when an index is first read, which would freeze the app.
+ * Here a scan searches the stored order of each page (sorted-page.ts), and merges what it finds.
+ *
+ * A search in every page is too slow for a join. So an index that is used often takes the pages
+ * into a sorted map, one at a time, until it is as fast as that of an ordinary table.
+ */
+import {
+  ALL, Hits, isInRange, placesOf, TableData, type IndexHit, type IndexShape, type Range,
+} from '../../model/index.js';
+import { firstAtOrAfter, OrderedMap } from '../../model/rows/ordered-map.js';
+import { PartHits } from '../../model/rows/table-data.js';
+import type { Table } from '../../model/rows/tables.js';
+import type { KeyText, Row } from '../../protocol/index.js';
+import { orderName, seek, SortedPage, type Run } from './sorted-page.js';
+import { withChanges, type TextPage } from './text-page.js';
+
+/** After this many scans, an index is built in the background. */
+const SCANS_BEFORE_BUILD = 16;
+/**
+ * This many searches in pages take about as long as moving one page into the map. A long loop
+ * leaves no time for the background, so it moves a page itself whenever it has wasted that much.
+ */
+const SEARCHES_PER_PAGE = 2_048;
+
+/** Each function builds one more slice of an index, and returns false when it has finished. */
+export type IndexBuilds = (() => boolean)[];
+
+interface PagedIndex {
+  /** The entries of the written rows, and of the pages that are no longer in `runs`. */
+  hits: OrderedMap<IndexHit>;
+  readonly runs: Run[];
+  scans: number;
+  searches: number;
+}
+
+export class PagedTable implements Table {
+  readonly pages: readonly SortedPage[];
+  readonly #shapes: readonly IndexShape[];
+  readonly #builds: IndexBuilds;
+  /** These rows replace those in the pages. Null stands for a deleted row. */
+  #written = new OrderedMap<Row | null>();
+  /** The indexes that have been read. */
+  readonly #indexes = new Map<IndexShape, PagedIndex>();
+  /** The same rows, for scans by key and for indexes of words, which parse whole pages anyway. */
+  #ordinary: TableData | undefined;
+
+  private constructor(
+    shapes: readonly IndexShape[], pages: readonly SortedPage[], builds: IndexBuilds,
+  ) {
+    this.#shapes = shapes;
+    this.pages = pages;
+    this.#builds = builds;
+  }
+
+  /** The pages must be in key order, and each must have rows and the orders of all indexes. */
+  static of(
+    shapes: readonly IndexShape[], pages: readonly TextPage[], builds: IndexBuilds,
+  ): PagedTable {
+    const table = new PagedTable(shapes, pages.map((page) => new SortedPage(page)), builds);
+    for (const { over } of pages) for (const [key, row] of over) table.#written.set(key, row);
+    return table;
+  }
+
+  get size(): number {
+    let size = this.pages.reduce((sum, page) => sum + page.size, 0);
+    for (const [key, row] of pairsIn(this.#written, ALL)) {
+      size += Number(row !== null) - Number(this.#stored(key) !== undefined);
+    }
+    return size;
+  }
+
+  row(key: KeyText): Row | undefined {
+    const row = this.#written.get(key);
+    return row === null ? undefined : row ?? this.#stored(key);
+  }
+
+  put(key: KeyText, row: Row, old: Row | undefined): void {
+    this.#ordinary?.put(key, row, old);
+    this.#written.set(key, row);
+    this.#move(key, old, row);
+  }
+
+  delete(key: KeyText, old: Row | undefined): void {
+    this.#ordinary?.delete(key, old);
+    if (this.#stored(key)) this.#written.set(key, null);
+    else this.#written.delete(key);
+    this.#move(key, old);
+  }
+
+  /** A clone is soon thrown away, so its indexes are not built in the background. */
+  clone(): PagedTable {
+    const copy = new PagedTable(this.#shapes, this.pages, []);
+    copy.#written = this.#written.clone();
+    copy.#ordinary = this.#ordinary?.clone();
+    for (const [shape, index] of this.#indexes) {
+      copy.#indexes.set(shape, { ...index, hits: index.hits.clone(), runs: [...index.runs] });
+    }
+    return copy;
+  }
+
+  scan(name: string, range: Range, reverse: boolean): Hits {
+    const shape = this.#shapes.find((one) => one.name === name);
+    const index = shape && (this.#indexes.get(shape) ?? this.#newIndex(shape));
+    if (!shape || !index) return this.#asOrdinary().scan(name, range, reverse);
+    if (++index.scans === SCANS_BEFORE_BUILD) this.#builds.push(() => this.#build(shape, index));
+    if ((index.searches += index.runs.length) > SEARCHES_PER_PAGE) {
+      index.searches = 0;
+      // An outer loop may be reading the present map.
+      index.hits = index.hits.clone();
+      this.#build(shape, index);
+    }
+    const built = new PartHits(index.hits.cursor(range.from, range.to, reverse));
+    if (index.runs.length === 0) return built;
+    const others = index.runs.map((run) => this.#search(index, run, range, reverse));
+    return new MergedHits([() => built.take(), ...others], reverse);
+  }
+
+  entries(): ReturnType<Table['entries']> {
+    return this.#asOrdinary().entries();
+  }
+
+  #stored(key: KeyText): Row | undefined {
+    const { pages } = this;
+    return pages[seek(pages.length, (at) => (pages[at]?.from ?? '') <= key) - 1]?.row(key);
+  }
+
+  #move(key: KeyText, old: Row | undefined, row?: Row): void {
+    for (const [shape, { hits }] of this.#indexes) {
+      if (old) for (const place of placesOf(shape, old, key)) hits.delete(place);
+      if (row) enter(hits, shape, key, row);
+    }
+  }
+
+  #newIndex(shape: IndexShape): PagedIndex | undefined {
+    if (orderName(shape) === undefined) return undefined;
+    const hits = new OrderedMap<IndexHit>();
+    for (const [key, row] of pairsIn(this.#written, ALL)) if (row) enter(hits, shape, key, row);
+    const index = { hits, runs: this.pages.map((page) => page.run(shape)), scans: 0, searches: 0 };
+    this.#indexes.set(shape, index);
+    return index;
+  }
+
+  /** Moves one page into the map. Returns true if more are left. */
+  #build(shape: IndexShape, { hits, runs }: PagedIndex): boolean {
+    for (const [key, row] of runs.shift()?.page.pairs() ?? []) {
+      if (this.#written.get(key) === undefined) enter(hits, shape, key, row);
+    }
+    return runs.length > 0;
+  }
+
+  #search(index: PagedIndex, { size, at }: Run, range: Range, reverse: boolean): Source {
+    const start = reverse ? range.to : range.from;
+    let next = start === undefined ? size : seek(size, (position) => at(position).place < start);
+    return () => {
+      while (reverse ? next > 0 : next < size) {
+        const hit = at(reverse ? --next : next++);
+        if (!isInRange(range, hit.place)) break;
+        if (this.#written.get(hit.key) === undefined) return hit;
+        // Otherwise the reader of a queue would skip the same deleted rows again and again.
+        index.searches += 1;
+      }
+      return undefined;
+    };
+  }
+
+  #asOrdinary(): TableData {
+    if (this.#ordinary) return this.#ordinary;
+    const written = this.#written.clone();
+    return (this.#ordinary = TableData.asleep(this.#shapes, this.pages.map((page, at, pages) => {
+      const range = { from: at === 0 ? '' : page.from, to: pages[at + 1]?.from };
+      return { from: range.from, pairs: () => withChanges(page.pairs(), pairsIn(written, range)) };
+    })));
+  }
+}
+
+function enter(hits: OrderedMap<IndexHit>, shape: IndexShape, key: KeyText, row: Row): void {
+  for (const place of placesOf(shape, row, key)) hits.set(place, { place, key, row });
+}
+
+function pairsIn<V>(map: OrderedMap<V>, { from, to }: Range): [KeyText, V][] {
+  const pairs: [KeyText, V][] = [];
+  const cursor = map.cursor(from, to);
+  for (let value; (value = cursor.next()) !== undefined;) pairs.push([cursor.key, value]);
+  return pairs;
+}
+
+/** Returns the next hit, or undefined at the end. */
+type Source = () => IndexHit | undefined;
+
+class MergedHits extends Hits {
+  /** The next hit of each source, and its place. Both lists are in ascending order. */
+  readonly #heads: (readonly [IndexHit, Source])[] = [];
+  readonly #places: KeyText[] = [];
+  readonly #end: number;
+
+  constructor(sources: readonly Source[], reverse: boolean) {
+    super();
+    this.#end = reverse ? -1 : 0;
+    for (const source of sources) this.#advance(source);
+  }
+
+  take(): IndexHit | undefined {
+    const [head] = this.#heads.splice(this.#end, 1);
+    this.#places.splice(this.#end, 1);
+    if (head) this.#advance(head[1]);
+    return head?.[0];
+  }
+
+  #advance(source: Source): void {
+    const hit = source();
+    if (hit === undefined) return;
+    const at = firstAtOrAfter(this.#places, hit.place);
+    this.#places.splice(at, 0, hit.place);
+    this.#heads.splice(at, 0, [hit, source]);
+  }
+}

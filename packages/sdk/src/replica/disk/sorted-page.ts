@@ -1,0 +1,125 @@
+/**
+ * A page of a large table. It stays text, and knows the order of its lines in each index, so a
+ * binary search parses only the rows that it meets. The orders are stored in the page's own record,
+ * which means that the two can never disagree.
+ */
+import { placesOf, type IndexHit, type IndexShape } from '../../model/index.js';
+import type { KeyText, PageRow, Row } from '../../protocol/index.js';
+import { rowsOfLines, type Orders, type TextPage } from './text-page.js';
+
+/** The entries that one page has in an index, in the order of that index. */
+export interface Run {
+  readonly page: SortedPage;
+  readonly size: number;
+  at(position: number): IndexHit;
+}
+
+/**
+ * Names an order by what it sorts, because the next version of the app may give an index's name to
+ * other fields. Returns undefined for an index of words, which has no stored order.
+ */
+export const orderName = ({ fields, list }: IndexShape): string | undefined =>
+  (list?.split ?? list?.newIndex) ? undefined
+    : JSON.stringify(list ? [fields, list.fields, list.at] : fields);
+
+export const hasOrders = (indexes: readonly IndexShape[], orders: Orders = {}): boolean =>
+  indexes.map(orderName).every((name) => name === undefined || name in orders);
+
+const knownOrders = new WeakMap<readonly PageRow[], Record<string, string>>();
+
+/** Sorts the rows of a page by each index. A second call with the same list costs nothing. */
+export function ordersOf(rows: readonly PageRow[], indexes: readonly IndexShape[]): Orders {
+  const orders = knownOrders.get(rows) ?? {};
+  knownOrders.set(rows, orders);
+  for (const index of indexes) {
+    const name = orderName(index);
+    if (name === undefined || name in orders) continue;
+    const entries: [place: KeyText, number: number][] = [];
+    rows.forEach(([key, row], line) => placesOf(index, row, key).forEach((place, nth) => {
+      // This makes V8 join the parts of the string, which halves the time of the sort.
+      place.charCodeAt(0);
+      entries.push([place, line + nth * rows.length]);
+    }));
+    orders[name] = entries.sort((a, b) => (a[0] < b[0] ? -1 : 1)).map((entry) => entry[1]).join();
+  }
+  return orders;
+}
+
+/** The first position below `size` that is not before what is searched, or else `size`. */
+export function seek(size: number, isBefore: (position: number) => boolean): number {
+  let [low, high] = [0, size];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export class SortedPage {
+  readonly from: KeyText;
+  readonly hash: string;
+  readonly #orders: Orders;
+  /** Empty once all rows have been parsed. */
+  #lines: string;
+  #starts: number[] = [];
+  /** Has gaps for the rows that nobody has read. Each row is created only once. */
+  #rows: PageRow[] = [];
+  #parsed = 0;
+
+  constructor({ from, hash, orders, lines }: TextPage) {
+    this.from = from;
+    this.hash = hash;
+    this.#orders = orders;
+    this.#lines = lines;
+  }
+
+  get size(): number {
+    if (this.#rows.length === 0) {
+      let at = 0;
+      do this.#starts.push(at); while ((at = this.#lines.indexOf('\n', at) + 1) > 0);
+      this.#rows = new Array<PageRow>(this.#starts.length);
+    }
+    return this.#rows.length;
+  }
+
+  row(key: KeyText): Row | undefined {
+    const [found, row] = this.#at(seek(this.size - 1, (line) => this.#at(line)[0] < key));
+    return found === key ? row : undefined;
+  }
+
+  /** All rows, in key order. */
+  pairs(): readonly PageRow[] {
+    if (this.#lines !== '') {
+      this.#rows = rowsOfLines(this.#lines).map((pair, line) => this.#rows[line] ?? pair);
+      this.#lines = '';
+    }
+    return this.#rows;
+  }
+
+  /** The page must have the order of this index. */
+  run(index: IndexShape): Run {
+    const { size } = this;
+    // reason: `ordersOf` has written this text.
+    const order = JSON.parse(`[${this.#orders[orderName(index) ?? '']}]`) as number[];
+    const hitsByLine = new Array<IndexHit[] | undefined>(size);
+    const hitsOf = ([key, row]: PageRow): IndexHit[] =>
+      placesOf(index, row, key).map((place) => ({ place, key, row }));
+    const at = (position: number): IndexHit => {
+      const number = order[position] ?? 0;
+      const line = number % size;
+      // reason: the order was made from the places of the same row.
+      return (hitsByLine[line] ??= hitsOf(this.#at(line)))[(number - line) / size] as IndexHit;
+    };
+    return { page: this, size: order.length, at };
+  }
+
+  #at(line: number): PageRow {
+    const known = this.#rows[line];
+    if (known !== undefined) return known;
+    const text = this.#lines.slice(this.#starts[line], (this.#starts[line + 1] ?? Infinity) - 1);
+    if (++this.#parsed === this.#rows.length) this.#lines = '';
+    // reason: a line has one row.
+    return (this.#rows[line] = rowsOfLines(text)[0] as PageRow);
+  }
+}
