@@ -28,6 +28,8 @@
  * a database in which other programs lock rows and fill the disk.
  * --world short-logs: the replicas keep only a few commits (clients/log-trims.ts).
  * --world many-commits: the same in a busy space, so that the commits also leave the disk.
+ * --world small-pages: tables count as large (clients/small-pages.ts). --pageRows 3: the same in
+ * any scene.
  * --world unreadable: programs restart with unsent updates, which their stores often fail to read.
  * --world workspaces: users join a workspace, write in it, and leave it (workspaces/).
  * --world resting: a single server ticks rarely while it leads, as a real one does.
@@ -79,14 +81,14 @@ import { WORLDS } from './worlds.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --refresh-seeds [NAME ...] ' +
   '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--idle N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--idle N] [--pageRows N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['calls', 0, 1], ['clocks', 0, 2], ['history', 0, 2], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
-  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1], ['idle', 0, 1],
+  ['serverless', 0, 1], ['text', 0, 1], ['queries', 0, 1], ['reads', 0, 1], ['lean', 0, 1], ['idle', 0, 1], ['pageRows', 1, 1_000],
 ] as const;
 
 function misused(problem: string): never {
@@ -101,6 +103,7 @@ function parsed() {
         seed: { type: 'string' },
         seeds: { type: 'string' },
         for: { type: 'string' },
+        pageRows: { type: 'string' },
         postgres: { type: 'string' },
         servers: { type: 'string' },
         partitions: { type: 'string' },

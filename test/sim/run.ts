@@ -38,6 +38,7 @@ import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Presences } from './clients/presences.js';
 import { Programs } from './clients/programs.js';
+import { useSmallPages } from './clients/small-pages.js';
 import { hasFeature } from './combined.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
@@ -113,6 +114,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
     const { traceHash, events, log } = world;
     return { seed, violation, traceHash, events, log, ...figures };
   };
+  const restorePages = scene?.pageRows ? useSmallPages(scene.pageRows) : undefined;
   try {
     run.play();
     if (scene?.idle !== 0) run.checkIdleLinks();
@@ -122,6 +124,8 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
     // Trace the message without the stack. The stack depends on the caller of `runSeed`, and two
     // runs of one seed must have the same trace.
     world.trace(`VIOLATION ${error.message}`);
+  } finally {
+    restorePages?.();
   }
   return resultOf();
 }

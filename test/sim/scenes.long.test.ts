@@ -3,6 +3,7 @@ import { describe, test } from 'vitest';
 import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { mustHold } from './sweep.js';
+import { SMALL_PAGES } from './worlds.js';
 
 describe('a simulation of servers and clients with faults', () => {
   test.each(OUTAGES)("serves its clients during the outage '%s', with and without partitions", async (outage) => {
@@ -16,6 +17,8 @@ describe('a simulation of servers and clients with faults', () => {
   test.each([1, 11, 21])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
+
+  test('keeps every guarantee with tables in many small pages, for 8 seeds', () => mustHold(1, 8, SMALL_PAGES));
 
   test('heals a group of peers whose links fall silent, for 5 seeds', () => mustHold(1, 5, HEALING));
 

@@ -31,6 +31,8 @@ import type { Random } from './world/random.js';
 
 /** What the caller fixes for a run. The random seed decides everything else. */
 export interface Scene extends SharingScene {
+  /** How many rows a page has at most (clients/small-pages.ts). Default: the real bounds. */
+  readonly pageRows?: number;
   /** 1: programs also call over HTTP (calls/). It adds to any other scene with servers. */
   readonly calls?: number;
   /** 1: the servers have no disks, and use the PostgreSQL engine (database.ts). */
@@ -922,7 +924,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'recovery' | 'idle' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

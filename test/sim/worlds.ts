@@ -13,6 +13,12 @@ export const MANY_COMMITS: Scene['faults'] = {
   turmoilMs: 12_000, mutateEveryMs: 50, burst: 4, programs: { isCopied: false, crashEveryMs: 4_000 },
 };
 
+/** Devices often get all rows, in many pages, and spaces are erased. */
+export const SMALL_PAGES: Scene = {
+  servers: 1, programs: 2, browsers: 1, pageRows: 3, combined: 1, features: ['erasure', 'closed spaces'], idle: 0,
+  faults: { firstLoadChars: 1, keptEntries: 4, programs: { crashEveryMs: 1_500 } },
+};
+
 const LOOKING_BACK = { ...NO_MONEY, gifts: 0.5, appends: 0.5, countEveryMs: 300 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
@@ -46,6 +52,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   guest: { postgres: 1, faults: { ...APP_CODE, database: { lockEveryMs: 3_000, fullEveryMs: 5_000 } } },
   'short-logs': { reads: 1, faults: { keptChars: 2_000 } },
   'many-commits': { servers: 1, programs: 2, browsers: 0, faults: MANY_COMMITS },
+  'small-pages': SMALL_PAGES,
   resting: { servers: 1, reads: 1, faults: { loneTickMs: 500 } },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },

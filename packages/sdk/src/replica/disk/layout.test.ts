@@ -213,6 +213,19 @@ class Rig {
     this.verify();
   }
 
+  /** Writes in slices, and crashes after so many of them. With fewer, the write is completed. */
+  flushInSlices(crashAfter: number): void {
+    const ahead = this.layout.takeAhead();
+    for (const ops of ahead.slice(0, crashAfter)) this.disk.write(ops);
+    if (ahead.length < crashAfter) return this.flush();
+    const { stored, layout, damage } = this.restore();
+    expect(damage).toBeUndefined();
+    // The blank main record of a first load has the newest replica id.
+    if (this.saved.csn === 0 && stored) this.saved.replica = stored.head.replica;
+    this.disk.write(layout.take());
+    this.crash();
+  }
+
   /**
    * Replaces the disk by an empty one. `isLate`: a write that had begun before still arrives on the
    * new disk.
@@ -345,6 +358,13 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 3, arbitrary: fc.constant<Step>((rig) => rig.flush()) },
   { weight: 4, arbitrary: fc.constantFrom(1, 300, 100_000).map((chars): Step => (rig) => rig.checkpoint(chars)) },
   { weight: 2, arbitrary: fc.constant<Step>((rig) => rig.crash()) },
+  {
+    weight: 1,
+    arbitrary: fc.tuple(nat, effects, fc.integer({ min: 1, max: 6 })).map(([csn, rows, slices]): Step => (rig) => {
+      rig.replaceBase('h2', csn, rows);
+      rig.flushInSlices(slices);
+    }),
+  },
   { weight: 1, arbitrary: fc.boolean().map((isLate): Step => (rig) => rig.renewDisk(isLate)) },
 );
 
@@ -508,6 +528,38 @@ describe('rewriting the pages of committed rows on disk', () => {
     for (let n = 0; n < 100 && rig.layout.needsCheckpoint; n++) rig.checkpoint(1);
     expect(rig.layout.needsCheckpoint).toBe(false);
     expect(rig.disk.records('pages').size).toBeLessThanOrEqual(before / 2);
+  });
+});
+
+describe('a space with many pages', () => {
+  test('keeps its former pages and no others if a crash interrupts their replacement', () => {
+    const rig = rigWithPages();
+    const before = rig.disk.read();
+    rig.replaceBase('h1', 5, keys(0, 60).map((key) => put(key, 1)));
+    rig.flushInSlices(4);
+    expect(rig.disk.read().pages).toEqual(before.pages);
+  });
+
+  test('writes no page ahead while the directory on disk still lists damaged ones under the same numbers', () => {
+    const rig = rigWithPages();
+    rig.disk.damage('pages', ([first]) => first, () => '');
+    rig.layout = rig.restore().layout;
+    rig.replaceBase('h1', 5, []);
+    expect(rig.layout.takeAhead()).toEqual([]);
+  });
+
+  test('waits for more commits before it rewrites them', () => {
+    const rig = new Rig();
+    rig.replaceBase('h1', 4, keys(0, 400).map((key) => put(key)));
+    rig.flush();
+    const factor = Math.floor((rig.disk.records('pages').size - 2) / 16);
+    expect(factor).toBeGreaterThan(2);
+    for (let n = 0; n < factor * BOUNDS.checkpointEntriesMin; n++) {
+      expect([rig.layout.needsCheckpoint, rig.restore().layout.needsCheckpoint]).toEqual([false, false]);
+      rig.commit(ANN, []);
+      rig.flush();
+    }
+    expect(rig.layout.needsCheckpoint).toBe(true);
   });
 });
 

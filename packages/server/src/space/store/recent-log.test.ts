@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId } from '@oxbow/sdk/protocol';
-import { RecentLog } from './recent-log.js';
+import { keptFactorOf, RecentLog } from './recent-log.js';
 
 const entryAt = (csn: number): CommitEntry => ({
   // reason: any text can be an id in a test.
@@ -54,6 +54,22 @@ describe('the newest commits of a space, which the server keeps in memory', () =
     expect([kept.chars, kept.firstCsn]).toEqual([100, 11]);
     kept.halve();
     expect(kept.after(10, 9)).toEqual([entryAt(11)]);
+  });
+
+  it('are more in a large space, but decisions see the same ones as on a node that keeps no more', () => {
+    const bounds = { keptEntriesMax: 10, keptCharsMax: 1e6 };
+    const stored = Array.from({ length: 100 }, (_, i) => entryAt(i + 1));
+    let rows = 200_000;
+    const large = new RecentLog({ ...bounds, factor: () => keptFactorOf(rows) }, stored, 100);
+    const small = new RecentLog(bounds, stored, 100);
+    for (const kept of [large, small]) kept.push(entryAt(101), 1);
+    expect(large.after(41, 100)).toHaveLength(60);
+    expect([large.after(40, 1), large.firstDecidingCsn]).toEqual(['trimmed', small.firstCsn]);
+    expect(large.deciding()).toEqual(small.deciding());
+    expect(stored.map(({ id }) => large.find(id))).toEqual(stored.map(({ id }) => small.find(id)));
+    rows = 5;
+    large.push(entryAt(102), 1);
+    expect([large.firstCsn, keptFactorOf(1e9)]).toEqual([93, 8]);
   });
 
   it('are freed at once when they are deleted', () => {
