@@ -1,8 +1,8 @@
-/** Today's client and the server of a released build draw the same ids. */
+/** Today's client works with the server of a released build. */
 import { expect, test, vi } from 'vitest';
 import { Nodes } from '../cluster/nodes.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { ordersOn, SITES, today } from './yard.js';
+import { keptOrders, ordersOn, SITES, today } from './yard.js';
 
 test.each(buildsWith('yard.json'))('a server of build %s keeps the ids of updates that were made in several spaces in one millisecond', async (build) => {
   const scene = new Scene(build);
@@ -22,4 +22,14 @@ test.each(buildsWith('yard.json'))('a server of build %s keeps the ids of update
   ann.goOnline();
   for (const receipt of receipts) expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
   expect(await ordersOn(ann)).toEqual(shown);
+});
+
+test.each(buildsWith('yard.json'))('spaces are kept offline with a server of build %s', async (build) => {
+  const scene = new Scene(build);
+  const nodes = await Nodes.start({ folder: scene.folder, ...scene.releasedProgram('yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
+  scene.atEnd(() => nodes.stop());
+  const as = (user: string) => scene.running(today.openReplica({
+    app: today.yard, storage: today.memory(), sync: [today.server(nodes.urls, { token: `dev:${user}` })],
+  }));
+  expect(await keptOrders(await as('ann'), await as('bob'))).toEqual(['nails', 'nails', 'planks', 'planks']);
 });

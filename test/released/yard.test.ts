@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { startNode } from './servers.js';
 import {
-  ARCHIVE, DEPOT, imageOf, MANUAL, orderByCall, ordersOn, pageWith, sendOrders, signIn, today, YARD_SERVER,
+  ARCHIVE, DEPOT, imageOf, keptOrders, MANUAL, orderByCall, ordersOn, pageWith, sendOrders, signIn, today, YARD_SERVER,
   type YardFacts,
 } from './yard.js';
 
@@ -59,6 +59,13 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
     expect(archive.query((tx) => tx.order.all())).toMatchObject([{ what: images.archive }]);
     const image = await today.files(archive).blob(images.archive);
     expect(Buffer.from(await image.arrayBuffer())).toEqual(imageOf(ARCHIVE));
+  });
+
+  test('a client of that build keeps spaces offline', async () => {
+    const { scene, as } = await withServer();
+    const of = await import(scene.stored('client.mjs')) as typeof today;
+    const [ann, cem] = [await as('ann'), await as('cem', { of })];
+    expect(await keptOrders(ann, cem, of)).toEqual(['nails', 'nails', 'planks', 'planks']);
   });
 
   test('a plain text has the image that it mentions', async () => {

@@ -78,3 +78,14 @@ export async function sendOrders(replica: Yard): Promise<Pick<YardFacts, 'orders
     jobKeys: tx.in('jobs/calls').oxbowJob.all().map(({ key }) => key),
   }), { timeoutMs: 60_000 });
 }
+
+/** Returns what the reader has offline after `keepOffline` has followed two orders in each site. */
+export async function keptOrders(author: Yard, reader: Yard, of = today): Promise<string[]> {
+  const download = of.keepOffline(reader, [...SITES, 'empty']);
+  for (const what of ['nails', 'planks']) {
+    for (const name of SITES) await (await author.open(name)).mutate.order({ what }).until('committed');
+    await download.whenCurrent();
+  }
+  reader.goOffline();
+  return (await ordersOn(reader)).map(({ what }) => what).sort();
+}

@@ -6,8 +6,11 @@ import { testServer } from '@oxbow/server/testing';
 import { describe, test } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { readSummaries } from '../../packages/sdk/src/features/stored-spaces/stored.js';
 import { album, type Album } from '../files/album-app.js';
 import { bytesOf, content, deviceWorld, until } from '../files/device-world.js';
+import { add, app as notes, notesIn } from '../set-back/app.js';
+import { Stage } from '../stage/stage.js';
 
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, n) => `page/${n}`);
 const machineOf = (replica: Replica<Album>) => replica[INSIDES].page.present.machine;
@@ -132,6 +135,51 @@ describe.concurrent('keepOffline', () => {
     expect(await kept.whenCurrent()).toMatchObject({ available: 2, refused: [{ space: 'page/2' }] });
   });
 
+  test('drops the rows of a space that is erased after it has left the list', async ({ expect, onTestFinished }) => {
+    const stage = await Stage.start(notes, { onTestFinished });
+    const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
+    await add(await ann.open('page'), 'personal data');
+    const index = await bob.open('index');
+    const kept = keepOffline(bob, index.live((tx) => (tx.note.has('deleted') ? [] : ['page'])));
+    await kept.whenCurrent();
+    await add(index, 'deleted');
+    await until(() => expect(kept.get().total).toBe(0));
+    const storedCsn = () => new Promise((resolve) => readSummaries(bob[INSIDES].page.present, (read) =>
+      resolve(read.ok && [...read.value].find(([space]) => space === 'page')?.[1].rows?.csn)));
+    const before = await storedCsn();
+    await stage.deleteSpace('page');
+    await until(async () => expect(await storedCsn()).not.toBe(before));
+    bob.goOffline();
+    expect(notesIn(await bob.open('page'))).toEqual([]);
+  });
+
+  test('does not call a copy current that has commits which the server has lost', async ({ expect, onTestFinished }) => {
+    const stage = await Stage.start(notes, { onTestFinished, server: { resetsDevices: false } });
+    const addTo = async (names: readonly string[], id: string): Promise<void> => {
+      const author = await stage.device('ann');
+      for (const name of names) await add(await author.open(name), id);
+      await author.close();
+    };
+    const names = ['unharmed', 'shorter', 'as-long'];
+    await addTo(names, 'old');
+    const copy = await stage.copyData();
+    const right = stage.data;
+    await addTo(['shorter', 'as-long'], 'lost');
+    const bob = await stage.device('bob');
+    const kept = keepOffline(bob, names);
+    await kept.whenCurrent();
+    bob.goOffline();
+    await stage.restartOn(copy);
+    await addTo(['as-long'], 'new');
+    bob.goOnline();
+    await until(() => expect(kept.get()).toMatchObject({ waiting: 2, current: false, stalled: { code: 'history-ahead' } }));
+    await until(() => expect(names.map(kept.stateOf)).toEqual(['current', 'stored', 'stored']));
+
+    await stage.restartOn(right);
+    expect(await kept.whenCurrent()).toMatchObject({ current: true });
+    await until(() => expect(bob.unfinished).toEqual([]));
+  });
+
   test('keeps the files beyond the budget, and knows that after a restart', async ({ expect, onTestFinished }) => {
     const world = await deviceWorld({ onTestFinished });
     const { ids, contents, team, photos } = await world.filled(250, 120);
@@ -209,6 +257,7 @@ describe.concurrent('keepOffline', () => {
     // @ts-expect-error: a name instead of a list
     expect(() => keepOffline(replica, 'page/1')).toThrow(expect.objectContaining({ code: 'bad-argument' }));
     expect(() => keepOffline(replica, ['a b'])).toThrow(expect.objectContaining({ code: 'bad-space' }));
+    expect(() => keepOffline(replica, ['page/*'])).toThrow(expect.objectContaining({ code: 'bad-space' }));
     expect(() => keepOffline(replica, namesOf(50_001))).toThrow(expect.objectContaining({ code: 'too-many-spaces' }));
     const kept = keepOffline(replica, ['a']);
     const waiting = kept.whenCurrent();

@@ -20,6 +20,7 @@ import { changeFeed } from './topics/feed.js';
 import { keep } from './topics/keep.js';
 import { listing } from './topics/listing.js';
 import { metrics } from './topics/metrics.js';
+import { offline } from './topics/offline.js';
 import { order } from './topics/order.js';
 import { past } from './topics/past.js';
 import { peers } from './topics/peers.js';
@@ -37,7 +38,7 @@ import type { Way } from './ways.js';
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  queries, calls, bytes, damage, backups,
+  queries, offline, calls, bytes, damage, backups,
 };
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.

@@ -5,6 +5,7 @@ import type { ListedBug, PlantedBug } from './planted-bug.js';
 const features = 'packages/sdk/src/features';
 const plan = `${features}/offline/machine/download-plan.ts`;
 const downloader = `${features}/offline/downloader.ts`;
+const leader = 'packages/server/src/group/heads/listed-heads.ts';
 
 const ON_DISK = 'a finished download has all earlier commits on disk';
 const CURRENT = 'a space that is kept offline becomes current';
@@ -58,16 +59,34 @@ const bugs: readonly (ListedBug & { readonly among?: readonly Feature[] })[] = [
     breaks: 'a stored copy goes when its right ends',
     among: ['rights from rows', 'several spaces'],
     file: plan,
-    find: 'if (isGone && entry.refusal === undefined) entry.isAsked = false;',
-    put: 'if (isGone) entry.isAsked = true;',
+    find: "return isStored ? head === 'absent' : !isAsked;",
+    put: 'return !isStored && !isAsked;',
   },
   {
     name: 'offline-refetches-everything',
     what: 'each new list of heads makes a device load all its spaces',
     breaks: 'a reconnect fetches only the spaces that have changed',
     file: plan,
-    find: 'if (!space.startsWith(prefix)) continue;',
-    put: 'this.#copies?.delete(space);',
+    find: 'return endsWith(rows, head) &&',
+    put: 'return false &&',
+  },
+  {
+    name: 'list-keeps-its-first-rights',
+    what: 'a leader does not run the rule again for a list when the rows that it has read change',
+    breaks: 'a stored copy goes when its right ends',
+    among: ['rights from rows', 'several spaces'],
+    file: leader,
+    find: 'for (const one of ground.names) this.#unsettle(one);',
+    put: 'for (const one of ground.names) if (!one.mayRead) this.#unsettle(one);',
+  },
+  {
+    name: 'list-repeats-heads',
+    what: 'a node sends a head again although it has not changed',
+    breaks: 'a list is sent only the heads that have changed',
+    among: ['rights from rows', 'several spaces'],
+    file: 'packages/server/src/host/questions/list-watch.ts',
+    find: 'watched.head?.[1] === csn &&',
+    put: 'false &&',
   },
   {
     name: 'closed-conflicts-not-counted',

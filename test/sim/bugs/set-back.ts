@@ -3,6 +3,8 @@ import type { PlantedBug } from './planted-bug.js';
 
 const home = { setBack: 1 };
 const file = 'packages/server/src/group/spaces/set-back.ts';
+const plan = 'packages/sdk/src/features/offline/machine/download-plan.ts';
+const CURRENT = 'a copy that is called current ends with the last commit of the server';
 const KEEPS = 'a device keeps its work until an operator decides';
 
 export const SET_BACK_BUGS: readonly PlantedBug[] = [
@@ -42,6 +44,27 @@ export const SET_BACK_BUGS: readonly PlantedBug[] = [
     file: 'packages/server/src/space/actor.ts',
     find: ': at <= next.at)',
     put: ': false)',
+  },
+  {
+    name: 'offline-trusts-a-longer-copy',
+    what: 'a closed space counts as current if it has more commits than the server',
+    breaks: CURRENT, home, file: plan,
+    find: 'this.#entries.get(space)?.confirmedIn === this.#era',
+    put: 'rows?.csn !== head.csn',
+  },
+  {
+    name: 'offline-only-counts-commits',
+    what: 'a closed space counts as current if it has as many commits as the server',
+    breaks: CURRENT, home, file: plan,
+    find: ' && (head.at ?? ours.at) === ours.at',
+    put: '',
+  },
+  {
+    name: 'offline-abandons-unlisted-copy',
+    what: 'a stored space is no longer watched once it has left the list',
+    breaks: 'a copy that was kept offline loses what the server has dropped', home, file: plan,
+    find: 'unlisted.length - at > UNLISTED_MAX',
+    put: 'at >= 0',
   },
   {
     name: 'past-keeps-pages-of-a-lost-history',

@@ -10,6 +10,7 @@ import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
+import { Refresher } from '../../../packages/sdk/src/features/stored-spaces/refresh.js';
 import {
   checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';
@@ -215,7 +216,7 @@ export class SimProgram implements Viewer, Customer {
       this.#isStarted = true;
       serverless()?.started(this.process, host);
       if (swarm.members !== undefined) this.#across = new AcrossView(this.name, host);
-      if ((swarm.members ?? swarm.features) !== undefined) checkClosedSpaces(host);
+      if ((swarm.members ?? swarm.features) !== undefined) checkClosedSpaces(host, new Refresher(host));
       for (const space of this.#wanted) this.#open(host, space);
     }));
   }

@@ -13,6 +13,7 @@ import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
+import { Refresher } from '../../../packages/sdk/src/features/stored-spaces/refresh.js';
 import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
@@ -201,7 +202,7 @@ export class SimTab implements Viewer, Customer {
   #useMembers(): void {
     const { members, features } = this.#parts.setting.swarm;
     if (members !== undefined) this.#across = new AcrossView(this.name, this.#host);
-    if ((members ?? features) !== undefined) checkClosedSpaces(this.#host);
+    if ((members ?? features) !== undefined) checkClosedSpaces(this.#host, new Refresher(this.#host));
     const host = this.#host;
     host.forgetForOther = (space, done) => forget(host, space, done);
   }

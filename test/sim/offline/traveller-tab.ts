@@ -3,6 +3,7 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { MemoryTab, MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { Downloader } from '../../../packages/sdk/src/features/offline/downloader.js';
+import { WatchedSpaces } from '../../../packages/sdk/src/features/offline/watched-spaces.js';
 import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
 import { discard, tendStoredSpaces } from '../../../packages/sdk/src/features/stored-spaces/stored-spaces.js';
 import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
@@ -14,6 +15,7 @@ import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import type { OfflineChecks } from './checks.js';
+import { meddleWithWatches } from './watch-frames.js';
 import type { WorkChecks } from './work-checks.js';
 
 export interface TravellerParts {
@@ -88,6 +90,8 @@ export class TravellerTab {
       // A broken disk can fail a start. The user then reloads the page.
       if (!started.ok) return this.crash();
       host.machine.extensions.push({ onOpened: (space) => void this.loaded.add(space) });
+      const faults = this.#parts.setting.seeds.fork(`watches of ${process.name} ${world.now}`);
+      meddleWithWatches(host.machine, faults, () => this.#isHealed);
       tendStoredSpaces(host);
       const downloader = new Downloader(host, { withFiles: false, changed: () => undefined });
       downloader.setNames(this.#names);
@@ -166,6 +170,10 @@ export class TravellerTab {
     const downloader = this.#running?.downloader;
     const progress = downloader?.progress;
     const { checks, work } = this.#parts;
+    const host = this.#running?.host;
+    const leaked = host && this.#spaces.find((space) => !checks.mustHave(space)
+      && typeof WatchedSpaces.of(host, host.config.clock).headOf(space) === 'object');
+    if (leaked !== undefined) return new Violation('a device knows only the heads that its user may read', leaked);
     const isRight = (space: SpaceId): boolean =>
       !checks.mustHave(space) || downloader?.stateOf(space) === 'current';
     return progress?.current === true && [...this.#names].every(isRight)

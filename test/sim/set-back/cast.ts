@@ -106,7 +106,7 @@ export class Device {
   readonly reports: OxbowError[] = [];
   readonly #spaces = new Map<string, SpaceReplica<typeof app>>();
 
-  constructor(readonly user: string, server: Server, random: Random) {
+  constructor(readonly user: string, server: Server, random: Random, opened = SPACES) {
     const { world } = server;
     const process = new Process(world, user, 0);
     process.start();
@@ -119,7 +119,7 @@ export class Device {
     });
     awaited(world, (done) => host.start(done));
     new SlicedLinks(host.machine);
-    for (const space of SPACES) this.#spaces.set(space, awaited(world, (done) => host.open(space, done)));
+    for (const space of opened) this.#spaces.set(space, awaited(world, (done) => host.open(space, done)));
   }
 
   space(name: string): SpaceReplica<typeof app> {

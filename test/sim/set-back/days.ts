@@ -13,6 +13,7 @@ import { OFFICE } from '../train/line.js';
 import type { Random } from '../world/random.js';
 import type { World } from '../world/world.js';
 import { Device, GUEST, Server, SPACES } from './cast.js';
+import { Keeper } from './keeper.js';
 
 const DAYS = 2;
 const REST_MS = 15_000;
@@ -23,11 +24,13 @@ export class Days {
   readonly deeds: Record<string, number> = {};
   readonly #server: Server;
   readonly #devices: readonly [Device, ...Device[]];
+  readonly #keeper: Keeper;
   #notes = 0;
 
   constructor(readonly world: World, readonly random: Random) {
     this.#server = new Server(world, random.fork('server'), random.pick([4, 1_000]));
     this.#devices = [this.#device('ann'), ...['bob', READER, GUEST].map((user) => this.#device(user))];
+    this.#keeper = new Keeper(this.#server, random.fork('keeper'));
   }
 
   play(): void {
@@ -43,6 +46,7 @@ export class Days {
       this.#work(random.int(1, 25));
       if (server.alarms > 0) throw new Violation('a server that has lost nothing stalls nobody', `on day ${day}`);
 
+      this.#keeper.mayLeave();
       const isEmpty = random.chance(0.25);
       this.#restart(() => {
         if (isEmpty) server.database = server.emptyDatabase();
@@ -61,6 +65,7 @@ export class Days {
         if (gone.length > 0) throw new Violation('a device keeps its work until an operator decides', `${gone.join()} in ${space}`);
       }
 
+      this.#keeper.changeList();
       this.#restart(() => server.database.newHistory(random.uuid()));
       for (const space of SPACES) this.#call(this.#devices[0], space, 'invite', GUEST);
       this.#rest();
@@ -97,6 +102,7 @@ export class Days {
     const witness = this.#device('witness');
     this.world.run(this.world.now + 1_000);
     witness.host.goOffline();
+    this.#keeper.check(witness, stalls.length === 0);
     for (const device of this.#devices) {
       for (const space of SPACES) {
         const [stall, has, truth] = [device.stallIn(space), device.committedNotes(space).join(), witness.committedNotes(space).join()];
@@ -147,12 +153,12 @@ export class Days {
   }
 
   #restart(meanwhile: () => void): void {
-    for (const { line } of this.#devices) line.enterTunnel(200);
+    for (const { line } of [...this.#devices, this.#keeper]) line.enterTunnel(200);
     this.#server.restart(meanwhile);
   }
 
   #rest(): void {
-    for (const { host } of this.#devices) host.goOnline();
+    for (const { host } of [...this.#devices, this.#keeper]) host.goOnline();
     this.world.run(this.world.now + REST_MS);
   }
 

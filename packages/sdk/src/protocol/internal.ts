@@ -7,6 +7,7 @@ export {
   type CallFrame, type CallRefusal, type CallResult,
 } from './wire/calls.js';
 export { kindOf, ruleOf, type FrameKind } from './wire/frames.js';
+export { LIST_BEAT_MS } from './wire/heads.js';
 export { DEFLATE_PAST, QUIET, SLICES } from './wire/message.js';
 export { SLICE_KEPT_MS, SLICED, SliceReceiver, SliceSender } from './exchange/slices.js';
 export * from './wire/queries.js';

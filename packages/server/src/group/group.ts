@@ -46,7 +46,7 @@ import { uptimeMs, type GroupContext } from './parts/config.js';
 import { FileTasks } from './tasks/file-tasks.js';
 import type { GroupTransactions, LoanNews, Together, Wait } from './group-transactions.js';
 import type { ShardingCode } from './sharding-code.js';
-import { HeadChanges } from './reads/head-changes.js';
+import { HeadChanges } from './heads/head-changes.js';
 import { MapWriter, type MapChange } from './spaces/map-writer.js';
 import { Migrations } from './spaces/migrations.js';
 import { PastReads, type PastReadsParts } from './reads/past-reads.js';
@@ -203,6 +203,8 @@ export class Group {
       term: () => (this.#phase.kind === 'leading' && this.#transactions?.isLoading !== true
         ? this.#phase.term : undefined),
       heldSpaces: () => this.#transactions?.heldSpaces ?? [],
+      readWaitsFor: (space) => this.#transactions?.readWaitsFor(space),
+      rights: () => this.watches,
     });
     const guard = dev ? new Guard(app, (error, mutation) => {
       if (!this.code.isVoid) outputs.log('warn', error.code, { mutation, error });
@@ -475,7 +477,7 @@ export class Group {
     this.spaces.actor(space)?.chosen(entries);
     this.#changed.add(space);
     const last = entries.at(-1);
-    if (last !== undefined) this.heads.chosen(space, last.csn);
+    if (last !== undefined) this.heads.chosen(space, last.csn, last.at);
   }
 
   /** Tells the connections which of their spaces have new commits that they may send. */

@@ -139,7 +139,7 @@ export class Node<E extends ServingEngine = Engine> {
     });
     this.#heads = new HeadWatches({
       engine, name: parts.name, clock: parts.clock, questions: this.#questions,
-      spaces: this.#spaces, hasRule: parts.app.access !== undefined,
+      limits: parts.limits, spaces: this.#spaces, hasRule: parts.app.access !== undefined,
       lacksPast: Object.keys(parts.app.reports ?? {}).length > 0 && parts.limits.historyMs === 0,
     });
   }

@@ -6,7 +6,7 @@
 import type { Clock } from '../../drivers/clock.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import {
-  HEADS_SILENT_MS, type HeadsAnswer, type HeadsNews,
+  HEADS_SILENT_MS, LIST_BEAT_MS, type HeadsAnswer, type HeadsNews, type ListEdit,
 } from '../../protocol/wire/heads.js';
 import type { Machine } from '../../replica/open-questions.js';
 import { openWatch, type WatchLine } from '../../replica/watch-lines.js';
@@ -22,6 +22,13 @@ export interface HeadWatchParts {
   readonly clock: Pick<Clock, 'after'>;
   /** See `HeadsQuestion.yields`. */
   readonly yields?: boolean;
+  /** Names to watch instead of the pattern. The list then keeps the heads (see `NameList`). */
+  readonly list?: {
+    readonly isSent: boolean;
+    nextEdit(): ListEdit | undefined;
+    take(news: HeadsNews): void;
+    reset(): void;
+  };
 }
 
 export interface HeadEvents {
@@ -36,6 +43,8 @@ export interface HeadEvents {
   wentBack?(): void;
   /** The watch has broken off, and `obstacle` has another reason than before. */
   interrupted?(): void;
+  /** `HeadWatchParts.list` has taken this answer. */
+  answered?(news: HeadsNews): void;
 }
 
 export interface Mark {
@@ -107,8 +116,17 @@ export class HeadWatch {
     return () => {
       const at = this.#marks.indexOf(wanted);
       if (at >= 0) this.#marks.splice(at, 1);
-      if (at === 0) this.#ask();
+      if (at === 0) this.ask();
     };
+  }
+
+  /** Replaces the open question. Call this when the list has a new edit. */
+  ask(): void {
+    const { yields, list } = this.#parts;
+    const wanted = list?.isSent === false ? undefined : this.#marks[0];
+    const mark = wanted && { serial: wanted.serial, at: wanted.atUs };
+    this.#line?.ask(
+      { turn: this.#turn, pattern: this.#pattern, list: list?.nextEdit(), mark, yields });
   }
 
   stop(): void {
@@ -118,7 +136,7 @@ export class HeadWatch {
 
   #askForMark(): void {
     if (this.#asks && this.#line !== undefined) this.#begin();
-    else this.#ask();
+    else this.ask();
   }
 
   #begin(): void {
@@ -130,7 +148,7 @@ export class HeadWatch {
     this.#line = line;
     this.#turn = 0;
     this.#unnamed = new Set(this.#heads.keys());
-    this.#ask();
+    this.ask();
     this.#awaitAnswer();
   }
 
@@ -139,6 +157,7 @@ export class HeadWatch {
     this.#cancelRights();
     this.#line?.end({ turn: this.#turn, pattern: this.#pattern });
     this.#line = undefined;
+    this.#parts.list?.reset();
   }
 
   #beginLater(code: string): void {
@@ -153,16 +172,11 @@ export class HeadWatch {
     });
   }
 
-  #ask(): void {
-    const [wanted] = this.#marks;
-    const mark = wanted && { serial: wanted.serial, at: wanted.atUs };
-    this.#line?.ask({ turn: this.#turn, pattern: this.#pattern, mark, yields: this.#parts.yields });
-  }
-
   #awaitAnswer(): void {
+    const { clock, list } = this.#parts;
+    const silentMs = HEADS_SILENT_MS + (list === undefined || this.#turn === 0 ? 0 : LIST_BEAT_MS);
     this.#cancelTimer();
-    this.#cancelTimer = this.#parts.clock.after(
-      HEADS_SILENT_MS, () => this.#beginLater('no-answer'));
+    this.#cancelTimer = clock.after(silentMs, () => this.#beginLater('no-answer'));
   }
 
   #onAnswer(answer: HeadsAnswer): void {
@@ -176,9 +190,11 @@ export class HeadWatch {
     this.isPartial = answer.isPartial === true;
     this.lacksPast = answer.lacksPast === true;
     this.obstacle = answer.isListed ? undefined : 'not-listed';
-    this.#ask();
+    this.#parts.list?.take(answer);
+    this.ask();
     this.#awaitAnswer();
-    this.#take(answer);
+    if (this.#parts.list === undefined) this.#take(answer);
+    else this.#events.answered?.(answer);
     if (mark === undefined || reached === undefined) return;
     reached.done('code' in mark ? dateWrong() : { atUs: mark.at, held: mark.held });
   }

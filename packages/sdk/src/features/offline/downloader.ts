@@ -10,12 +10,12 @@ import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import { stallOf } from '../../replica/health.js';
 import type { Stall } from '../../replica/primitives/stall.js';
-import { HeadWatch, serverOutdated } from '../heads/head-watch.js';
+import { serverOutdated, type HeadWatch } from '../heads/head-watch.js';
 import { REFRESHES_MAX, type Refresh } from '../stored-spaces/refresh.js';
 import { StoredSpaces, type StoreNews } from '../stored-spaces/stored-spaces.js';
 import { readSummaries } from '../stored-spaces/stored.js';
 import { DownloadPlan, type Head, type OfflineState, type Step } from './machine/download-plan.js';
-import { prefixesOf } from './machine/patterns.js';
+import { WatchedSpaces, type HeadsListener } from './watched-spaces.js';
 
 /** How far the spaces of a list are available offline. */
 export interface OfflineProgress {
@@ -50,19 +50,33 @@ interface Waiter {
 
 const TELL_MS = 100;
 const READ_AGAIN_MS = 5_000;
+/** Half of the time for which the leader tab trusts that a space is watched. */
+const VOUCH_MS = 1_800_000;
 
 export class Downloader<A extends AppDefinition> {
   readonly #host: ReplicaHost<A>;
   readonly #config: DownloaderConfig;
   readonly #stored: StoredSpaces<A>;
   readonly #plan: DownloadPlan;
-  /** By their prefixes. There are none while the device is offline. */
-  readonly #watches = new Map<string, HeadWatch>();
+  readonly #watched: WatchedSpaces;
+  readonly #listener: HeadsListener = {
+    began: () => {
+      this.#plan.watchBegan();
+      this.#readStore(this.#plan.isRead);
+    },
+    changed: (spaces) => {
+      for (const space of spaces) this.#plan.headChanged(space);
+      this.#stepSoon();
+    },
+  };
   readonly #waiters = new Set<Waiter>();
   readonly #stops: (() => void)[];
   #names: ReadonlySet<SpaceId> = new Set();
-  #prefixes: readonly string[] = [];
   #reading = 0;
+  #isReading = false;
+  /** The spaces of which the leader tab has lately been told that they are watched. */
+  readonly #vouched = new Set<SpaceId>();
+  #cancelVouch: (() => void) | undefined;
   #readFailure: Stall | undefined;
   /** Why nothing can be downloaded at all. */
   #obstacle: Stall | undefined;
@@ -75,9 +89,10 @@ export class Downloader<A extends AppDefinition> {
     this.#host = host;
     this.#config = config;
     this.#stored = StoredSpaces.of(host);
+    this.#watched = WatchedSpaces.of(host, host.config.clock);
     this.#plan = new DownloadPlan({
-      withFiles: config.withFiles, checksLeaving: host.config.app.access !== undefined,
-      stepsMax: REFRESHES_MAX, headOf: (space) => this.#headOf(space),
+      withFiles: config.withFiles, stepsMax: REFRESHES_MAX,
+      headOf: (space) => this.#watched.headOf(space),
     });
     this.#obstacle = this.#findObstacle();
     this.#stops = [
@@ -89,10 +104,8 @@ export class Downloader<A extends AppDefinition> {
 
   setNames(names: ReadonlySet<SpaceId>): void {
     this.#names = names;
-    const fits = (name: string): boolean => this.#prefixes.some((one) => name.startsWith(one));
-    if (names.size === 0 || ![...names].every(fits)) this.#prefixes = prefixesOf(names);
-    this.#watch();
     this.#plan.setNames(names);
+    this.#watch();
     this.#stepSoon();
   }
 
@@ -111,13 +124,13 @@ export class Downloader<A extends AppDefinition> {
       failure ??= setback?.failure;
     }
     const stalled = this.#obstacle ?? this.#readFailure ?? failure ?? this.#watchStall();
-    const isListed = [...this.#watches.values()].every(isComplete);
-    const current = plan.isRead && isListed && waiting === 0 && stalled === undefined;
+    const current = waiting === 0 && stalled === undefined && this.#knowsAll;
     return { total: this.#names.size, available, waiting, refused, current, stalled };
   }
 
   stateOf(space: SpaceId): OfflineState | undefined {
-    return this.#plan.stateOf(space);
+    const state = this.#plan.stateOf(space);
+    return state === 'current' && this.#isReading ? 'stored' : state;
   }
 
   /** See `OfflineSpaces.whenCurrent`. The returned function ends the wait. */
@@ -133,22 +146,28 @@ export class Downloader<A extends AppDefinition> {
     for (const stop of this.#stops) stop();
     this.#timer?.cancel();
     this.#cancelTell?.();
+    this.#cancelVouch?.();
+    for (const waiter of this.#waiters) this.#forget(waiter);
     this.#watch();
   }
 
   // ---- the store
 
-  #readStore(): void {
+  /** `isSame`: it is still the same store, so what the plan knows of it counts meanwhile. */
+  #readStore(isSame = false): void {
     const { clock } = this.#host.config;
     const reading = ++this.#reading;
     const isWanted = (): boolean => reading === this.#reading && this.#isActive;
-    this.#plan.storeChanged();
+    this.#isReading = true;
+    this.#vouched.clear();
+    if (!isSame) this.#plan.storeChanged();
     readSummaries(this.#host, (read) => {
       if (!isWanted()) return;
       this.#readFailure = read.ok ? undefined : stallFrom(read.error);
-      if (read.ok) this.#plan.storeRead([...read.value].filter(([, { rows }]) => rows));
-      else clock.after(READ_AGAIN_MS, () => { if (isWanted()) this.#readStore(); });
-      this.#vouch();
+      this.#isReading = !read.ok;
+      if (!read.ok) clock.after(READ_AGAIN_MS, () => { if (isWanted()) this.#readStore(isSame); });
+      else if (isSame) this.#plan.storeCompared(read.value);
+      else this.#plan.storeRead([...read.value].filter(([, { rows }]) => rows));
       this.#stepSoon();
     });
   }
@@ -162,11 +181,16 @@ export class Downloader<A extends AppDefinition> {
 
   /** The leader tab need not load these spaces to find out whether they were erased or lost. */
   #vouch(): void {
-    const spaces = [...this.#names].filter((space) => {
-      const watch = this.#watchOf(space);
-      return watch !== undefined && isComplete(watch) && watch.heads.has(space);
+    const spaces = [...this.#names].filter((space) => !this.#vouched.has(space)
+      && typeof this.#watched.headOf(space) === 'object' && this.stateOf(space) === 'current');
+    if (spaces.length === 0) return;
+    for (const space of spaces) this.#vouched.add(space);
+    this.#stored.tell({ kind: 'watched', spaces });
+    this.#cancelVouch ??= this.#host.config.clock.after(VOUCH_MS, () => {
+      this.#cancelVouch = undefined;
+      this.#vouched.clear();
+      this.#stepSoon();
     });
-    if (spaces.length > 0) this.#stored.tell({ kind: 'watched', spaces });
   }
 
   // ---- the server
@@ -190,49 +214,23 @@ export class Downloader<A extends AppDefinition> {
     });
   }
 
-  /** Begins and ends watches, so that there is one for each prefix while the device is online. */
   #watch(): void {
-    const host = this.#host;
-    const wanted = this.#isActive && this.#obstacle === undefined ? this.#prefixes : [];
-    for (const [prefix, watch] of this.#watches) {
-      if (wanted.includes(prefix)) continue;
-      watch.stop();
-      this.#watches.delete(prefix);
-    }
-    for (const prefix of wanted) {
-      if (this.#watches.has(prefix)) continue;
-      const parts = { host: () => host, clock: host.config.clock, yields: true };
-      this.#watches.set(prefix, new HeadWatch(parts, `${prefix}*`, {
-        changed: (space) => {
-          if (!this.#names.has(space)) return;
-          this.#plan.headChanged(space);
-          this.#stepSoon();
-        },
-        listed: () => {
-          this.#plan.listed(prefix);
-          this.#vouch();
-          this.#stepSoon();
-        },
-        interrupted: () => this.#stepSoon(),
-      }));
-    }
+    const isOnline = this.#isActive && this.#obstacle === undefined;
+    this.#watched.set(this.#listener, isOnline ? this.#plan.watched : []);
   }
 
-  #watchOf(space: SpaceId): HeadWatch | undefined {
-    for (const [prefix, watch] of this.#watches) if (space.startsWith(prefix)) return watch;
-    return undefined;
+  get #watches(): readonly HeadWatch[] {
+    return this.#names.size === 0 ? [] : this.#watched.watches;
   }
 
-  #headOf(space: SpaceId): Head {
-    const watch = this.#watchOf(space);
-    const csn = watch?.heads.get(space);
-    if (watch === undefined) return undefined;
-    if (csn !== undefined) return { history: watch.history, csn };
-    return watch.isListed ? 'absent' : undefined;
+  /** True if both the copy and the head of each space are known. */
+  get #knowsAll(): boolean {
+    return !this.#isReading && this.#watches.every(({ obstacle }) => obstacle === undefined)
+      && [...this.#names].every((space) => this.#watched.headOf(space) !== undefined);
   }
 
   #watchStall(): Stall | undefined {
-    for (const { obstacle: code } of this.#watches.values()) {
+    for (const { obstacle: code } of this.#watches) {
       if (code === 'server-outdated') return stallFrom(serverOutdated());
       if (code === 'server-busy' || code === 'no-answer') {
         const message = 'The server does not tell at present which spaces have changed. It is asked again.';
@@ -261,6 +259,7 @@ export class Downloader<A extends AppDefinition> {
     const { now, config: { clock } } = this.#host;
     this.#cancelTell ??= clock.after(TELL_MS, () => {
       this.#cancelTell = undefined;
+      if (this.#isActive) this.#vouch();
       this.#config.changed();
       for (const waiter of this.#waiters) if (this.#isSatisfied(waiter)) this.#answer(waiter);
     });
@@ -281,7 +280,7 @@ export class Downloader<A extends AppDefinition> {
     const { space, need, head, isNew } = step;
     const files = need === 'files' ? 'fetch' : 'pin';
     const task: Refresh = need === 'check'
-      ? { space, isOnlyCheck: true }
+      ? { space, head, isOnlyCheck: true }
       : { space, head, isNew, files: this.#config.withFiles ? files : undefined };
     this.#stored.refreshes.ask(task, (result) => {
       if (result.ok) this.#plan.finished(step, result.value, this.#host.now);
@@ -293,7 +292,7 @@ export class Downloader<A extends AppDefinition> {
   // ---- `whenCurrent`
 
   #askForMarks(waiter: Waiter): void {
-    for (const watch of this.#watches.values()) {
+    for (const watch of this.#watches) {
       if (waiter.marks.has(watch)) continue;
       const mark: { isReached: boolean; cancel?: () => void } = { isReached: false };
       waiter.marks.set(watch, mark);
@@ -307,14 +306,14 @@ export class Downloader<A extends AppDefinition> {
 
   #isSatisfied({ marks, heads }: Waiter): boolean {
     const plan = this.#plan;
-    if (!plan.isRead || this.#obstacle !== undefined) return false;
-    for (const watch of this.#watches.values()) if (!marks.get(watch)?.isReached) return false;
+    if (this.#obstacle !== undefined || !this.#knowsAll) return false;
+    for (const watch of this.#watches) if (!marks.get(watch)?.isReached) return false;
     let isWaiting = false;
     for (const space of this.#names) {
       if (!plan.isWaiting(space)) continue;
-      const head = heads.get(space) ?? this.#headOf(space);
+      const head = heads.get(space) ?? this.#watched.headOf(space);
       heads.set(space, head);
-      const isKnownLost = this.#headOf(space) === 'absent';
+      const isKnownLost = this.#watched.headOf(space) === 'absent';
       isWaiting ||= typeof head !== 'object' || isKnownLost || !plan.has(space, head);
     }
     return !isWaiting;
@@ -330,8 +329,5 @@ export class Downloader<A extends AppDefinition> {
     for (const { cancel } of waiter.marks.values()) cancel?.();
   }
 }
-
-const isComplete = ({ isListed, obstacle }: HeadWatch): boolean =>
-  isListed && obstacle === undefined;
 
 const stallFrom = ({ code, message }: OxbowError): Stall => ({ code, message });

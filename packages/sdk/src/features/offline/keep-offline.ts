@@ -149,12 +149,18 @@ function spacesIn(names: unknown, onBad: (error: OxbowError) => void): ReadonlyS
   if (!Array.isArray(names)) {
     throw new OxbowError('bad-argument', 'The query of keepOffline must return a list of names.');
   }
-  const bad = names.findIndex((name) => !isSpaceId(name));
-  if (bad >= 0) onBad(badSpace(names[bad]));
-  const spaces = new Set<SpaceId>(names.filter(isSpaceId));
+  const bad = names.findIndex((name) => !isName(name));
+  if (bad >= 0) onBad(isSpaceId(names[bad]) ? noPattern(names[bad]) : badSpace(names[bad]));
+  const spaces = new Set<SpaceId>(names.filter(isName));
   if (spaces.size <= NAMES_MAX) return spaces;
   throw new OxbowError('too-many-spaces', `One list can keep ${NAMES_MAX} spaces offline, not ${spaces.size}. Name fewer.`);
 }
+
+const isName = (name: unknown): name is SpaceId => isSpaceId(name) && !name.endsWith('*');
+
+const noPattern = (name: string): OxbowError => new OxbowError(
+  'bad-space', `keepOffline takes no pattern such as '${name}'. List the names with replica.spaces().`,
+);
 
 function raise(error: OxbowError): never {
   throw error;

@@ -1,18 +1,17 @@
 /**
  * Finds the closed spaces on this device that an operator has erased, or to which the user's right
- * has ended. A server tells that only about spaces that a client asks for. So the leader tab opens
- * the stored spaces one after the other, each until it is up to date or refused, and the usual code
- * drops the rows.
+ * has ended. A server tells that only about spaces that a client asks for. So the leader tab passes
+ * the stored spaces to the `Refresher` one after the other. This file decides which are due.
  *
  * It checks all of them when it has connected, at most once an hour, and at least once a day. When
  * a right ends, it checks at once the spaces that follow the same rule.
  */
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
-import { isForeign, OxbowError, type SpaceId } from '../../protocol/index.js';
-import type { ReplicaMachine } from '../../replica/machine.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
-import { hasRows, stored } from './stored.js';
+import type { Refresher } from './refresh.js';
+import { stored } from './stored.js';
 
 /** The spaces that the app opens at its start go first. */
 const START_MS = 3_000;
@@ -23,34 +22,16 @@ const DAY_MS = 24 * HOUR_MS;
 /** With more spaces due than this, the store is not listed again for a rule that was planned. */
 const BACKLOG = 16;
 
-/** True if a server has told what it has of the space, and all of that is here. */
-export function isUpToDate<A extends AppDefinition>(
-  { syncLinks }: ReplicaMachine<A>, { space, replica: { head } }: OpenSpace<A>,
-): boolean {
-  return [...syncLinks.values()].some((peer) => {
-    const theirs = peer.toldOf(space)?.theirs;
-    return theirs && theirs.csn <= head.csn && !isForeign(theirs.history, head.history);
-  });
-}
-
-/**
- * Call it when a closed space has got new commits. The cache needs a few seconds to find the files
- * that the server has deleted. Returns false if the space has no files on this device.
- */
-export function lingerForFiles<A extends AppDefinition>(
-  host: ReplicaHost<A>, space: SpaceId,
-): boolean {
-  const hasFiles = (host.files?.health(space)?.hereBytes ?? 0) > 0;
-  if (hasFiles) host.machine.linger(space, host.now);
-  return hasFiles;
-}
+/** After these failures the server has not answered, so the space is still due. */
+const UNANSWERED: readonly string[] = ['not-connected', 'no-progress', 'replica-closed'];
 
 /**
  * Returns a function that ends the checks. `watchedMs` tells when a space was last known to be
  * watched by `keepOffline`, which hears of an erasure or an ended right by itself.
  */
 export function checkClosedSpaces<A extends AppDefinition>(
-  host: ReplicaHost<A>, watchedMs: (space: SpaceId) => number | undefined = () => undefined,
+  host: ReplicaHost<A>, refresher: Refresher<A>,
+  watchedMs: (space: SpaceId) => number | undefined = () => undefined,
 ): () => void {
   const { machine, config: { app, clock, onReport } } = host;
   const due = new Set<SpaceId>();
@@ -137,33 +118,11 @@ export function checkClosedSpaces<A extends AppDefinition>(
   const check = (space: SpaceId): void => {
     isBusy = true;
     due.delete(space);
-    const finish = (): void => void clock.after(STEP_MS, () => {
+    refresher.add({ space, isOnlyCheck: true }, (result) => void clock.after(STEP_MS, () => {
+      if (!result.ok && UNANSWERED.includes(result.error.code)) due.add(space);
       isBusy = false;
       look();
-    });
-    host.want(space, (opened) => {
-      if (!opened.ok && canAsk()) onReport?.(opened.error);
-      const open = machine.spaces.get(space);
-      // The app may have forgotten the space since it was listed.
-      if (open === undefined || !hasRows(open.replica.head)) return finish();
-      machine.linger(space, host.now);
-      const storedCsn = open.replica.csn;
-      let isAnswered = false;
-      const stop = machine.onHealthChange(() => {
-        const peers = [...machine.syncLinks.values()];
-        isAnswered ||= peers.some((peer) => peer.toldOf(space) !== undefined);
-        const isDone = isUpToDate(machine, open) || peers.some((peer) => peer.refusalOf(space));
-        if (!isDone && canAsk() && !open.isDetached) return;
-        stop();
-        // A space that takes too long to load waits for the next round, or it would load for ever.
-        if (!isDone && !(isAnswered && canAsk())) due.add(space);
-        const lingers = open.replica.csn !== storedCsn && lingerForFiles(host, space);
-        if (!lingers && !host.isAsked(space) && host.isAskedElsewhere?.(space) !== true) {
-          machine.release(open, host.now);
-        }
-        finish();
-      });
-    });
+    }));
   };
 
   const stop = machine.onHealthChange(look);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { TestServer } from '../../host/testing/test-server.js';
 import type { ReplicaId } from '../../protocol/index.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
-import { checkClosedSpaces } from './closed-check.js';
+import { tendStoredSpaces } from './stored-spaces.js';
 import { app, id, ids, world } from './testing/world.js';
 
 describe('forget', () => {
@@ -222,7 +222,7 @@ describe('when the right to read ends', () => {
     await before.end();
     server.deny('a/1');
     const one = await tab();
-    checkClosedSpaces(one.host);
+    tendStoredSpaces(one.host);
     await one.open('b/2');
     expect(await one.stored()).toEqual(names);
     await pass(4_000);
@@ -279,7 +279,7 @@ describe('when an operator erases the history', () => {
     erase(server);
     server.space('room').isTelling = false;
     const one = await tab();
-    checkClosedSpaces(one.host);
+    tendStoredSpaces(one.host);
     await pass(4_000);
     expect(await disk()).toMatch('secret');
     server.space('room').isTelling = true;

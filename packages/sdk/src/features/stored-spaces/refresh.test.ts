@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ReplicaHost } from '../../host/replica-host.js';
-import { StoredSpaces } from './stored-spaces.js';
+import { StoredSpaces, tendStoredSpaces } from './stored-spaces.js';
 import { id, world, type app } from './testing/world.js';
 
 /** Returns a list that gets the outcome of each refresh: the stored csn, or a code. */
@@ -59,5 +59,24 @@ describe('the refresh of closed spaces', () => {
     const withRoom = refresh(one.host, ['closed']);
     await pass(500);
     expect([whenFull, withRoom]).toEqual([['store-full'], [1]]);
+  });
+
+  it('deletes the rows of a lost space even if the disk is nearly full', async () => {
+    const { device, fill, server, pass } = world();
+    await fill('lost');
+    const { tab } = device();
+    const before = await tab();
+    await before.open('lost');
+    await before.end();
+    server.deny('lost');
+    const one = await tab();
+    one.host.beside((store) => Object.assign(store ?? {}, {
+      condition: (done: (result: unknown) => void) =>
+        done({ ok: true, value: { usageBytes: 999e6, quotaBytes: 1e9 } }),
+    }));
+    expect(await one.stored()).toEqual(['lost']);
+    tendStoredSpaces(one.host);
+    await pass(4_000);
+    expect(await one.stored()).toEqual([]);
   });
 });

@@ -4,20 +4,20 @@
  * an erasure or a restore, and deletes the rows if the user's right has ended.
  *
  * No space is begun while one that the app has open is still loading, or while the disk is nearly
- * full: a write that fails would hold up the user's own updates, too.
+ * full: a write that fails would hold up the user's own updates, too. Only a check runs on a full
+ * disk, because that is how erased data gets deleted.
  */
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { replicaClosed } from '../../host/closing.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
-import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { isForeign, OxbowError, type SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Extension } from '../../replica/machine.js';
+import type { Extension, ReplicaMachine } from '../../replica/machine.js';
 import { lacksRight, type Stall } from '../../replica/primitives/stall.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
-import { isUpToDate, lingerForFiles } from './closed-check.js';
-import { hasRows, pinnedFilesOp, type Position } from './stored.js';
+import { hasRows, pinnedFilesOp, rowsAt, type Position } from './stored.js';
 
 export interface Refresh {
   readonly space: SpaceId;
@@ -63,6 +63,7 @@ const RESERVE_BYTES = 50e6;
 const RENEW_MS = 30_000;
 /** The first pages of a space wait this long in memory for the link to come back. */
 const BEGUN_KEPT_MS = 600_000;
+const NO_ROWS: Refreshed = { rows: undefined, hasFiles: false };
 
 export class Refresher<A extends AppDefinition> implements Extension {
   readonly #host: ReplicaHost<A>;
@@ -100,14 +101,17 @@ export class Refresher<A extends AppDefinition> implements Extension {
     if (this.#queue.length + this.#running.size === 0) return;
     const host = this.#host;
     this.#checkRoom();
-    const obstacle = this.#obstacle();
-    if (obstacle !== undefined) {
-      for (const job of [...this.#running]) this.#end(job, failed(obstacle));
-      for (const { done } of this.#queue.splice(0)) done(failed(obstacle));
-    } else {
-      for (const job of [...this.#running]) this.#advance(job);
-      this.#beginMore();
+    for (const job of [...this.#running]) {
+      const obstacle = this.#obstacleTo(job);
+      if (obstacle === undefined) this.#advance(job);
+      else this.#end(job, failed(obstacle));
     }
+    for (const job of this.#queue.splice(0)) {
+      const obstacle = this.#obstacleTo(job);
+      if (obstacle === undefined) this.#queue.push(job);
+      else job.done(failed(obstacle));
+    }
+    this.#beginMore();
     this.#cancelLook ??= host.config.clock.after(LOOK_MS, () => {
       this.#cancelLook = undefined;
       host.machine.endTurnSoon();
@@ -120,10 +124,11 @@ export class Refresher<A extends AppDefinition> implements Extension {
     this.#cancelKeeping?.();
   }
 
-  #obstacle(): OxbowError | undefined {
+  #obstacleTo({ task, result }: Job): OxbowError | undefined {
     const { isLeaderTab, isClosed, machine } = this.#host;
     if (!isLeaderTab || isClosed) return replicaClosed();
     if (machine.syncLinks.size === 0) return notConnected();
+    if (task.isOnlyCheck) return result && machine.saveError;
     return machine.saveError ?? (this.#isDiskFull ? nearlyFull() : undefined);
   }
 
@@ -137,6 +142,12 @@ export class Refresher<A extends AppDefinition> implements Extension {
         if (!this.#running.has(job)) return;
         if (opened.ok) job.storedCsn = opened.value.csn;
         else this.#end(job, opened);
+        if (job.task.isOnlyCheck) {
+          // No progress shows the failure of a check.
+          if (!opened.ok && !this.#obstacleTo(job)) host.config.onReport?.(opened.error);
+          // The app may have forgotten the space, which must not be downloaded again.
+          if (opened.ok && !hasRows(opened.value.head)) this.#end(job, succeeded(NO_ROWS));
+        }
         job.movedMs = host.now;
         host.machine.endTurnSoon();
       });
@@ -156,7 +167,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
   #advance(job: Job): void {
     const host = this.#host;
     const { machine } = host;
-    const { task: { space, head, isOnlyCheck }, movedMs, result } = job;
+    const { task: { space, head }, movedMs, result } = job;
     if (movedMs === undefined) return;
     const open = machine.spaces.get(space);
     // It has left the memory just before `want` answered.
@@ -166,9 +177,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
       return;
     }
     const { history, csn } = open.replica.head;
-    const rows = hasRows({ history, csn }) ? { history, csn } : undefined;
-    if (isOnlyCheck && rows === undefined) return this.#save(job, open, { rows, hasFiles: false });
-
+    const rows = rowsAt(open.replica.head);
     const refusal = this.#refusalOf(open);
     if (refusal) return this.#onRefused(job, open, { rows, hasFiles: false, refusal });
 
@@ -233,7 +242,9 @@ export class Refresher<A extends AppDefinition> implements Extension {
     job.result = result;
     const ops = rows !== undefined && hasFiles ? [pinnedFilesOp(open.space, rows)] : [];
     open.save({ ops, saved: () => this.#end(job, succeeded(result)) });
-    if (open.replica.csn !== job.storedCsn) lingerForFiles(host, open.space);
+    // The cache needs a few seconds to find the files that the server has deleted.
+    const keepsFiles = (host.files?.health(open.space)?.hereBytes ?? 0) > 0;
+    if (keepsFiles && open.replica.csn !== job.storedCsn) host.machine.linger(open.space, host.now);
     host.machine.endTurnSoon();
   }
 
@@ -273,6 +284,16 @@ export class Refresher<A extends AppDefinition> implements Extension {
       end();
     });
   }
+}
+
+/** True if a server has told what it has of the space, and all of that is here. */
+function isUpToDate<A extends AppDefinition>(
+  { syncLinks }: ReplicaMachine<A>, { space, replica: { head } }: OpenSpace<A>,
+): boolean {
+  return [...syncLinks.values()].some((peer) => {
+    const theirs = peer.toldOf(space)?.theirs;
+    return theirs && theirs.csn <= head.csn && !isForeign(theirs.history, head.history);
+  });
 }
 
 const notConnected = (): OxbowError =>

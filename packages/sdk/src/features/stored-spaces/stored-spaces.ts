@@ -21,7 +21,7 @@ export type StoreNews =
   | { readonly kind: 'replaced' }
   /** The rows of the space were deleted. */
   | { readonly kind: 'dropped'; readonly space: SpaceId }
-  /** A tab watches the heads of these spaces, and the server has just listed them. */
+  /** A tab watches the heads of these spaces, and their copies are current. */
   | { readonly kind: 'watched'; readonly spaces: readonly SpaceId[] }
   /** The browser has agreed not to delete the store. */
   | { readonly kind: 'persisted' };
@@ -36,12 +36,12 @@ const UNLISTED_LOOKS_MAX = 100;
 const ofHost = new WeakMap<object, unknown>();
 
 export class StoredSpaces<A extends AppDefinition> {
+  readonly refresher: Refresher<A>;
   readonly discards: LeaderTasks<A, SpaceId, void>;
   readonly refreshes: LeaderTasks<A, Refresh, Refreshed>;
   /** When each space was last refreshed, or said to be watched. */
   readonly watchedMs = new Map<SpaceId, number>();
   readonly #host: ReplicaHost<A>;
-  readonly #refresher: Refresher<A>;
   readonly #listeners = new Set<(news: StoreNews) => void>();
   readonly #unfinished: UnfinishedList<A>;
   readonly #post: (news: StoreNews) => void;
@@ -60,9 +60,9 @@ export class StoredSpaces<A extends AppDefinition> {
     this.#host = host;
     this.#unfinished = new UnfinishedList(host, new Recovery(host));
     this.discards = new LeaderTasks(host, 'discard', (space, done) => discardHere(host, space, done));
-    this.#refresher = new Refresher(host);
+    this.refresher = new Refresher(host);
     this.refreshes = new LeaderTasks(host, 'refresh', (task, done) => {
-      this.#refresher.add(task, (result) => {
+      this.refresher.add(task, (result) => {
         if (result.ok) this.watchedMs.set(task.space, host.now);
         done(result);
       });
@@ -80,7 +80,7 @@ export class StoredSpaces<A extends AppDefinition> {
 
   stop(): void {
     this.#unfinished.stop();
-    this.#refresher.stop();
+    this.refresher.stop();
   }
 
   tell(news: StoreNews): void {
@@ -125,7 +125,8 @@ export class StoredSpaces<A extends AppDefinition> {
 /** Call it once for each host. Returns a function that ends the work. */
 export function tendStoredSpaces<A extends AppDefinition>(host: ReplicaHost<A>): () => void {
   const stored = StoredSpaces.of(host);
-  const stopChecks = checkClosedSpaces(host, (space) => stored.watchedMs.get(space));
+  const stopChecks =
+    checkClosedSpaces(host, stored.refresher, (space) => stored.watchedMs.get(space));
   return () => {
     stopChecks();
     stored.stop();

@@ -14,8 +14,8 @@ import {
 } from '../../replica/disk/store-keys.js';
 import type { PersistOp } from '../../replica/primitives/outputs.js';
 
-/** The last commit that a copy of a space has. */
-export type Position = Pick<SpaceHead, 'history' | 'csn'>;
+/** The last commit that a copy of a space has. Version 0.5 leaves out `at`. */
+export type Position = Pick<SpaceHead, 'history' | 'csn'> & { readonly at?: number | undefined };
 
 /** What the records in `meta` say about one space. */
 export interface StoredSummary {
@@ -32,6 +32,10 @@ export interface StoredSummary {
 
 export const hasRows = ({ history, csn }: Position): boolean =>
   csn > 0 && !isDroppedHistory(history);
+
+/** Undefined if a copy with this head has no rows. */
+export const rowsAt = ({ history, csn, at }: Position): Position | undefined =>
+  (hasRows({ history, csn }) ? { history, csn, at } : undefined);
 
 const pinnedFilesKey = (space: SpaceId): string => `${spaceRange(space).from}pinned-files`;
 
@@ -95,7 +99,7 @@ function summariesOf(meta: Records): Summaries {
       const text = unsealed(record);
       // reason: the checksum shows that layout.ts has written this text.
       const head = text === undefined ? undefined : (JSON.parse(text) as WrittenHead).head;
-      if (head && hasRows(head)) summary.rows = { history: head.history, csn: head.csn };
+      summary.rows = head && rowsAt(head);
       summary.hasData ||= head === undefined || hasRows(head);
     } else if (key === pinnedFilesKey(space)) {
       const text = unsealed(record);

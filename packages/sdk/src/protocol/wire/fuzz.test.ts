@@ -76,7 +76,10 @@ const peerMessages: readonly PeerMessage[] = [
 const targets: readonly Target[] = [
   {
     name: 'decodeHeadsQuestion',
-    seeds: [encodeHeadsQuestion(1, { turn: 2, pattern: 'cal/*', mark: { serial: 3, at: 4 }, ends: true })],
+    seeds: [
+      encodeHeadsQuestion(1, { turn: 2, pattern: 'cal/*', mark: { serial: 3, at: 4 }, ends: true }),
+      '{"kind":"watch","id":1,"turn":2,"pattern":"-","list":{"edit":1,"add":["a","b"],"drop":["c"]}}',
+    ],
     again: (text) => encodeHeadsQuestion(...decodeHeadsQuestion(text)),
   },
   {

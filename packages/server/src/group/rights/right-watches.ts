@@ -36,6 +36,17 @@ export interface Watcher {
   failed(code: string, message: string, isPassing: boolean): void;
 }
 
+/** Is called when something that the rule has read for it may have changed. */
+export interface RuleReader {
+  runRule(): void;
+}
+
+export interface RuleReads {
+  readonly ruleSpace: SpaceId;
+  /** See `namesOfReads`. */
+  readonly rows: ReadonlySet<string>;
+}
+
 export interface WatchParts {
   readonly rule: AccessRule;
   readonly spaces: SpaceDirectory;
@@ -53,7 +64,7 @@ const PROOFS_MAX = 16_384;
 /** All watches of a group, by what their rules have read. */
 export class RightWatches {
   readonly parts: WatchParts;
-  readonly #readers = new Map<SpaceId, Map<string, Set<RightWatch>>>();
+  readonly #readers = new Map<SpaceId, Map<string, Set<RuleReader>>>();
   #proofs = 0;
 
   constructor(parts: WatchParts) {
@@ -64,23 +75,29 @@ export class RightWatches {
   executed(space: SpaceId, { effects }: CommitEntry): void {
     const readers = this.#readers.get(space);
     if (readers === undefined) return;
-    const touched = new Set<RightWatch>();
+    const touched = new Set<RuleReader>();
     for (const name of new Set(effects.flatMap(namesOfWrite))) {
       for (const watch of readers.get(name) ?? []) touched.add(watch);
     }
     for (const watch of touched) watch.runRule();
   }
 
+  /** The space has changed without its actor, which concerns readers that do not keep it open. */
+  changedInStore(space: SpaceId): void {
+    const readers = [...this.#readers.get(space)?.values() ?? []].flatMap((some) => [...some]);
+    for (const reader of new Set(readers)) reader.runRule();
+  }
+
   /** Replaces the names of what a watch has read in the rule space. */
-  note(space: SpaceId, watch: RightWatch, before: Iterable<string>, now: Iterable<string>): void {
-    const readers = this.#readers.get(space) ?? new Map<string, Set<RightWatch>>();
+  note(space: SpaceId, watch: RuleReader, before: Iterable<string>, now: Iterable<string>): void {
+    const readers = this.#readers.get(space) ?? new Map<string, Set<RuleReader>>();
     for (const name of before) {
       const watches = readers.get(name);
       watches?.delete(watch);
       if (watches?.size === 0) readers.delete(name);
     }
     for (const name of now) {
-      readers.set(name, (readers.get(name) ?? new Set<RightWatch>()).add(watch));
+      readers.set(name, (readers.get(name) ?? new Set<RuleReader>()).add(watch));
     }
     if (readers.size === 0) this.#readers.delete(space);
     else this.#readers.set(space, readers);
@@ -150,6 +167,11 @@ export class RightWatch implements Guest {
   /** The right on the executed rows. */
   get newestRight(): Right {
     return typeof this.#newest === 'string' ? this.#newest : 'none';
+  }
+
+  /** What the newest answer depends on. Undefined after the end. */
+  get reads(): RuleReads | undefined {
+    return this.#ruleSpace && { ruleSpace: this.#ruleSpace, rows: this.#read };
   }
 
   start(): void {

@@ -6,12 +6,12 @@ import {
 import { expect, test } from 'vitest';
 import { partitionOf, shareWhere } from '../../cluster/placement/space-hash.js';
 import type { GroupContext } from '../../group/parts/config.js';
-import { HeadChanges } from '../../group/reads/head-changes.js';
+import { HeadChanges } from '../../group/heads/head-changes.js';
 import type { GroupOutputs } from '../../group/parts/outputs.js';
 import { headsFound } from '../../space/store/state-store.js';
 import { HeadWatches } from './head-watches.js';
 import type { NodeQuestions } from './node-questions.js';
-import type { Answered, Question } from './question-kinds.js';
+import type { Question } from './question-kinds.js';
 
 const PARTITIONS = 4;
 const namesOf = (count: number): SpaceId[] =>
@@ -46,6 +46,7 @@ function scene(names: readonly SpaceId[]) {
     } as unknown as GroupContext,
     term: () => `term ${group}`,
     heldSpaces: () => [...held].filter((space) => ownerOf(space) === group),
+    readWaitsFor: (space) => (held.has(space) ? 'a transaction' : undefined), rights: () => undefined,
     barriers: { ask: (ask) => void ('then' in ask && after(1, ask.then)) },
     pipeline: { added: 0, hasChosen: () => true },
     hasPassed: (atUs) => atUs < turn.elapsedMs * 1_000,
@@ -53,11 +54,14 @@ function scene(names: readonly SpaceId[]) {
   }));
   const watches = new HeadWatches({
     name: 'a', hasRule: false, clock: { after, soon: (task) => void after(0, task) },
-    engine: { servingGroups, leaderOf: () => 'a' },
+    engine: { servingGroups, groupOf: ownerOf, leaderOf: () => 'a' }, limits: { spacesBytesMax: 0 },
     spaces: { keepReadable: (_claims, all, done) => done(new Set(all)) },
     questions: {
-      ask: ((_node: string, { group, ask }: Question<'heads'>, done: Answered<'heads'>) =>
-        leaders[group]?.ask(ask, (found) => void after(0, () => done(found)))) as NodeQuestions['ask'],
+      ask: ((_node: string, question: Question<'heads'> | Question<'listed-heads'>, done: (found: unknown) => void) => {
+        const answer = (found: unknown): void => void after(0, () => done(found));
+        if (question.what === 'heads') leaders[question.group]?.ask(question.ask, answer);
+        else leaders[question.group]?.askOfList(question.ask, answer);
+      }) as NodeQuestions['ask'],
     },
   });
   const pass = (steps: number, stepMs = 1): void => {
@@ -77,7 +81,7 @@ function scene(names: readonly SpaceId[]) {
   const connect = (user = 'ann') => {
     const answers: HeadsAnswer[] = [];
     const heads = new Map<SpaceId, number>();
-    const state: { isReading: boolean; turn: number; mark?: HeadsQuestion['mark'] } =
+    const state: { isReading: boolean; turn: number; mark?: HeadsQuestion['mark']; list?: HeadsQuestion['list'] } =
       { isReading: true, turn: 0 };
     const ask = (id = 1): void => own.ask(id, { pattern: '*', ...state });
     const own = watches.of({ user, spaces: { '*': 'r' } }, (_id, answer) => {
@@ -85,6 +89,7 @@ function scene(names: readonly SpaceId[]) {
       if ('code' in answer) return;
       for (const [space, csn] of answer.heads) heads.set(space, Math.max(csn, heads.get(space) ?? 0));
       state.turn += 1;
+      if (answer.mark !== undefined) state.mark = undefined;
       if (state.isReading) after(0, ask);
     });
     const news = () => answers.flatMap((answer) => ('code' in answer ? [] : [answer]));
@@ -211,4 +216,57 @@ test('a user who ends each watch at once cannot pile up questions at the leaders
   eve.ask(5_001);
   pass(10);
   expect(eve.news()).not.toEqual([]);
+});
+
+test('a list gets only its own heads, and only those that differ after its spaces have moved', () => {
+  const names = namesOf(40);
+  const { owners, pass, commit, connect } = scene(names);
+  const client = connect();
+  client.state.list = { edit: 1, add: names.slice(0, 20) };
+  client.ask();
+  pass(10);
+  expect([...client.heads.keys()].sort()).toEqual(names.slice(0, 20));
+  client.answers.length = 0;
+  owners.fill(2, 1);
+  for (const space of names.slice(18)) commit(space);
+  client.state.list = { edit: 2, drop: names.slice(18, 19) };
+  client.state.mark = { serial: 1 };
+  client.ask();
+  pass(500);
+  expect(client.marks()).toHaveLength(1);
+  pass(200, 500);
+  expect(client.news().flatMap(({ heads }) => heads)).toEqual([[names[19], 2]]);
+});
+
+test('the mark of a list waits for the transactions that hold its own spaces', () => {
+  const names = namesOf(8);
+  const own = names.slice(0, 1);
+  const { held, pass, commit, connect } = scene(names);
+  const client = connect();
+  for (const space of names) held.add(space);
+  Object.assign(client.state, { list: { edit: 1, add: own }, mark: { serial: 1 } });
+  client.ask();
+  pass(300, 10);
+  expect(client.marks()).toEqual([]);
+  for (const space of own) if (held.delete(space)) commit(space);
+  pass(10);
+  expect([client.marks().length, [...client.heads.values()]]).toEqual([1, [2]]);
+});
+
+test('long lists take turns on a full node, and never displace a short one', () => {
+  const { owners, pass, connect } = scene([]);
+  // No leader answers, because only the node's limit matters here.
+  owners.fill(3);
+  const names = namesOf(100_000);
+  const watch = (user: string, count: number) => {
+    const client = connect(user);
+    client.state.list = { edit: 1, add: names.slice(0, count) };
+    client.ask();
+    return () => client.answers.some((answer) => 'code' in answer);
+  };
+  const areBusy = [watch('eve', 100_000), watch('ann', 20), watch('bob', 50_000), watch('cem', 50_000)];
+  expect(areBusy.map((isBusy) => isBusy())).toEqual([true, false, false, true]);
+  pass(11, 1_000);
+  areBusy.push(watch('cem', 50_000));
+  expect(areBusy.map((isBusy) => isBusy())).toEqual([true, false, true, true, false]);
 });

@@ -1,6 +1,6 @@
 /**
  * One client's watch of heads, on the node to which the client is connected. It polls the leader of
- * every group (group/reads/head-changes.ts), keeps the heads that the user may read, and answers
+ * every group (group/heads/head-changes.ts), keeps the heads that the user may read, and answers
  * the client's own polls with them.
  *
  * This node's list of groups may be out of date while partitions move. So each leader says which
@@ -8,18 +8,18 @@
  */
 import {
   HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, type HeadsAnswer, type HeadsQuestion,
-  type MarkAnswer, type SpaceAndCsn, type SpaceId,
+  type MarkAnswer, type SpaceId,
 } from '@oxbow/sdk/protocol';
 import type { Search } from '../../clients/outputs.js';
 import type { Share } from '../../cluster/placement/space-hash.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { ServingEngine } from '../../engine/engine.js';
-import type { HeadsCursor, HeadsFound } from '../../group/reads/head-changes.js';
+import type { HeadsCursor, HeadsFound } from '../../group/heads/head-changes.js';
 import type { NodeQuestions } from './node-questions.js';
 import type { SpaceSearch } from './space-search.js';
 
 export interface HeadWatchParts {
-  readonly engine: Pick<ServingEngine, 'servingGroups' | 'leaderOf'>;
+  readonly engine: Pick<ServingEngine, 'servingGroups' | 'groupOf' | 'leaderOf'>;
   readonly questions: Pick<NodeQuestions, 'ask'>;
   readonly spaces: Pick<SpaceSearch, 'keepReadable'>;
   readonly clock: Pick<HostClock, 'after'>;
@@ -126,7 +126,7 @@ export class HeadWatch {
   }
 
   #tell(): void {
-    const all: SpaceAndCsn[] = [...this.#untold];
+    const all = [...this.#untold];
     this.#untold = new Map(all.splice(HEADS_PER_ANSWER_MAX));
     const isAll = this.#untold.size === 0;
     const mark = isAll ? this.#markToTell : undefined;

@@ -1,13 +1,16 @@
 /** The watches of heads that the clients of this node have begun, and the limits for them. */
 import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
 import { watchedRanges } from '../../clients/listing.js';
+import type { NodeLimits } from '../../clients/limits.js';
 import type { Claims, ClientWatches } from '../../clients/outputs.js';
 import { Shares } from '../../clients/shares.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import { HeadWatch, type HeadWatchParts } from './head-watch.js';
+import { ListWatch, type ListOrder } from './list-watch.js';
 
 export interface HeadWatchesParts extends HeadWatchParts {
   readonly clock: Pick<HostClock, 'after' | 'soon'>;
+  readonly limits: Pick<NodeLimits, 'spacesBytesMax'>;
   /** This node's name. */
   readonly name: string;
   /** True if the app has `access`. */
@@ -16,11 +19,11 @@ export interface HeadWatchesParts extends HeadWatchParts {
   readonly lacksPast?: boolean;
 }
 
-/** Each watch costs every leader some work for each commit. */
+/** Each watch of a pattern costs every leader some work for each commit. */
 const PER_USER_MAX = 64;
 const ALL_MAX = 512;
 /**
- * The watches of devices (`HeadsQuestion.yields`) have as many places again. If there are more,
+ * Those of older devices (`HeadsQuestion.yields`) have as many places again. If there are more,
  * they take turns, and each keeps its place for at least this long.
  */
 const TURN_MS = 10_000;
@@ -29,6 +32,12 @@ const TURN_MS = 10_000;
  * seconds for news. A user with so many open questions for each group begins no further watch.
  */
 const QUESTIONS_PER_USER_MAX = 512;
+/** Each has up to two open questions for a group. */
+const LISTS_PER_USER_MAX = QUESTIONS_PER_USER_MAX / 2;
+/** A list costs only memory. A node watches one name for so many bytes of its memory for spaces. */
+const BYTES_PER_NAME = 4_096;
+/** Even a small node has room for the longest list, with as many names that have left it. */
+const NAMES_MIN = 100_000;
 
 export class HeadWatches {
   readonly #parts: HeadWatchesParts;
@@ -38,6 +47,11 @@ export class HeadWatches {
   /** The watches that yield, the oldest first, each with whether its turn is over. */
   readonly #yielding = new Map<HeadWatch, { isServed: boolean }>();
   readonly #yieldingShares = new Shares<HeadWatch>();
+  readonly #lists = new Map<ListWatch, { readonly user: Claims['user']; isServed: boolean }>();
+  readonly #listShares = new Shares<ListWatch>();
+  /** How many names the lists have: those of each user, and all. */
+  readonly #namesOf = new Map<Claims['user'], number>();
+  #names = 0;
   /** How many questions to leaders are open for each user. */
   readonly #open = new Map<Claims['user'], number>();
   #begun = 0;
@@ -48,21 +62,28 @@ export class HeadWatches {
 
   /** Returns the watches of one connection. */
   of(claims: Claims, send: (id: number, answer: HeadsAnswer) => void): ClientWatches {
-    const own = new Map<number, HeadWatch>();
+    const own = new Map<number, HeadWatch | ListWatch>();
     const parts = { ...this.#parts, questions: this.#countedFor(claims.user) };
     let highestId = -1;
-    const begin = (id: number, question: HeadsQuestion): HeadWatch | undefined => {
+    const begin = (id: number, question: HeadsQuestion): HeadWatch | ListWatch | undefined => {
       const { turn, pattern, yields = false } = question;
       const isNew = turn === 0 && id > highestId;
       highestId = Math.max(highestId, id);
       if (!isNew) return void send(id, { code: 'watch-ended' });
-      if (!this.#makeRoomFor(claims.user, yields)) return void send(id, { code: 'server-busy' });
+      if (!this.#makeRoomFor(claims.user, question)) return void send(id, { code: 'server-busy' });
+      const name = `${this.#parts.name} ${++this.#begun}`;
+      if (question.list !== undefined) {
+        const list = this.#beginList(parts, {
+          name, claims, send: (answer) => send(id, answer), ended: () => own.delete(id),
+        });
+        own.set(id, list);
+        return list;
+      }
       const { ranges, asks, isPartial } = watchedRanges(claims, pattern);
       const { lacksPast } = this.#parts;
       const caveats = { ...(isPartial && { isPartial }), ...(lacksPast && { lacksPast }) };
       const watch: HeadWatch = new HeadWatch(parts, {
-        claims, ranges, asks: asks && this.#parts.hasRule,
-        name: `${this.#parts.name} ${++this.#begun}`,
+        claims, ranges, asks: asks && this.#parts.hasRule, name,
         send: (answer) => send(id, 'code' in answer ? answer : { ...answer, ...caveats }),
         ended: () => {
           own.delete(id);
@@ -90,17 +111,52 @@ export class HeadWatches {
     };
   }
 
+  #beginList(parts: HeadWatchParts, order: Omit<ListOrder, 'resized'>): ListWatch {
+    const { user } = order.claims;
+    const turn = { user, isServed: false };
+    const cancelTurn = parts.clock.after(TURN_MS, () => { turn.isServed = true; });
+    const list: ListWatch = new ListWatch(parts, {
+      ...order,
+      resized: (by) => {
+        this.#names += by;
+        addTo(this.#namesOf, user, by);
+        if (by > 0) this.#makeRoomForNames(list, user);
+      },
+      ended: () => {
+        order.ended();
+        this.#lists.delete(list);
+        this.#listShares.delete(user, list);
+        cancelTurn();
+      },
+    });
+    this.#lists.set(list, turn);
+    this.#listShares.add(user, list);
+    return list;
+  }
+
+  /**
+   * On a full node, the users with the most names take turns. Nobody loses a list to a user with
+   * more than twice as many names, and nobody has to wait for such a user's turn to end.
+   */
+  #makeRoomForNames(grown: ListWatch, asker: Claims['user']): void {
+    const namesMax = Math.max(NAMES_MIN, this.#parts.limits.spacesBytesMax / BYTES_PER_NAME);
+    while (this.#names > namesMax) {
+      const own = this.#namesOf.get(asker) ?? 0;
+      let [loser, most] = [grown, own / 2];
+      for (const [list, { user, isServed }] of this.#lists) {
+        const names = this.#namesOf.get(user) ?? 0;
+        if (names > most && (isServed || names > 2 * own)) [loser, most] = [list, names];
+      }
+      loser.end('server-busy');
+    }
+  }
+
   #countedFor(user: Claims['user']): HeadWatchParts['questions'] {
-    const count = (change: number): void => {
-      const open = (this.#open.get(user) ?? 0) + change;
-      if (open === 0) this.#open.delete(user);
-      else this.#open.set(user, open);
-    };
     return {
       ask: (node, question, done) => {
-        count(1);
+        addTo(this.#open, user, 1);
         this.#parts.questions.ask(node, question, (found) => {
-          count(-1);
+          addTo(this.#open, user, -1);
           done(found);
         });
       },
@@ -124,9 +180,10 @@ export class HeadWatches {
   }
 
   /** If the node has no room, the user with the most watches loses the newest one. */
-  #makeRoomFor(user: Claims['user'], yields: boolean): boolean {
+  #makeRoomFor(user: Claims['user'], { list, yields }: HeadsQuestion): boolean {
     const groups = Math.max(1, this.#parts.engine.servingGroups.length);
     if ((this.#open.get(user) ?? 0) >= QUESTIONS_PER_USER_MAX * groups) return false;
+    if (list !== undefined) return this.#listShares.countOf(user) < LISTS_PER_USER_MAX;
     if (yields) return this.#makeTurnFor(user);
     if (this.#shares.countOf(user) >= PER_USER_MAX) return false;
     if (this.#all.size - this.#yielding.size < ALL_MAX) return true;
@@ -138,13 +195,19 @@ export class HeadWatches {
 
   /** Call this when a group has a new leader, or partitions have moved. */
   followSoon(): void {
-    if (this.#all.size === 0) return;
+    if (this.#all.size + this.#lists.size === 0) return;
     this.#parts.clock.soon(() => {
-      for (const watch of [...this.#all.keys()]) watch.follow();
+      for (const watch of [...this.#all.keys(), ...this.#lists.keys()]) watch.follow();
     });
   }
 
   stop(): void {
-    for (const watch of [...this.#all.keys()]) watch.end();
+    for (const watch of [...this.#all.keys(), ...this.#lists.keys()]) watch.end();
   }
+}
+
+function addTo<Key>(counts: Map<Key, number>, key: Key, change: number): void {
+  const count = (counts.get(key) ?? 0) + change;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
 }

@@ -21,7 +21,9 @@ export const atLeader = <Question extends { readonly group: number }, Answer>(
   else host.request(({ group }, answer) => handle(group, question, answer), done);
 };
 
-export const searchHandlers = (hostOf: HostOf): Pick<Handlers, 'names' | 'readable' | 'heads'> => ({
+export const searchHandlers = (
+  hostOf: HostOf,
+): Pick<Handlers, 'names' | 'readable' | 'heads' | 'listed-heads'> => ({
   names: ({ groups, ask }, done) => allDone(groups, (group, next) => {
     const host = hostOf(group);
     if (host === undefined) next(undefined);
@@ -35,6 +37,7 @@ export const searchHandlers = (hostOf: HostOf): Pick<Handlers, 'names' | 'readab
     ), next, SEARCH_MS);
   }, ifAll(done)),
   heads: atLeader(hostOf, (group, { ask }, done) => group.heads.ask(ask, done)),
+  'listed-heads': atLeader(hostOf, (group, { ask }, done) => group.heads.askOfList(ask, done)),
 });
 
 const ifAll = (done: (all?: NamesOfGroups) => void) =>

@@ -5,7 +5,8 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { RENEWAL_MS } from '../../clients/renewal.js';
 import { IMPORT_MS, patienceFor } from '../../group/tasks/file-tasks.js';
-import type { HeadsAsk, HeadsFound } from '../../group/reads/head-changes.js';
+import type { HeadsAsk, HeadsFound } from '../../group/heads/head-changes.js';
+import { listWaitMs, type ListAsk, type ListFound } from '../../group/heads/listed-heads.js';
 import type { ImportAnswer, ImportOrder } from '../../group/tasks/import-task.js';
 import { BRING_MS } from '../../group/kept-updates.js';
 import type { Damage } from '../../group/parts/damage-list.js';
@@ -48,6 +49,8 @@ export const QUESTION_KINDS = {
   /** Which of the spaces of these groups does the app's `access` let the user read? */
   'readable': kind<{ user: string; groups: SpacesOfGroups }, NamesOfGroups>(SEARCH_MS),
   'heads': kind<{ group: number; ask: HeadsAsk }, HeadsFound>(SEARCH_MS),
+  'listed-heads':
+    kind<{ group: number; ask: ListAsk }, ListFound>(({ ask }) => listWaitMs(ask) + SEARCH_MS),
   'files': kind<ToLeader<FileOrder>, FileAnswer>(({ order }) => patienceFor(order)),
   /** Delete your folders of this space that no row has, and answer when they are gone. */
   'sweep': kind<{ space: SpaceId }, FileAnswer>(SWEEP_MS),

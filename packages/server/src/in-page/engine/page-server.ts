@@ -90,7 +90,7 @@ export function servePage(parts: PageServerParts, events: PageServerEvents): Pag
   });
   const shared = { engine: ONE_GROUP, clock, questions, hasRule: app.access !== undefined };
   const spaces = new SpaceSearch(shared);
-  const heads = new HeadWatches({ ...shared, name: NAME, spaces });
+  const heads = new HeadWatches({ ...shared, name: NAME, limits, spaces });
   const host: GroupHost = new GroupHost({
     ...parts, clock, dev, limits, logger, log, utf8, store: leftOpen(store),
     search: (search, done) => spaces.search(search, done),

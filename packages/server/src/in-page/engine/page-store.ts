@@ -235,7 +235,7 @@ export class PageStore implements GroupStore {
       if (!result.ok) return done(undefined, result.error);
       const spaces = this.spaces
         .filter((space) => ask.ranges.some(({ from, to }) => from <= space && space < to))
-        .map((space) => ({ space, isPresent: true, csn: this.#heads.get(space)?.csn ?? 0 }));
+        .map((space) => ({ space, isPresent: true, csn: 0, ...this.#heads.get(space) }));
       done((ask.wantsHeads === true ? headsFound : namesFound)(spaces, ask.max));
     }, (turn) => turn.end());
   }

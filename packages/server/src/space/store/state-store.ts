@@ -115,10 +115,11 @@ export const namesFound = (
 
 /** Like `namesFound`. `csn` is 0 if the store has no commit of the space. */
 export const headsFound = (
-  spaces: readonly { readonly space: SpaceId; readonly csn: number }[], max: number,
+  spaces: readonly { space: SpaceId; csn: number; at?: number | null | undefined }[], max: number,
 ): NamesFound => ({
   names: [],
-  heads: spaces.slice(0, max).filter(({ csn }) => csn > 0).map(({ space, csn }) => [space, csn]),
+  heads: spaces.slice(0, max).filter(({ csn }) => csn > 0)
+    .map(({ space, csn, at }) => (typeof at === 'number' ? [space, csn, at] : [space, csn])),
   until: spaces[max]?.space,
 });
 

@@ -10,14 +10,15 @@ import { readSpaceRecord, type RecordView } from './store-records.js';
 export function readNames(view: RecordView, ask: NamesAsk): NamesFound {
   const { ranges, max, wantsHeads = false } = ask;
   const found = wantsHeads ? headsFound : namesFound;
-  const spaces: { space: SpaceId; isPresent: boolean; csn: number }[] = [];
+  const spaces: { space: SpaceId; isPresent: boolean; csn: number; at: number }[] = [];
   for (const { from, to } of ranges) {
     // reason: a bound sorts like a name, even if it is none.
     for (const { key, value } of view.range(spaceKey(from as SpaceId), spaceKey(to as SpaceId))) {
-      const { number, csn, deleted, isMoved } = readSpaceRecord(key, value);
+      const { number, csn, at, deleted, isMoved } = readSpaceRecord(key, value);
       const isPresent = isMoved !== true && (deleted === undefined || hasRows(view, number));
       // reason: `spaceKey` has made the key.
-      spaces.push({ space: spaceOf(key) as SpaceId, isPresent, csn: isMoved === true ? 0 : csn });
+      const space = spaceOf(key) as SpaceId;
+      spaces.push({ space, isPresent, csn: isMoved === true ? 0 : csn, at });
       if (spaces.length > max) return found(spaces, max);
     }
   }

@@ -9,7 +9,7 @@ test.each([
 ] as const)('a space that was empty is missing if it gets a commit, and then %s', (_, laterHead) => {
   let head: Head = 'absent';
   const plan = new DownloadPlan(
-    { withFiles: false, checksLeaving: true, stepsMax: 1, headOf: () => head });
+    { withFiles: false, stepsMax: 1, headOf: () => head });
   plan.setNames(new Set([ROOMS]));
   plan.storeRead([]);
   for (const step of plan.next(0)) plan.finished(step, { rows: undefined, hasFiles: false }, 0);
@@ -19,4 +19,55 @@ test.each([
   plan.headChanged(ROOMS);
   head = laterHead;
   expect([plan.stateOf(ROOMS), plan.isWaiting(ROOMS)]).toEqual(['missing', true]);
+});
+
+const FIFTH = { history: 'h', csn: 5, at: 50 };
+
+/** A plan whose one space is stored and current. */
+function current() {
+  let head: Head = FIFTH;
+  const plan = new DownloadPlan({ withFiles: false, stepsMax: 1, headOf: () => head });
+  plan.setNames(new Set([ROOMS]));
+  plan.storeRead([[ROOMS, { rows: FIFTH, files: undefined }]]);
+  expect([plan.stateOf(ROOMS), plan.next(0)]).toEqual(['current', []]);
+  const tell = (told: Head): void => {
+    head = told;
+    plan.headChanged(ROOMS);
+  };
+  return { plan, tell };
+}
+
+test('a copy that is ahead of its head is current only while the server that sent it is watched', () => {
+  const { plan, tell } = current();
+  tell({ history: 'h', csn: 6, at: 60 });
+  const rows = { history: 'h', csn: 7, at: 70 };
+  for (const step of plan.next(0)) plan.finished(step, { rows, hasFiles: false }, 0);
+  expect(plan.stateOf(ROOMS)).toBe('current');
+  plan.watchBegan();
+  expect(plan.stateOf(ROOMS)).toBe('stored');
+});
+
+test('a copy is not current if the app has fetched commits that the head lacks', () => {
+  const { plan } = current();
+  plan.watchBegan();
+  plan.storeCompared([[ROOMS, { rows: { history: 'h', csn: 6, at: 60 }, files: undefined }]]);
+  expect([plan.stateOf(ROOMS), plan.next(0)]).toMatchObject(['stored', [{ need: 'rows' }]]);
+});
+
+test('a busy space that has left the list is checked ever more rarely, but at once when its right ends', () => {
+  const { plan, tell } = current();
+  plan.setNames(new Set());
+  const checkedAt: number[] = [];
+  for (let second = 0; second < 100; second++) {
+    const [rows, now] = [{ history: 'h', csn: 6 + second }, second * 1_000];
+    tell(rows);
+    for (const step of plan.next(now)) {
+      checkedAt.push(second);
+      plan.finished(step, { rows, hasFiles: false }, now);
+    }
+  }
+  expect(checkedAt).toEqual([0, 2, 6, 14, 30, 62]);
+  tell('absent');
+  for (const step of plan.next(100_000)) plan.finished(step, { rows: undefined, hasFiles: false }, 0);
+  expect(plan.watched).toEqual([]);
 });

@@ -2,21 +2,24 @@
  * Decides which spaces of a list must be downloaded next, by comparing the stored copy of each with
  * its head on the server. It keeps a few numbers for each space, and no rows.
  *
- * | the server's list | the stored copy | what happens |
+ * | the head | the stored copy | what happens |
  * | --- | --- | --- |
- * | has a head | is older, of another history, or missing | the space is fetched |
- * | has a head | has that commit | nothing |
- * | lacks the space | any | the server is asked once: the space is empty, or may not be read |
+ * | is a commit | ends with that commit | nothing |
+ * | is a commit | is older, of another history, or missing | the space is fetched |
+ * | is a commit | ends with a later or another one | the server is asked: it may have gone back |
+ * | is absent | any | the server is asked: the space is empty, or may not be read |
  * | has not arrived | is missing | the space is fetched |
  *
- * The plan never deletes a copy because a space is not listed. Only the server's answer about that
- * very space does.
+ * The plan never deletes a copy because a head is absent. Only the server's answer about that very
+ * space does. A space that has left the list stays watched, because an app takes a document off
+ * its list before it erases the document.
  */
 import type { SpaceId } from '../../../protocol/index.js';
 import type { SpaceHead } from '../../../replica/disk/changes.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 
-type Position = Pick<SpaceHead, 'history' | 'csn'>;
+/** Servers and tabs of version 0.5 do not tell `at`. */
+type Position = Pick<SpaceHead, 'history' | 'csn'> & { readonly at?: number | undefined };
 
 /** What the disk has of a space. */
 export interface StoredCopy {
@@ -25,10 +28,10 @@ export interface StoredCopy {
   readonly files: Position | undefined;
 }
 
-/** `absent`: the server's list is complete, and lacks the space. Undefined: no list has come. */
+/** `absent`: the space is empty, or may not be read. Undefined: the server has not said. */
 export type Head = Position | 'absent' | undefined;
 
-/** `check`: the space has left the list, perhaps because the user's right to it has ended. */
+/** `check`: the space has left the list, and may since have been erased or lost. */
 export type Need = 'rows' | 'files' | 'check';
 
 export interface Step {
@@ -37,6 +40,8 @@ export interface Step {
   readonly head: Position | undefined;
   /** True if the server has never refused the space. */
   readonly isNew: boolean;
+  /** The plan's era when the step began. */
+  readonly era: number;
 }
 
 export interface StepResult {
@@ -57,8 +62,6 @@ export type OfflineState = 'missing' | 'stored' | 'current' | 'refused';
 
 export interface PlanConfig {
   readonly withFiles: boolean;
-  /** True if a right can end, so that spaces which leave the list must be checked. */
-  readonly checksLeaving: boolean;
   readonly stepsMax: number;
   headOf(space: SpaceId): Head;
 }
@@ -67,9 +70,11 @@ interface Entry {
   isListed: boolean;
   /** True if the server has answered about the space, and nothing has put that in doubt since. */
   isAsked: boolean;
+  /** `Step.era` of the last step in which the server has accepted the copy. */
+  confirmedIn?: number;
   refusal?: Stall | undefined;
   failure?: Stall | undefined;
-  /** How many steps in a row have failed or were refused. */
+  /** How many steps in a row have failed, were refused, or have checked in vain. */
   setbacks: number;
   notBeforeMs: number;
 }
@@ -78,13 +83,18 @@ interface Entry {
 const REST_MS = 1_000;
 const RETRY_MS_MAX = 60_000;
 const REFUSED_RETRY_MS = 10_000;
-const REFUSED_RETRY_MS_MAX = 3_600_000;
+const HOUR_MS = 3_600_000;
+/** With more spaces that have left the list, the oldest are left to the daily check. */
+const UNLISTED_MAX = 50_000;
 /** These failures concern all spaces, so it is no use to try the next one at once. */
 const OF_ALL_SPACES: ReadonlySet<string> =
   new Set(['not-connected', 'store-full', 'store-failed', 'leader-tab-silent', 'replica-closed']);
 
 export const covers = (ours: Position | undefined, head: Position): boolean =>
   ours?.history === head.history && ours.csn >= head.csn;
+
+const endsWith = (ours: Position | undefined, head: Position): boolean =>
+  covers(ours, head) && ours?.csn === head.csn && (head.at ?? ours.at) === ours.at;
 
 export class DownloadPlan {
   readonly #config: PlanConfig;
@@ -93,6 +103,10 @@ export class DownloadPlan {
   #copies: Map<SpaceId, StoredCopy> | undefined;
   /** Spaces whose copies were deleted while the store was read, or while their step ran. */
   readonly #dropped = new Set<SpaceId>();
+  /** Spaces whose copies have changed without a step, because the app had them open. */
+  readonly #moved = new Map<SpaceId, Position>();
+  /** Rises whenever the server or the store may have become another one. */
+  #era = 0;
   readonly #due: Record<Need, Set<SpaceId>> =
     { rows: new Set(), files: new Set(), check: new Set() };
   /** Spaces that must be looked at again after their pause. */
@@ -109,6 +123,11 @@ export class DownloadPlan {
     return this.#copies !== undefined;
   }
 
+  /** The spaces whose heads are needed. */
+  get watched(): SpaceId[] {
+    return [...this.#entries.keys()];
+  }
+
   /** When to call `next` again at the latest. */
   deadlineMs(now: number): number {
     return this.#restUntilMs > now ? this.#restUntilMs : this.#pausingUntilMs;
@@ -117,9 +136,11 @@ export class DownloadPlan {
   // ---- what has happened
 
   setNames(names: ReadonlySet<SpaceId>): void {
-    for (const [space, entry] of this.#entries) {
-      if (!entry.isListed || names.has(space)) continue;
-      this.#entries.set(space, { isListed: false, isAsked: false, setbacks: 0, notBeforeMs: 0 });
+    const unlisted = [...this.#entries].filter(([space]) => !names.has(space));
+    for (const [at, [space, { isListed }]] of unlisted.entries()) {
+      if (unlisted.length - at > UNLISTED_MAX) this.#entries.delete(space);
+      else if (!isListed) continue;
+      else this.#entries.set(space, { isListed: false, isAsked: true, setbacks: 0, notBeforeMs: 0 });
       this.#review(space);
     }
     for (const space of names) {
@@ -132,6 +153,8 @@ export class DownloadPlan {
   /** The store is being read, at the start or because it may be another one now. */
   storeChanged(): void {
     this.#copies = undefined;
+    this.#era += 1;
+    this.#moved.clear();
     this.#dropped.clear();
   }
 
@@ -141,7 +164,7 @@ export class DownloadPlan {
     this.#dropped.clear();
     for (const space of this.#running.keys()) this.#dropped.add(space);
     for (const [space, entry] of this.#entries) {
-      if (entry.refusal === undefined) entry.isAsked = false;
+      if (entry.isListed && entry.refusal === undefined) entry.isAsked = false;
       this.#review(space);
     }
   }
@@ -149,30 +172,42 @@ export class DownloadPlan {
   /** The app has forgotten the space, or the user's right to it has ended. */
   dropped(space: SpaceId): void {
     if (this.#copies === undefined || this.#running.has(space)) this.#dropped.add(space);
+    this.#moved.delete(space);
     const entry = this.#entries.get(space);
     if (this.#copies?.delete(space) !== true || entry === undefined) return;
     entry.isAsked = false;
+    if (!entry.isListed) this.#entries.delete(space);
     this.#review(space);
   }
 
   headChanged(space: SpaceId): void {
     const entry = this.#entries.get(space);
-    // The server lists only what the user may read.
-    if (entry?.refusal !== undefined) entry.notBeforeMs = 0;
+    if (entry === undefined) return;
+    const hasHead = typeof this.#config.headOf(space) === 'object';
+    // A right may have begun or ended, because the server tells only what the user may read.
+    if (hasHead === (entry.refusal !== undefined)) entry.notBeforeMs = 0;
+    if (hasHead) entry.isAsked = false;
     this.#review(space);
   }
 
-  /** A complete list of the spaces with this prefix has arrived. */
-  listed(prefix: string): void {
-    for (const [space, entry] of this.#entries) {
-      if (!space.startsWith(prefix)) continue;
-      const isGone = this.#config.headOf(space) === 'absent' && this.#copies?.get(space)?.rows;
-      if (isGone && entry.refusal === undefined) entry.isAsked = false;
-      this.#review(space);
+  /** The server may have other data now, so its earlier answers no longer count. */
+  watchBegan(): void {
+    this.#era += 1;
+    for (const entry of this.#entries.values()) {
+      if (entry.refusal === undefined) entry.notBeforeMs = 0;
     }
   }
 
-  finished({ space, head }: Step, { rows, hasFiles, refusal }: StepResult, now: number): void {
+  /** The store was read again after `watchBegan`. Steps and deletions may have overtaken that. */
+  storeCompared(copies: Iterable<readonly [SpaceId, StoredCopy]>): void {
+    for (const [space, { rows }] of copies) {
+      if (rows && !endsWith(this.#copies?.get(space)?.rows, rows)) this.#moved.set(space, rows);
+    }
+    for (const space of this.#entries.keys()) this.#review(space);
+  }
+
+  finished(step: Step, { rows, hasFiles, refusal }: StepResult, now: number): void {
+    const { space, head, need } = step;
     this.#running.delete(space);
     const copies = this.#copies;
     const entry = this.#entries.get(space);
@@ -180,11 +215,19 @@ export class DownloadPlan {
     if (copies === undefined || (this.#dropped.delete(space) && rows)) return this.#review(space);
     if (rows === undefined) copies.delete(space);
     else copies.set(space, { rows, files: hasFiles ? rows : copies.get(space)?.files });
+    if (step.era === this.#era) this.#moved.delete(space);
     if (entry === undefined) return;
+    if (need === 'check' && (rows === undefined || refusal !== undefined)) {
+      if (!entry.isListed) this.#entries.delete(space);
+      return this.#review(space);
+    }
     entry.isAsked = true;
     entry.refusal = refusal;
     entry.failure = undefined;
-    const isShort = refusal !== undefined || (head !== undefined && !covers(rows, head));
+    if (refusal === undefined) entry.confirmedIn = step.era;
+    const contradictsHead = head === undefined
+      ? rows !== undefined && this.#config.headOf(space) === 'absent' : !covers(rows, head);
+    const isShort = refusal !== undefined || contradictsHead || need === 'check';
     entry.setbacks = isShort ? entry.setbacks + 1 : 0;
     entry.notBeforeMs = now + pauseMs(entry);
     // The files of a space follow its rows without a pause.
@@ -216,7 +259,7 @@ export class DownloadPlan {
       for (const space of [...this.#pausing]) this.#review(space);
     }
     const steps: Step[] = [];
-    for (const need of ['rows', 'check', 'files'] as const) {
+    for (const need of ['check', 'rows', 'files'] as const) {
       for (const space of this.#due[need]) {
         if (!this.#hasRoomFor(need)) break;
         this.#due[need].delete(space);
@@ -230,7 +273,8 @@ export class DownloadPlan {
         const head = this.#config.headOf(space);
         const isNew = entry.isListed && entry.refusal === undefined;
         this.#running.set(space, need);
-        steps.push({ space, need, head: head === 'absent' ? undefined : head, isNew });
+        const era = this.#era;
+        steps.push({ space, need, head: head === 'absent' ? undefined : head, isNew, era });
       }
     }
     return steps;
@@ -260,7 +304,7 @@ export class DownloadPlan {
   /** True if the copy has this commit, with its files if they are wanted. */
   has(space: SpaceId, head: Position): boolean {
     const copy = this.#copies?.get(space);
-    return covers(this.#config.withFiles ? copy?.files : copy?.rows, head);
+    return this.#hasRows(space, head) && (!this.#config.withFiles || covers(copy?.files, head));
   }
 
   setbackOf(space: SpaceId): Pick<Entry, 'refusal' | 'failure'> | undefined {
@@ -276,16 +320,29 @@ export class DownloadPlan {
     const entry = this.#entries.get(space);
     if (entry === undefined || this.#copies === undefined) return undefined;
     const { rows, files } = this.#copies.get(space) ?? {};
-    if (!entry.isListed) {
-      return this.#config.checksLeaving && rows && !entry.isAsked ? 'check' : undefined;
-    }
-    if (entry.refusal !== undefined) return 'rows';
     const head = this.#config.headOf(space);
-    const isBehind = typeof head === 'object'
-      ? !covers(rows, head)
-      : !entry.isAsked && (head === 'absent' || rows === undefined);
-    if (isBehind) return 'rows';
+    const isBehind = this.#isBehind(space, entry, head);
+    if (!entry.isListed) {
+      const mayHaveRows = rows !== undefined || !entry.isAsked;
+      return mayHaveRows && head !== undefined && isBehind ? 'check' : undefined;
+    }
+    // Only an exchange takes a space that was ahead of the server off `replica.unfinished`.
+    const wasAhead = entry.failure?.code === 'history-ahead';
+    if (entry.refusal !== undefined || isBehind || wasAhead) return 'rows';
     return this.#config.withFiles && rows && !covers(files, rows) ? 'files' : undefined;
+  }
+
+  #isBehind(space: SpaceId, { isAsked }: Entry, head: Head): boolean {
+    if (typeof head === 'object') return !this.#hasRows(space, head);
+    const isStored = this.#copies?.has(space) === true || this.#moved.has(space);
+    return isStored ? head === 'absent' : !isAsked;
+  }
+
+  /** A server that has gone back gives the numbers of lost commits to new ones. */
+  #hasRows(space: SpaceId, head: Position): boolean {
+    const rows = this.#copies?.get(space)?.rows;
+    if (this.#entries.get(space)?.confirmedIn === this.#era) return covers(rows, head);
+    return endsWith(rows, head) && endsWith(this.#moved.get(space) ?? rows, head);
   }
 
   /** Puts the space into the queue in which it belongs now. */
@@ -299,9 +356,6 @@ export class DownloadPlan {
       if (need === undefined || queue !== this.#due[need]) queue.delete(space);
     }
     if (need !== undefined) this.#due[need].add(space);
-    else if (this.isRead && !this.#running.has(space) && !entry?.isListed) {
-      this.#entries.delete(space);
-    }
   }
 
   /** Files can take minutes, so they get one place and leave the others to rows. */
@@ -311,8 +365,9 @@ export class DownloadPlan {
   }
 }
 
-function pauseMs({ refusal, setbacks }: Entry): number {
+/** A space that keeps changing after it has left the list is checked ever more rarely. */
+function pauseMs({ isListed, refusal, setbacks }: Entry): number {
   return refusal === undefined
-    ? Math.min(RETRY_MS_MAX, REST_MS * 2 ** setbacks)
-    : Math.min(REFUSED_RETRY_MS_MAX, REFUSED_RETRY_MS * 6 ** (setbacks - 1));
+    ? Math.min(isListed ? RETRY_MS_MAX : HOUR_MS, REST_MS * 2 ** setbacks)
+    : Math.min(HOUR_MS, REFUSED_RETRY_MS * 6 ** (setbacks - 1));
 }

@@ -1,6 +1,6 @@
 /**
- * Chooses the patterns with which a device watches the heads of a list of spaces. A watch for each
- * space would be too many, and a single one for `*` would make the server list far too much.
+ * Chooses the patterns with which a device watches its spaces on a server that knows no lists. A
+ * watch for each space would be too many, and one for `*` would make the server list far too much.
  */
 import type { SpaceId } from '../../../protocol/index.js';
 

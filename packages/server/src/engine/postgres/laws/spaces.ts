@@ -37,13 +37,16 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     same(await found(3), { names: wanted, until: undefined });
   },
 
-  'the head of a space is its last commit': async (t) => {
+  'the head of a space is its last commit, with its time if that can be read': async (t) => {
     const term = await t.join();
     const spaces = [t.space(), t.space(), t.space()].sort();
     await t.write(term, { commits: spaces.map((space) => commitOf(space, 1, t.us(1))) });
-    await t.write(term, { commits: spaces.slice(1).map((space) => commitOf(space, 2, t.us(2))) });
+    const entry = '{"csn":2,"at":1700000000123,"body":{"at":5,"args":null}}';
+    const commits = spaces.slice(1).map((space) => ({ ...commitOf(space, 2, t.us(2)), entry }));
+    await t.write(term, { commits });
     const ranges = spaces.map((from) => ({ from, to: `${from} ` }));
-    const heads = spaces.map((space, at) => [space, Math.min(2, at + 1)] as const);
+    const heads = spaces.map((space, n) =>
+      (n === 0 ? [space, 1] as const : [space, 2, 1_700_000_000_123] as const));
     same(
       await ask<NamesFound>((done) => t.b.readNames({ ranges, max: 2, wantsHeads: true }, done)),
       { names: [], heads: heads.slice(0, 2), until: spaces[2] });

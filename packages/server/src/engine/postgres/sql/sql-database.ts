@@ -317,7 +317,9 @@ export class SqlDatabase implements Database {
 
   readNames({ ranges, max, wantsHeads = false }: NamesAsk, done: Done<NamesFound>): void {
     const bounds = [ranges.map(({ from }) => from), ranges.map(({ to }) => to)].map(textArray);
-    const found = this.#select<{ space: SpaceId; isPresent: boolean; csn: number }>(
+    const found = this.#select<{
+      space: SpaceId; isPresent: boolean; csn: number; at?: number | null;
+    }>(
       this.#readers, this.#sql[wantsHeads ? 'readHeads' : 'readNames'],
       [...bounds, whole(max + 1)]);
     this.#answer(done, found.then((spaces) => (wantsHeads ? headsFound : namesFound)(spaces, max)));

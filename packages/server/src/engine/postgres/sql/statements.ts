@@ -163,10 +163,14 @@ export function statementsFor(schema: string, probes: Probes): Statements {
         select 1 from ${s}.row r
         where r.space = found.space and value is not null and tbl not like '.%'
       ) as "isPresent" from (${spacesInRanges}) as found where ${ON_PRIMARY} order by space`,
+    // The text of a commit begins with its number and its time, and the rest may be large.
     readHeads: `
-      select space, coalesce((
-        select csn from ${s}.commit c where c.space = found.space order by csn desc limit 1
-      ), 0) as csn from (${spacesInRanges}) as found where ${ON_PRIMARY} order by space`,
+      select space, coalesce(csn, 0) as csn,
+        substring(start from '"at":([0-9]{1,16}),')::bigint as at
+      from (${spacesInRanges}) as found left join lateral (
+        select csn, substr(entry, 1, 64) as start from ${s}.commit c where c.space = found.space
+        order by csn desc limit 1
+      ) as newest on true where ${ON_PRIMARY} order by space`,
     loadCommits: `
       select csn, us as "timestampUs", replica, line, entry from ${s}.commit
       where space = $1 and ${ON_PRIMARY} order by csn`,

@@ -224,11 +224,13 @@ export class MemoryTables {
       .filter(([space, { head }]) =>
         head !== undefined && ranges.some(({ from, to }) => from <= space && space < to))
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([space, { head, rows }]) => ({
-        space, csn: this.loadCommits(space).at(-1)?.csn ?? 0,
-        isPresent: head?.deleted === undefined ||
-          [...rows.values()].some(({ table, value }) => value !== null && !table.startsWith('.')),
-      }));
+      .map(([space, { head, rows }]) => {
+        const { csn = 0, entry = '' } = this.loadCommits(space).at(-1) ?? {};
+        const [, at] = /"at":(\d+),/.exec(entry) ?? [];
+        const isPresent = head?.deleted === undefined ||
+          [...rows.values()].some(({ table, value }) => value !== null && !table.startsWith('.'));
+        return { space, csn, at: at === undefined ? null : Number(at), isPresent };
+      });
     return (wantsHeads ? headsFound : namesFound)(spaces, max);
   }
 

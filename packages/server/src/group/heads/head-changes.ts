@@ -8,6 +8,8 @@
  *    have made commits in its spaces, a new journal begins.
  * 3. A mark is answered after the list, under the conditions of past-reads.ts. It does not wait for
  *    transactions, but names their spaces.
+ *
+ * The lists of devices (listed-heads.ts) hear of the same commits, and end with the journal.
  */
 import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
 import { isMap } from '../../clients/rights.js';
@@ -15,8 +17,8 @@ import { onlyName } from '../../clients/listing.js';
 import { WHOLE_RING, type Share } from '../../cluster/placement/space-hash.js';
 import type { NameRange, NamesFound } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';
-import type { GroupContext } from '../parts/config.js';
-import type { PastReadsParts } from './past-reads.js';
+import { ListedHeads, type ListAsk, type ListDone, type ListedHeadsParts } from './listed-heads.js';
+import type { PastReadsParts } from '../reads/past-reads.js';
 
 export interface HeadsCursor {
   readonly journal: string;
@@ -54,11 +56,9 @@ export interface HeadsFound {
 /** Undefined: this node cannot answer for the group now. */
 export type HeadsDone = (found: HeadsFound | undefined) => void;
 
-export interface HeadChangesParts extends Omit<PastReadsParts, 'outputs'> {
-  readonly node: GroupContext;
+export interface HeadChangesParts extends Omit<PastReadsParts, 'outputs'>, ListedHeadsParts {
   /** Undefined: this node does not lead, or does not know yet which spaces are held. */
   readonly term: () => string | undefined;
-  readonly heldSpaces: () => readonly SpaceId[];
 }
 
 interface Journal {
@@ -94,11 +94,13 @@ export class HeadChanges {
   readonly #parts: HeadChangesParts;
   /** By watch. */
   readonly #questions = new Map<string, Question>();
+  readonly #lists: ListedHeads;
   #journal: Journal | undefined;
   #journals = 0;
 
   constructor(parts: HeadChangesParts) {
     this.#parts = parts;
+    this.#lists = new ListedHeads(parts);
   }
 
   /** True while `told` must be called from time to time. */
@@ -108,10 +110,11 @@ export class HeadChanges {
 
   // What happens in the group.
 
-  chosen(space: SpaceId, csn: number): void {
+  chosen(...head: SpaceAndCsn): void {
     const journal = this.#journal;
     if (journal === undefined) return;
-    if (journal.commits.push([space, csn]) < JOURNAL_MAX) return;
+    this.#lists.chosen(head);
+    if (journal.commits.push(head) < JOURNAL_MAX) return;
     journal.dropped += journal.commits.splice(0, JOURNAL_MAX / 2).length;
   }
 
@@ -119,6 +122,7 @@ export class HeadChanges {
   changedInStore(space: SpaceId): void {
     const journal = this.#journal;
     if (journal === undefined) return;
+    this.#lists.changedInStore(space);
     journal.unread.push(space);
     this.#parts.node.outputs.readHeads({ ranges: [onlyName(space)], max: 1 }, (found) => {
       if (journal !== this.#journal) return;
@@ -131,6 +135,7 @@ export class HeadChanges {
   /** Call this when other nodes may make commits in spaces of this group. */
   forget(): void {
     this.#journal = undefined;
+    this.#lists.forget();
     for (const question of [...this.#questions.values()]) this.#end(question, undefined);
   }
 
@@ -150,6 +155,15 @@ export class HeadChanges {
     this.#questions.set(ask.watch, question);
     if (cursor.listFrom !== undefined) this.#list(question, cursor.listFrom);
     else if (ask.mark !== undefined) this.#mark(question, ask.mark);
+  }
+
+  askOfList(ask: ListAsk, done: ListDone): void {
+    const journal = this.#presentJournal();
+    if (journal === undefined) return done(undefined);
+    journal.askedMs = this.#parts.node.turn.elapsedMs;
+    // A mark says that nothing is missing, which holds only if the group still has the spaces.
+    this.#lists.ask(ask, (found) =>
+      done(found?.mark === undefined || this.#presentJournal() === journal ? found : undefined));
   }
 
   #presentJournal(): Journal | undefined {
@@ -203,6 +217,7 @@ export class HeadChanges {
     const { node: { turn: { elapsedMs } }, pipeline } = this.#parts;
     if (this.#journal === undefined) return;
     if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();
+    this.#lists.told();
     for (const question of [...this.#questions.values()]) {
       const { awaits, journal: { share }, sinceMs } = question;
       if (typeof awaits === 'object' && pipeline.hasChosen(awaits.added)) {
