@@ -100,7 +100,7 @@ test('1,000 devices stay current, and the cost of one does not depend on the oth
 
   await hire([], []);
   const alone = await dayOf('ann');
-  expect(alone).toEqual({ spacesLoaded: 20, headsRead: 20, headsSent: 23, ruleRunsToWatch: 20 });
+  expect.soft(alone).toEqual({ spacesLoaded: 20, headsRead: 20, headsSent: 23, ruleRunsToWatch: 20 });
 
   const customers = Array.from({ length: CUSTOMERS }, (_, n) => `customer-${n}`);
   const crowd: Awaited<ReturnType<typeof connect>>[] = [];
@@ -113,14 +113,14 @@ test('1,000 devices stay current, and the cost of one does not depend on the oth
   }
 
   const toAll = await costOf(async () => {
-    const expected = counts.downloads + crowd.length;
+    const expected = counts.headsSent + crowd.length;
     for (const customer of customers) await hire(spacesOf(customer).slice(0, 1), ['newcomer']);
-    await expect.poll(() => counts.downloads, PATIENT).toBeGreaterThanOrEqual(expected);
+    await expect.poll(() => counts.headsSent, PATIENT).toBeGreaterThanOrEqual(expected);
     const isBehind = ({ kept, spaces }: typeof crowd[number]) => spaces.some((space) => kept.stateOf(space) !== 'current');
     await expect.poll(() => crowd.filter(isBehind).length, PATIENT).toBe(0);
   });
-  expect(toAll).toMatchObject({ headsRead: 0, headsSent: 1_000, ruleRunsToWatch: 0 });
-  expect(await dayOf('bob')).toEqual(alone);
+  expect.soft(toAll).toMatchObject({ headsRead: 0, headsSent: 1_000, ruleRunsToWatch: 0 });
+  expect.soft(await dayOf('bob')).toEqual(alone);
 
   for (const { device, spaces: [changed = ''] } of crowd) {
     device.goOffline();

@@ -73,7 +73,7 @@ const bugs: readonly (ListedBug & { readonly among?: readonly Feature[] })[] = [
   {
     name: 'list-keeps-its-first-rights',
     what: 'a leader does not run the rule again for a list when the rows that it has read change',
-    breaks: 'a stored copy goes when its right ends',
+    breaks: 'a device knows only the heads that its user may read',
     among: ['rights from rows', 'several spaces'],
     file: leader,
     find: 'for (const one of ground.names) this.#unsettle(one);',

@@ -107,7 +107,8 @@ export class ListWatch {
     this.#edits += 1;
     for (const space of drop) {
       const { part } = this.#names.get(space) ?? {};
-      for (const all of [this.#names, this.#unplaced, this.#untold, part?.names]) all?.delete(space);
+      for (const all of [this.#names, this.#unplaced, this.#untold]) all.delete(space);
+      part?.names.delete(space);
       part?.edited.add(space);
       // Beginning again is cheaper then, and it bounds what waits for a slow leader.
       if (part && part.edited.size > 2 * part.names.size) this.#leave(part);

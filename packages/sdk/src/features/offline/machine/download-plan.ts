@@ -96,6 +96,10 @@ export const covers = (ours: Position | undefined, head: Position): boolean =>
 const endsWith = (ours: Position | undefined, head: Position): boolean =>
   covers(ours, head) && ours?.csn === head.csn && (head.at ?? ours.at) === ours.at;
 
+/** Leaving the list is no reason to ask about a space. Only a change of its head is. */
+const newEntry = (isListed: boolean): Entry =>
+  ({ isListed, isAsked: !isListed, setbacks: 0, notBeforeMs: 0 });
+
 export class DownloadPlan {
   readonly #config: PlanConfig;
   readonly #entries = new Map<SpaceId, Entry>();
@@ -140,12 +144,12 @@ export class DownloadPlan {
     for (const [at, [space, { isListed }]] of unlisted.entries()) {
       if (unlisted.length - at > UNLISTED_MAX) this.#entries.delete(space);
       else if (!isListed) continue;
-      else this.#entries.set(space, { isListed: false, isAsked: true, setbacks: 0, notBeforeMs: 0 });
+      else this.#entries.set(space, newEntry(false));
       this.#review(space);
     }
     for (const space of names) {
       if (this.#entries.get(space)?.isListed === true) continue;
-      this.#entries.set(space, { isListed: true, isAsked: false, setbacks: 0, notBeforeMs: 0 });
+      this.#entries.set(space, newEntry(true));
       this.#review(space);
     }
   }
