@@ -62,3 +62,25 @@ test('if the package manager is missing, the app is complete and the message nam
   expect([status, text]).toEqual([1, expect.stringContaining('`pnpm install` has failed')]);
   expect(existsSync(join(folder, 'lonely/pnpm-workspace.yaml'))).toBe(true);
 });
+
+test('the files of Finder and Explorer neither block a folder nor get copied from the template', () => {
+  mkdirSync(join(folder, 'shown'));
+  for (const name of ['.DS_Store', '._.DS_Store', 'desktop.ini']) {
+    for (const place of [join(folder, 'shown'), join(program, 'template'), join(program, 'template/src')]) writeFileSync(join(place, name), '');
+  }
+  expect(create(['shown', '--no-install']).status).toBe(0);
+  expect(readdirSync(join(folder, 'shown/src'))).not.toContain('.DS_Store');
+});
+
+test('a ~ that the shell has left in the path means the home folder', () => {
+  const home = join(folder, 'home');
+  expect(create(['~/mine', '--no-install'], { HOME: home, USERPROFILE: home }).status).toBe(0);
+  expect(nameIn('home/mine')).toBe('mine');
+});
+
+test('flags reach the command through npm even if PowerShell has removed the -- before them', () => {
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts: { create: 'node a/b/create-oxbow/src/main.js' } }));
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name)));
+  const command = 'npm --offline --no-update-notifier run create dashless --no-install --pm pnpm';
+  expect(spawnSync(command, { cwd: folder, env, shell: true, encoding: 'utf8' }).stdout).toContain('  pnpm install\n  pnpm run dev');
+});

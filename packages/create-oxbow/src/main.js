@@ -4,11 +4,12 @@
  * dependencies, because it must run in a fresh clone.
  */
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { homedir } from 'node:os';
+import { join, parse, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { parseArgs } from 'node:util';
 import { Failure, step } from './step.js';
-import { copyTemplate, DEFAULT_NAME, nameOf } from './template.js';
+import { copyTemplate, DEFAULT_NAME, nameOf, STRAY } from './template.js';
 import { provideOxbow } from './vendor.js';
 
 const MANAGERS = ['npm', 'pnpm'];
@@ -37,7 +38,7 @@ try {
 }
 
 async function main() {
-  const { values: flags, positionals } = parseArgs({
+  const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
       yes: { type: 'boolean', short: 'y' },
@@ -46,6 +47,7 @@ async function main() {
       help: { type: 'boolean', short: 'h' },
     },
   });
+  const flags = { ...flagsTakenByNpm(), ...values };
   if (flags.help) return console.log(USAGE);
   if (positionals.length > 1) {
     throw new Failure(`Give one folder, in quotes if its name has blanks.\n\n${USAGE}`);
@@ -54,9 +56,7 @@ async function main() {
   if (!MANAGERS.includes(manager)) {
     throw new Failure(`Cannot use --pm ${manager}: give ${MANAGERS.join(' or ')}.`);
   }
-  // Without `--` before it, npm takes `--yes` for itself and passes it on as a variable.
-  const isYes = flags.yes ?? env['npm_config_yes'] === 'true';
-  const folder = resolve(here, positionals[0] ?? (isYes ? DEFAULT_NAME : await askForFolder()));
+  const folder = folderOf(positionals[0] ?? (flags.yes ? DEFAULT_NAME : await askForFolder()));
   mustBeEmpty(folder);
 
   console.error(`Making the app ${nameOf(folder)} in ${folder}`);
@@ -80,6 +80,27 @@ async function main() {
   console.log(`\nThe app is ready, and its README.md says what to try. Start it:\n\n  ${commands.join('\n  ')}\n`);
 }
 
+/**
+ * Without `--` before them, npm takes flags for itself and passes them on as variables. PowerShell
+ * removes the `--` even if the user has typed it.
+ */
+function flagsTakenByNpm() {
+  // npm reads `--pm pnpm` as its own short flags `-p -m pnpm`.
+  const pm = env['npm_config_parseable'] === 'true' ? env['npm_config_message'] : undefined;
+  return {
+    pm, yes: env['npm_config_yes'] === 'true', 'no-install': env['npm_config_install'] === '',
+  };
+}
+
+/** @param {string} typed may come from the prompt or from a shell that does not expand `~` */
+function folderOf(typed) {
+  const folder = resolve(here, typed.replace(/^~(?=$|[\\/])/, () => homedir()));
+  const [forbidden] = /[<>:"|?*]/.exec(folder.slice(parse(folder).root.length)) ?? [];
+  if (process.platform !== 'win32' || forbidden === undefined) return folder;
+  const cure = forbidden === '"' ? 'If you typed a backslash at its end, leave that out.' : 'Choose another name.';
+  throw new Failure(`Windows allows no ${forbidden} in the name of a folder. ${cure}`);
+}
+
 async function askForFolder() {
   if (!process.stdin.isTTY) {
     throw new Failure(`There is no terminal to ask for a folder. Name one, or give --yes.\n\n${USAGE}`);
@@ -87,14 +108,15 @@ async function askForFolder() {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   const answer = await terminal.question(`Folder of the new app (${DEFAULT_NAME}): `);
   terminal.close();
-  return answer.trim() || DEFAULT_NAME;
+  // Explorer puts a copied path in quotes.
+  return answer.trim().replace(/^(["'])(.*)\1$/, '$2') || DEFAULT_NAME;
 }
 
 /** @param {string} folder may have been made by `git init` */
 function mustBeEmpty(folder) {
   if (!existsSync(folder)) return;
   if (!statSync(folder).isDirectory()) throw new Failure(`${folder} is a file. Name a new folder.`);
-  const found = readdirSync(folder).find((name) => name !== '.git' && name !== '.DS_Store');
+  const found = readdirSync(folder).find((name) => name !== '.git' && !STRAY.test(name));
   if (found === undefined) return;
   throw new Failure(`${folder} is not empty: it contains ${found}. Name a new or empty folder.`);
 }

@@ -9,6 +9,8 @@ export const DEFAULT_NAME = 'oxbow-app';
 const NAME_CHARS_MAX = 40;
 /** `defineApp` refuses these. */
 const RESERVED = ['constructor', 'then'];
+/** Finder and Explorer put these files into the folders that they show or copy. */
+export const STRAY = /^(\.DS_Store|\._.*|desktop\.ini|Thumbs\.db)$/i;
 
 /**
  * A name that fits npm, Docker, a cookie and `defineApp`, and needs no escaping in any file.
@@ -27,7 +29,7 @@ export function nameOf(folder) {
  */
 export function copyTemplate(folder, manager) {
   for (const file of readdirSync(TEMPLATE, { recursive: true, encoding: 'utf8' })) {
-    if (statSync(join(TEMPLATE, file)).isDirectory()) continue;
+    if (STRAY.test(basename(file)) || statSync(join(TEMPLATE, file)).isDirectory()) continue;
     if (file === 'pnpm-workspace.yaml' && manager !== 'pnpm') continue;
     // npm leaves .gitignore out of a package.
     const target = join(folder, file === '_gitignore' ? '.gitignore' : file);
