@@ -14,7 +14,8 @@ const HOUR_MS = 3_600_000;
 export const spaceLaws: Readonly<Record<string, Law>> = {
   'one batch writes to several spaces, and each reads back only its own, unchanged': async (t) => {
     const [term, one, two] = [await t.join(), t.space(), t.space()];
-    const text = JSON.stringify(['\u0000\ud800😀é\\"', { z: 1e21, a: 'NULL' }]);
+    // Deno cannot parse the bundled command if the emoji directly follows the lone surrogate.
+    const text = JSON.stringify(['\u0000😀\ud800é\\"', { z: 1e21, a: 'NULL' }]);
     const commits = [1, 2].map((csn) => ({ ...commitOf(one, csn, t.us(csn)), entry: text }));
     same(await deletionOf(t, one), undefined);
     await t.write(term, {
