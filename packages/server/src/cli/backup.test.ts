@@ -56,6 +56,9 @@ test('a server is set back to a moment through a pipe, and authors learn which o
   await exportTo('running', 'team', '--at', at, ...door(first.port));
   await expect(exportTo('none', 'later', '--at', at, ...door(first.port))).rejects.toMatchObject({ code: 'space-unknown' });
   await expect(exportTo('none', 'team', '--at', '2099-01-01', ...door(first.port))).rejects.toMatchObject({ code: 'bad-moment' });
+  for (const name of ['running', 'missing/file']) {
+    await expect(exportTo(name, 'team', ...door(first.port))).rejects.toThrow('Name a new file');
+  }
   await first.close();
   await exportTo('stopped', 'team', '--at', at, '--data', join(folder, 'data'));
   for (const name of ['running', 'stopped']) {

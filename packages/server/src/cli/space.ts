@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
-import { isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
+import { errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import {
@@ -332,7 +332,12 @@ type Lines = AsyncIterable<Uint8Array | string> | Iterable<string>;
 
 async function write(lines: Lines, to: string | undefined): Promise<void> {
   if (to === undefined) return print(lines);
-  await pipeline(Readable.from(textIn(lines)), createWriteStream(to, { flags: 'wx', mode: 0o600 }));
+  const file = createWriteStream(to, { flags: 'wx', mode: 0o600 });
+  await pipeline(Readable.from(textIn(lines)), file).catch((cause: unknown) => {
+    if (!['open', 'write'].includes(Object(cause).syscall)) throw cause;
+    const message = `Cannot write the export: ${errorMessage(cause)}. Name a new file in a folder that exists and has room.`;
+    throw new OxbowError('backup-failed', message);
+  });
 }
 
 /**
