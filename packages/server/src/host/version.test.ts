@@ -25,7 +25,7 @@ test('two builds of one version have different names if the source of the server
 test('a clone with tests and with the line ends of Windows is the same build as its package', () => {
   expect(buildWith({
     ...SOURCE, 'server/src/log/a.ts': 'one\r\ntwo\r\n', 'server/src/log/a.test.ts': 'x', 'sdk/src/b.test-d.ts': 'x',
-    'sdk/src/testing/c.ts': 'x', 'sdk/src/.DS_Store': 'x',
+    'sdk/src/testing/c.ts': 'x', 'sdk/src/.DS_Store': 'x', 'sdk/src/._b.ts': 'x',
   })).toBe(buildWith(SOURCE));
 });
 

@@ -9,6 +9,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isStray } from '../drivers/disk/stray-files.js';
 
 /** `server` and `sdk` are the folders of the two packages. */
 export function buildOf(server: string, sdk: string | undefined): string {
@@ -29,7 +30,7 @@ export function buildOf(server: string, sdk: string | undefined): string {
 
 /** Leaves out the tests, so that a clone and its package are the same build. */
 function publishedIn(folder: string): readonly string[] {
-  const entries = readdirSync(folder, { withFileTypes: true })
+  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !isStray(name))
     .sort((one, other) => (one.name < other.name ? -1 : 1));
   return entries.flatMap((entry) => {
     const path = join(folder, entry.name);

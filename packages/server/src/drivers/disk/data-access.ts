@@ -7,6 +7,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '../process/log.js';
+import { isStray } from './stray-files.js';
 
 const OTHERS = 0o007;
 const ALL_BUT_OWNER = 0o077;
@@ -33,7 +34,7 @@ const OPEN = 'Every user of this machine can read the data of this server, and i
 export function closeToOthers(data: string, logger: Logger): void {
   if (process.platform === 'win32') return;
   try {
-    const names = fs.readdirSync(data);
+    const names = fs.readdirSync(data).filter((name) => !isStray(name));
     const isAllOurs = names.every((name) => OURS.test(name) || name === NEUTRAL);
     const paths = names.filter((name) => OURS.test(name)).map((name) => join(data, name));
     // Close the directory first. After that nobody can reach the files in it that are still open to

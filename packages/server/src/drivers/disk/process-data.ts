@@ -5,6 +5,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { removePath, renameOver } from '@oxbow/sdk/disk';
+import { isStray } from './stray-files.js';
 
 const FOLDER = 'processes';
 
@@ -28,7 +29,7 @@ export function clearProcess(data: string, number: number, isEmpty: boolean): vo
   const folder = dataOfProcess(data, number);
   // Files do not move while the app has no `files`.
   const files = join(folder, 'files');
-  const hasFiles = existsSync(files) && readdirSync(files).length > 0;
+  const hasFiles = existsSync(files) && !readdirSync(files).every(isStray);
   if (isEmpty && !hasFiles) return removePath(folder);
   for (let count = 1; ; count++) {
     const aside = join(data, `set-aside-${count}-process-${number}`);
