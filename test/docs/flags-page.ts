@@ -14,6 +14,7 @@ Every flag can come from the environment variable beside it.
 - The command line wins. A typed flag also overrules the variables of its alternatives:
   \`backup --url\` ignores \`OXBOW_DATA\`, and \`serve --jwks\` ignores \`OXBOW_DEV_AUTH\`.
 - An empty variable counts as not set. White space around a value is dropped. Quotes are an error.
+- A path may begin with \`~\` in any shell, unless the current folder has an entry of that name.
 - A switch takes \`true\`, \`1\`, \`yes\` or \`on\`, and \`false\`, \`0\`, \`no\` or \`off\`.
 - Several values are separated by commas or white space, so none of them can contain either.
 - \`OXBOW_PORT=tcp://…\` is ignored. Kubernetes sets it if a service has the name \`oxbow\`.

@@ -3,7 +3,7 @@
  * and a code of docs/errors.md.
  */
 import { Command, CommanderError } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { acceptCommand } from './accept.js';
@@ -14,6 +14,7 @@ import { variablesBehind, withVariables } from './environment.js';
 import { engineCommand } from './engine.js';
 import { filesCommand } from './files/files.js';
 import { withFlags } from './flags/flag-table.js';
+import { withPaths } from './flags/paths.js';
 import { PORT, TOKENS, withServeFlags, type ServeFlags } from './flags/serve-flags.js';
 import { mirrorCommand } from './mirror/mirror.js';
 import { reauthorizeCommand } from './reauthorize.js';
@@ -22,7 +23,7 @@ import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
 import type { TokenFlags } from './token.js';
 
-export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
+export const oxbowCommand = (): Command => withVariables(withPaths(new Command('oxbow'))
   .description('The server that Oxbow replicas sync to.')
   .version(SERVER_VERSION)
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
@@ -126,7 +127,7 @@ export function explain(error: unknown): string {
     const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
     return `oxbow: an unexpected error.\n${trace}`;
   }
-  const cause = error.cause instanceof Error ? `\n  because: ${error.cause.message}` : '';
+  const cause = error.cause instanceof Error ? `\n  because: ${errorMessage(error.cause)}` : '';
   return `oxbow: ${error.message}\n  code: ${error.code} (docs/errors.md)${cause}`;
 }
 
