@@ -40,6 +40,10 @@ export function isInstalled(root, workspaces) {
   if (!existsSync(record)) return false;
   const [installed, wanted] = [record, join(root, 'package-lock.json')]
     .map((file) => JSON.parse(readFileSync(file, 'utf8')).packages);
+  // Windows and WSL may share a clone, and so may the two kinds of Node on a Mac with Rosetta.
+  const binaries = Object.keys(installed).filter((path) => path.startsWith('node_modules/@esbuild/'));
+  const ours = `node_modules/@esbuild/${process.platform}-${process.arch}`;
+  if (binaries.length > 0 && !binaries.includes(ours)) return false;
   const needed = workspaces?.flatMap((folder) => Object.keys(wanted[folder].dependencies).map((name) =>
     (`${folder}/node_modules/${name}` in wanted ? `${folder}/node_modules/${name}` : `node_modules/${name}`)));
   return Object.entries(wanted).every(([path, { version, optional = false }]) => {

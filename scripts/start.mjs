@@ -79,21 +79,29 @@ async function answers(url) {
   }
 }
 
-function mustBeFree(port, variable) {
+async function mustBeFree(port, variable) {
   const isPort = /^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535;
   if (!isPort) {
     console.error(`Cannot use ${variable}=${port}: give a number from 1 to 65535.`);
     process.exit(1);
   }
-  const probe = createServer();
-  return new Promise((free) => {
-    probe.once('error', ({ code }) => {
-      const why = code === 'EADDRINUSE' ? 'another program listens there' : code;
-      console.error(`Cannot use port ${port}: ${why}. Stop that program, or take another port:`);
-      const setting = `${variable}=${Number(port) + 1}`;
-      console.error(process.platform === 'win32' ? `  $env:${setting}; npm start` : `  ${setting} npm start`);
-      process.exit(1);
-    });
-    probe.listen(Number(port), '127.0.0.1', () => probe.close(free));
+  // A browser looks for `localhost` on ::1 first, which is where Vite listens on macOS and Windows.
+  const code = await refusalOf(port, '::1') === 'EADDRINUSE' ? 'EADDRINUSE' : await refusalOf(port, '127.0.0.1');
+  if (code === undefined) return;
+  const advice = code === 'EADDRINUSE'
+    ? 'another program listens there. Stop that program, or take another port'
+    : `the system refuses it (${code}), and may have reserved a whole range. Take another port`;
+  console.error(`Cannot use port ${port}: ${advice}:`);
+  const setting = `${variable}=${code === 'EADDRINUSE' ? Number(port) + 1 : 20_000 + Number(port) % 10_000}`;
+  console.error(process.platform === 'win32' ? `  $env:${setting}; npm start` : `  ${setting} npm start`);
+  process.exit(1);
+}
+
+/** Resolves with the system's error code if nobody can listen there. */
+function refusalOf(port, host) {
+  const probe = createServer((client) => client.destroy());
+  return new Promise((resolve) => {
+    probe.once('error', ({ code }) => resolve(code));
+    probe.listen(Number(port), host, () => probe.close(() => resolve(undefined)));
   });
 }

@@ -13,7 +13,13 @@ try {
   const guide = fileURLToPath(new URL('../docs/installing.md', import.meta.url));
   fail(`@oxbow/sdk is not installed. Install it from the same commit as the server: see ${guide}`);
 }
-await (await import(main)).runAndExit(process.argv);
+const { runAndExit } = await import(main).catch((error) => {
+  if (!String(error).includes('No native build was found')) throw error;
+  fail(`the package lmdb has no binary for ${process.platform} on ${process.arch} here. That happens if it was ` +
+    'installed on another system (WSL, Docker or Rosetta), or without optional dependencies. ' +
+    'Delete node_modules, and install again with this Node.');
+});
+await runAndExit(process.argv);
 
 /** @param {string} message */
 function fail(message) {

@@ -232,9 +232,12 @@ export function listenError(
       { cause: error },
     );
   }
+  const cure = 'code' in error && error.code === 'EACCES'
+    ? 'Choose another port: those below 1024 may need privileges, and Windows reserves whole ranges for Hyper-V, WSL and Docker.'
+    : 'Check host and port.';
   return new OxbowError(
     'listen-failed',
-    `Cannot listen on ${host}:${port}: ${error.message}. Check host and port.`,
+    `Cannot listen on ${host}:${port}: ${error.message}. ${cure}`,
     { cause: error },
   );
 }

@@ -218,8 +218,10 @@ export class BackupReader {
       const bytes = typeof from === 'string'
         ? fs.createReadStream(from, { highWaterMark: CHUNK_BYTES }) : from.bytes;
       reader = new ByteReader(counted(bytes, (count) => progress?.('reading', count, size)));
+      const isUtf16 = await reader.beginsWith(Buffer.from('\uFEFF', 'utf16le'));
       reader = await reader.decompressed();
       const input = new Input(name, reader);
+      if (isUtf16) throw input.bad('it was converted to UTF-16 text, as by `>` in Windows PowerShell');
       return new BackupReader(input, headOf(await input.line(), input.bad), size);
     } catch (error) {
       await reader?.close();

@@ -28,9 +28,13 @@ export class ByteReader {
     return end < 0 ? undefined : this.read(end + 1);
   }
 
+  async beginsWith(bytes: Buffer): Promise<boolean> {
+    return bytes.equals(await this.#peek(bytes.length));
+  }
+
   /** Returns a reader of the same stream that decompresses it, if it begins like gzip. */
   async decompressed(): Promise<ByteReader> {
-    if (!GZIP_MAGIC.equals(await this.#peek(GZIP_MAGIC.length))) return this;
+    if (!await this.beginsWith(GZIP_MAGIC)) return this;
     // Errors reach the reader, because `pipeline` destroys the last stream with them.
     return new ByteReader(
       pipeline(Readable.from(this.#remaining()), createGunzip(GZIP_OPTIONS), () => undefined));

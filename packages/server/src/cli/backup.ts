@@ -199,6 +199,9 @@ async function backupState(flags: BackupFlags): Promise<BackupReport> {
   if (flags.to === PIPE && process.stdout.isTTY) {
     throw invalid('standard output is a terminal. Pipe it into a program, or name a file');
   }
+  if (flags.to === PIPE && process.platform === 'win32') {
+    complain('Warning: PowerShell before 7.4 destroys a backup that passes through `>` or `|`. There, name a file with --to.');
+  }
   const to = flags.to === PIPE ? process.stdout : flags.to;
   const now = Date.now();
   const takenAt = new Date(now).toISOString();

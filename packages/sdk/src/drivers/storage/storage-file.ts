@@ -278,7 +278,8 @@ async function loadLmdb(): Promise<typeof Lmdb> {
   } catch (cause) {
     throw new OxbowError(
       'store-unavailable',
-      "Cannot keep a store in a file as the package 'lmdb' does not load. Install it: npm install lmdb.",
+      "Cannot keep a store in a file as the package 'lmdb' does not load. Install it: npm install lmdb. " +
+        'If node_modules comes from another system, delete that folder first.',
       { cause },
     );
   }

@@ -30,7 +30,8 @@ export class OxbowError extends Error {
  */
 export function errorMessage(error: unknown): string {
   try {
-    return String(isError(error) ? error.message : error);
+    // Node's error has only a code if all addresses of a name, such as `localhost`, have failed.
+    return String(isError(error) ? error.message || Object(error).code || '' : error);
   } catch {
     return 'an unreadable error';
   }

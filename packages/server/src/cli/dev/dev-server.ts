@@ -28,6 +28,7 @@ import { finishDeletion, identityOfState } from './deleted-data.js';
 import { DevBackend } from './dev-backend.js';
 import { loadSource, type Alias } from './load-source.js';
 import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from './mistake.js';
+import { shadowOf } from './shadowed-port.js';
 import { mustFitRows } from './stored-rows.js';
 import { terminalLogger, type Terminal } from './terminal-log.js';
 import { WatchedFiles } from './watched-files.js';
@@ -145,6 +146,8 @@ export class DevServer {
     });
     const address = port.address();
     invariant(typeof address === 'object' && address !== null, 'a TCP port has an address');
+    const shadow = await shadowOf(address);
+    if (shadow !== undefined) this.#setting.terminal.warn(shadow);
     return urlOf({ address });
   }
 

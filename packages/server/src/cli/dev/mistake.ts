@@ -1,6 +1,7 @@
 /** Describes why an app cannot be served, for a terminal and for Vite's overlay. */
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import type { BuildFailure } from 'esbuild';
+import { SAVE_AS_UTF8 } from '../program/load-app.js';
 
 export interface Mistake {
   readonly message: string;
@@ -24,7 +25,10 @@ export function mistakeOf(error: unknown): Mistake {
   const location = cause.errors[0]?.location;
   if (location === undefined || location === null) return { message };
   const { file, line, column, lineText } = location;
-  return { message, place: { file, line, column }, detail: `${lineText}\n${' '.repeat(column)}^` };
+  // Neither byte of the byte order mark of UTF-16 is valid in UTF-8.
+  const isUtf16 = line === 1 && lineText.startsWith('\uFFFD\uFFFD');
+  const detail = isUtf16 ? SAVE_AS_UTF8 : `${lineText}\n${' '.repeat(column)}^`;
+  return { message, place: { file, line, column }, detail };
 }
 
 const traceOf = (error: unknown): Pick<Mistake, 'detail'> => ({

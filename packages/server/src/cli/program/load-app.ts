@@ -1,5 +1,5 @@
 /** Loads the app module that `--app` names. Browsers and Node clients load the same file. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isApp } from '@oxbow/sdk/model';
@@ -45,7 +45,11 @@ async function mustImport(path: string): Promise<Record<string, unknown>> {
   }
 }
 
+export const SAVE_AS_UTF8 = 'The file is in UTF-16, which `>` writes in Windows PowerShell. Save it as UTF-8.';
+
 function cureFor(path: string, cause: unknown): string {
+  const mark = cause instanceof SyntaxError ? readFileSync(path).toString('hex', 0, 2) : '';
+  if (mark === 'fffe' || mark === 'feff') return `. ${SAVE_AS_UTF8}`;
   if (isTypeScript(path)) return '. Build it first, and give the JavaScript module. `oxbow dev` takes TypeScript.';
   return isTakenForCommonJs(cause)
     ? ". Its package.json does not say that it is a module: give it the ending .mjs, or run 'npm pkg set type=module' there."

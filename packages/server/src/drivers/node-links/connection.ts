@@ -14,7 +14,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { frameHeader, frameKind, FrameReader } from './frame.js';
 import { Greeting, type Dial, type Greeter, type Problem, type Proven } from './greeting.js';
@@ -317,6 +317,6 @@ export function describe(error: Error): Problem {
   const isCertificate = /CERT|ERR_SSL|ERR_TLS|SELF_SIGNED|UNABLE_TO/.test(code);
   return {
     code: isCertificate ? 'peer-unproven' : 'peer-unreachable',
-    message: `${error.message}. ${isCertificate ? 'Check the certificates of both nodes' : 'Check address, network and that the node runs'}.`,
+    message: `${errorMessage(error)}. ${isCertificate ? 'Check the certificates of both nodes' : 'Check address, network and that the node runs'}.`,
   };
 }
