@@ -82,6 +82,11 @@ test('a named query ranks spaces on the disk as a device does, and stays current
   await firstId().toBe('old50');
   (await ann.open('new')).mutate.put([{ id: 'short', title: 'Fence fences', body: '' }]);
   await firstId().toBe('short');
+
+  const inThai = openQuery(bob, 'search', { spaces, args: 'ประชุม' });
+  await expect.poll(() => inThai.get().missing).toEqual([]);
+  (await ann.open('new')).mutate.put([{ id: 'meeting', title: 'มีการประชุม', body: '' }]);
+  await expect.poll(() => inThai.get().value?.[0]?.id).toBe('meeting');
 });
 
 test('a live ranking has the rows of a plain filter while updates are written, rebased and rejected', async () => {

@@ -76,3 +76,11 @@ test.each(['c37881b0', '1311e094'])('a client of %s gets a row of 3,000 words, a
   });
   expect(done).toMatchObject({ kind: 'applied', result: [1, 0, 1] });
 });
+
+test.each(['1311e094', 'b80b8e0f'])('a check of %s agrees with the server in scripts without spaces', async (build) => {
+  const { space } = await withNote(build, '早上看海 データサーバー การประชุม');
+  for (const [text, kind] of [['上海', 'rejected'], ['サーバー', 'applied'], ['ประชุม', 'applied']] as const) {
+    const receipt = space.mutate.add({ id: text, text });
+    expect([receipt.outcome.kind, (await receipt.until('committed')).kind]).toEqual([kind, kind]);
+  }
+});

@@ -4,6 +4,7 @@ import { INSIDES } from '../../api/insides.js';
 import type { Space } from '../../api/space.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import type { AppDefinition, Reader, TableName } from '../../model/index.js';
+import { pairsIndexOf } from '../../model/rows/table-shape.js';
 import { Slice } from '../../model/words/word-index.js';
 import { OxbowError } from '../../protocol/index.js';
 
@@ -35,7 +36,9 @@ export async function prepareSearch<A extends AppDefinition>(
   const clock = 'missing' in space ? systemClock : space[INSIDES].parts.clock;
   for (;;) {
     const slice = new Slice();
-    for (const reader of readersOf(space)) reader.scan(table, index, slice, false);
+    for (const reader of readersOf(space)) {
+      for (const name of [index, pairsIndexOf(index)]) reader.scan(table, name, slice, false);
+    }
     if (slice.charsLeft > 0) return;
     await new Promise<void>((resolve) => { clock.after(0, resolve); });
   }

@@ -3,6 +3,7 @@ import {
   defineApp, memory, mutation, openReplica, table, unchecked, words, type ReadTx,
 } from '../../index.js';
 import { Hits, runQuery, Tables, type IndexHit, type Reader } from '../../model/index.js';
+import { Chance } from '../../model/rows/chance.js';
 import { BLOCK_CHARS } from '../../model/words/word-index.js';
 import { prepareSearch, ranked, snippet, type SnippetOptions } from '../../search.js';
 
@@ -147,12 +148,90 @@ describe('ranked', () => {
       ({ page }) => (page.index('byWord').search(''), ranked(page.index('byWord'))),
       ({ page }) => ranked(page.index('byWord').search('a').all() as never),
       () => ranked(undefined as never),
-      ...[5, { limit: -1 }, { limit: NaN }, { limit: '5' }, { where: 1 }].map((options) =>
+      ...[5, { limit: -1 }, { limit: NaN }, { limit: '5' }, { where: 1 }, { match: 'some' }].map((options) =>
         ({ page }: WikiTx) => ranked(page.index('byWord').search('a'), options as never)),
     ];
     for (const call of calls) expect(() => wiki.query(call)).toThrow(failure('bad-query'));
     expect(wiki.mutate.rank('a').outcome).toMatchObject({ kind: 'rejected', code: 'mutation-failed' });
     expect(JSON.stringify(wiki.mutate.rank('a').outcome)).toContain('only a query');
+  });
+});
+
+const pagesOf = (...bodies: string[]): Page[] => bodies.map((body, at) => ({ id: `p${at}`, title: '', body }));
+const bodies = (text: string, match: 'all' | 'any') => (tx: WikiTx) =>
+  ranked(tx.page.index('byWord').search(text), { match, limit: Infinity }).map(({ row }) => row.body);
+
+describe('ranking by any of the words', () => {
+  it('answers a whole question, with more and rarer words first', async () => {
+    const { wiki } = await open(pagesOf('the door', 'the roof', 'old fence', 'painted fence', 'the wall', 'an idea'));
+    const question = 'How do I paint the fence?';
+    expect(wiki.query(bodies(question, 'all'))).toEqual([]);
+    expect(wiki.query(bodies(question, 'any'))).toEqual(['painted fence', 'old fence', 'the door', 'the roof', 'the wall']);
+    expect(wiki.query(bodies('which i', 'any'))).toEqual(['an idea']);
+  });
+
+  it('follows each of the words in a live query, even after one that no row has', async () => {
+    const { wiki } = await open();
+    const live = wiki.live(bodies('unheard of fence', 'any'));
+    live.subscribe(() => undefined);
+    expect(live.get()).toEqual([]);
+    wiki.mutate.put(pagesOf('of course'));
+    expect(live.get()).toEqual(['of course']);
+  });
+});
+
+describe.each(['all', 'any'] as const)('in a script without spaces, ranking by %s of the words', (match) => {
+  it.each([
+    ['上海', `${'下个月我们部门要'.repeat(50)}去上海参加会议`, '早上看海'],
+    ['上海会议', '去上海参加会议', '议会早上看海'],
+    ['ประชุม', 'พรุ่งนี้มีการประชุมที่สำนักงาน', 'ประ ะชุม'],
+    ['สำนัก', 'ที่สำนักงาน', 'นัก'],
+    ['ｻｰﾊﾞｰ', 'データベースサーバーの設定', 'バーとサーバ'],
+    ['うちあわせ', '明日のうちあわせについて', 'うちのしあわせ'],
+  ])('puts the row with %s first, and follows its changes', async (typed, better, worse) => {
+    const { wiki } = await open(pagesOf(worse, 'English'));
+    const live = wiki.live(bodies(typed, match));
+    live.subscribe(() => undefined);
+    const before = live.get();
+    wiki.mutate.put(pagesOf(worse, better));
+    expect(live.get()[0]).toBe(better);
+    wiki.mutate.put(pagesOf(worse, 'English'));
+    expect(live.get()).toEqual(before);
+  });
+
+  it('begins with exactly the rows that contain the typed text, and misses no row of `search`', async () => {
+    const SIGNS = ['上', '海', '𠀀', 'の', 'バ', 'サ', 'ร', 'ชุ'];
+    const chance = new Chance({ replica: 'r', seq: 1 } as never, 0);
+    const some = (length: number): string => Array.from({ length }, () => SIGNS[Math.floor(chance.random() * SIGNS.length)]).join('');
+    const texts = Array.from({ length: 40 }, (_, at) => `${some(at)}、${some(2 * at)}`);
+    const { wiki } = await open(pagesOf(...texts));
+    for (let round = 0; round < 100; round++) {
+      const typed = some(1 + round % 4);
+      const [found, containing] = [wiki.query(bodies(typed, match)), texts.filter((text) => text.includes(typed))];
+      expect(found.slice(0, containing.length).sort()).toEqual(containing.sort());
+      expect(wiki.query((tx) => tx.page.index('byWord').search(typed).all()).filter(({ body }) => !found.includes(body))).toEqual([]);
+    }
+  });
+});
+
+describe('the index of pairs', () => {
+  it('does not take the scattered pairs of a word for that word', async () => {
+    const { wiki } = await open(pagesOf('バーとサーバ'));
+    expect(wiki.query(bodies('サーバー', 'all'))).toEqual([]);
+  });
+
+  it('takes a row with more pairs than a row may have words', async () => {
+    const sign = (at: number): string => String.fromCharCode(0x4e00 + at);
+    const long = Array.from({ length: 22_500 }, (_, at) => sign(at % 150) + sign(Math.floor(at / 150))).join('');
+    const { wiki } = await open(pagesOf(`${long}データサーバー`));
+    expect(wiki.query(best('サーバー'))).toEqual(['p0']);
+  });
+
+  it('is built by prepareSearch', async () => {
+    const { wiki } = await open(pagesOf('データサーバー'));
+    await prepareSearch(wiki, 'page', 'byWord');
+    blocksBuilt = 0;
+    expect([wiki.query(best('サーバー')), blocksBuilt]).toEqual([['p0'], 0]);
   });
 });
 
@@ -242,10 +321,14 @@ describe('snippet', () => {
     ['Crème brûlée for two', 'BRUL tw', 'Crème [brûlée] for [two]'],
     ['un cafe\u0301, s’il', 'café il', 'un [cafe\u0301], s’[il]'],
     ['Die Straße—ÆON', 'strass aeon', 'Die [Straße]—[ÆON]'],
-    ['私は東京のホテルに', '東京 ホテ', '私は[東京]の[ホテル]に'],
-    ['ガイドとカフェ', 'カフ', 'ガイドと[カフェ]'],
+    ['私は東京のホテルに', '東京 ホテ', '私は[東京]の[ホテ]ルに'],
+    ['ガイドとカフェ', 'カフ', 'ガイドと[カフ]ェ'],
     ['서울의 호텔 😀 𠀀', '호 𠀀', '서울의 [호텔] 😀 [𠀀]'],
-    ['โรงแรมabc', 'โรง', '[โรงแรม]abc'],
+    ['โรงแรมabc', 'โรง', '[โรง]แรมabc'],
+    ['ระบบมีการประชุมที่นี่', 'ประชุม', 'ระบบมีการ[ประชุม]ที่นี่'],
+    ['ﾃﾞｰﾀｻｰﾊﾞｰの設定', 'サーバー', 'ﾃﾞｰﾀ[ｻｰﾊﾞｰ]の設定'],
+    ['早上去上海看海', '上海', '早上去[上海]看海'],
+    ['새iPad를', 'ipa', '새[iPad]를'],
     ['a scab and a cab', 'cab', 'a scab and a [cab]'],
     ['<b>bold</b>', '', '<b>bold</b>'],
     [undefined, 'a', ''],
@@ -259,6 +342,20 @@ describe('snippet', () => {
     expect(shown(text, 'red fence', { chars: 40 })).toBe('…the [red] wooden [fence] lorem ipsum lorem…');
     expect(shown(text, 'none', { chars: 20, ellipsis: '' })).toBe('red red red lorem');
     expect(shown(`${filler} end`, 'end', { chars: 20 })).toBe('…lorem ipsum [end]');
+  });
+
+  it('prefers the long words of a question, and marks its short words only where they are whole', () => {
+    const text = `What is a door?${' lorem ipsum'.repeat(20)} a trellis and so on${' lorem'.repeat(9)}`;
+    expect(shown(text, 'what is a trellis', { match: 'any', chars: 20 })).toBe('…[a] [trellis] and so on…');
+  });
+
+  it('reads a long text only up to the passage that has all typed words', () => {
+    const text = `Handbook. ${'We painted the fence. '.repeat(5_000)}`;
+    const reads = vi.spyOn(String.prototype, 'codePointAt');
+    const passage = shown(text, 'handbook', { chars: 20 });
+    const count = reads.mock.calls.length;
+    reads.mockRestore();
+    expect([passage, count > 0 && count < 1_000]).toEqual(['[Handbook]. We painted…', true]);
   });
 
   it('takes a list of texts, as `words` does', () => {
@@ -285,7 +382,7 @@ describe('snippet', () => {
 });
 
 test('snippet refuses arguments of the wrong kind', () => {
-  for (const asked of [[5, 'a'], [['a', 5], 'a'], ['a', undefined], ['a', 'a', 80], ['a', 'a', { chars: 0 }], ['a', 'a', { ellipsis: 1 }]]) {
+  for (const asked of [[5, 'a'], [['a', 5], 'a'], ['a', undefined], ['a', 'a', 80], ['a', 'a', { chars: 0 }], ['a', 'a', { match: 'some' }], ['a', 'a', { ellipsis: 1 }]]) {
     expect(() => Reflect.apply(snippet, undefined, asked)).toThrow(failure('bad-argument'));
   }
 });

@@ -9,6 +9,7 @@ import type { AnyTables, App, MutationOf, QueryOf, ReadTx, ReportOf } from './in
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
+import { pairsIndexOf } from '../rows/table-shape.js';
 import type { IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
 import { RESERVED, txClass } from '../rows/tx.js';
 
@@ -135,11 +136,13 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   });
   return {
     name, key, schema, writer, rewind, steps: new Map(steps),
-    indexes: Object.entries(indexes).map(([index, parts]) => indexOf(index, parts, where)),
+    indexes: Object.entries(indexes).flatMap(([index, parts]) => indexesOf(index, parts, where)),
   };
 }
 
-function indexOf(name: string, parts: readonly (string | ListPart)[], where: string): IndexShape {
+function indexesOf(
+  name: string, parts: readonly (string | ListPart)[], where: string,
+): IndexShape[] {
   const what = `index '${name}' of ${where}`;
   mustBeName(name, what);
   must(Array.isArray(parts) && parts.length > 0, `${what} must be a list of fields`);
@@ -149,7 +152,11 @@ function indexOf(name: string, parts: readonly (string | ListPart)[], where: str
   must(second === undefined, `${what} has more than one each() or words()`);
   const fields = parts.filter((part): part is string => !isListPart(part));
   for (const field of [...fields, ...list?.fields ?? []]) mustBeField(field, `a field of ${what}`);
-  return { name, fields, ...(list && { list: { ...list, at: parts.indexOf(list) } }) };
+  if (list === undefined) return [{ name, fields }];
+  const at = parts.indexOf(list);
+  const index = { name, fields, list: { ...list, at } };
+  if (list.pairs === undefined) return [index];
+  return [index, { name: pairsIndexOf(name), fields, list: { ...list.pairs, at } }];
 }
 
 const isListPart = (part: unknown): part is ListPart =>

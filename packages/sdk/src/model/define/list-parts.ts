@@ -8,8 +8,11 @@ import type { Row } from '../../protocol/index.js';
 import type { ListPart } from '../rows/table-shape.js';
 import * as modelLimits from '../values/limits.js';
 import { eachWord, formerWordsOf, wordsOf } from '../values/words.js';
+import { INTO_PAIRS, pairsIn } from '../words/pairs.js';
 import { planSearch } from '../words/plan-search.js';
-import { charsOf, COUNT_MAX, eachText, type WordFields, type WordShape } from '../words/texts.js';
+import {
+  charsOf, COUNT_MAX, eachText, INTO_WORDS, type Splitter, type WordFields, type WordShape,
+} from '../words/texts.js';
 import { WordIndex } from '../words/word-index.js';
 
 /** The part of an index that {@link each} returns. */
@@ -86,14 +89,25 @@ export function words(...given: readonly (string | Weights)[]): Words<string> {
       eachText(list, row, (text) => texts.push(text));
       return texts.flatMap(formerWordsOf);
     },
-    // reason: this function is found only through the `list` of the shape.
-    newIndex: (shape, isTableEmpty) => new WordIndex(shape as WordShape, isTableEmpty),
+    newIndex: indexWith(INTO_WORDS),
     normalize: (parts, at) => parts.map((part, i) =>
       (i === at && typeof part === 'string' ? wordsOf(part).join(' ') : part)),
     planSearch: (parts, at) => planSearch(parts, at, entries),
     charsOf: (row) => charsOf(list, row),
+    pairs: {
+      ...list,
+      entries: (row) => pairsIn(list, row),
+      newIndex: indexWith(INTO_PAIRS),
+      // Versions without pairs must agree on which writes are too large for a row or a space.
+      entriesMax: Infinity,
+      charsOf: () => 0,
+    },
   };
 }
+
+const indexWith = (splitter: Splitter): ListPart['newIndex'] => (shape, isTableEmpty) =>
+  // reason: this function is found only through the `list` of the shape.
+  new WordIndex({ ...shape, splitter } as WordShape, isTableEmpty);
 
 type Weights = Readonly<Record<string, number>>;
 

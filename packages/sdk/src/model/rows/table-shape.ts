@@ -34,14 +34,19 @@ export interface ListPart {
   readonly planSearch?: (parts: readonly Value[], at: number) => SearchPlan;
   /** Only for words: the size of the row's texts, from which its memory is estimated. */
   readonly charsOf?: (row: Row) => number;
+  /** Only for words: the part of a second index, which only `ranked` reads (words/pairs.ts). */
+  readonly pairs?: ListPart;
 }
+
+/** The name of that second index. The names that an app chooses contain no dot. */
+export const pairsIndexOf = (index: string): string => `${index}.pairs`;
 
 /** How a search finds its rows. */
 export interface SearchPlan {
   /** The values of the fields before `words()`. */
   readonly head: readonly Value[];
-  /** The different words that were typed, the longest first. */
-  readonly words: readonly string[];
+  /** What was typed. */
+  readonly text: string;
   /** The range to read. Undefined if no word was typed. */
   readonly bounds: readonly [from: KeyText, to: KeyText] | undefined;
   /** Which hits of the range have the other words, too. Undefined if there are no others. */
@@ -150,7 +155,7 @@ export function checkIndexed(shape: TableShape, row: Row): void {
       const value = row[field];
       if (value !== undefined && value !== null) mustBeKey(value);
     }
-    if (list === undefined) continue;
+    if (list === undefined || list.entriesMax === Infinity) continue;
     const entries = list.entries(row);
     const max = entriesMaxOf(list);
     // Every word is a valid key, so only their number matters.

@@ -12,7 +12,7 @@ import * as modelLimits from './limits.js';
 /** Latin, Greek, Cyrillic, Armenian, their ligatures, and full-width and half-width forms. */
 const FOLDED = /[\u00a0-\u0587\u1e00-\u1fff\u2126\u212a\u212b\ufb00-\ufb06\uff01-\uffee]/;
 /** Accents, vowel points of Hebrew and Arabic, and chars that only affect how text is drawn. */
-const IGNORED = new RegExp(
+export const IGNORED = new RegExp(
   '[\\xad\\u0300-\\u036f\\u0591-\\u05bd\\u05bf\\u05c1\\u05c2\\u05c4\\u05c5\\u05c7\\u0640' +
   '\\u064b-\\u065f\\u0670\\u1ab0-\\u1aff\\u1dc0-\\u1dff\\u200c\\u200d\\u2060\\u20d0-\\u20ff' +
   '\\ufe00-\\ufe0f\\ufe20-\\ufe2f]', 'g');
@@ -27,7 +27,7 @@ const BETWEEN =
   '\\u1680\\u2000-\\u2bff\\u2e00-\\u2e7f\\u3000-\\u3004\\u3008-\\u3020\\u30fb\\ufe10-\\ufe6f' +
   '\\ufeff\\u{1f000}-\\u{1faff}\\u{e0000}-\\u{e01ef}';
 /** Chinese and Japanese have no spaces, so each ideograph counts as a word. */
-const IDEOGRAPHS = '\\u3400-\\u9fff\\u{20000}-\\u{3ffff}';
+export const IDEOGRAPHS = '\\u3400-\\u9fff\\u{20000}-\\u{3ffff}';
 const WORD = new RegExp(`[${IDEOGRAPHS}]|[^${BETWEEN}${IDEOGRAPHS}]+`, 'gu');
 
 /** Other forms of letters and digits: Arabic shapes, radicals, raised and mathematical letters. */

@@ -1,8 +1,7 @@
 /** Splits the rows of a new block into words, and collects its postings row by row. */
 import type { KeyText, Row } from '../../protocol/index.js';
 import { fieldText, indexKey } from '../values/key.js';
-import * as modelLimits from '../values/limits.js';
-import { SMALL_BIT, splitText, type WordSink } from '../values/words.js';
+import { SMALL_BIT, type WordSink } from '../values/words.js';
 import { eachText, type WordShape } from './texts.js';
 
 /** A term while its block is being built. */
@@ -34,6 +33,7 @@ export class FoundWords implements WordSink {
   /** True if some row has more different words than an index takes. */
   isCut = false;
   readonly #list: WordShape['list'];
+  readonly #splitter: WordShape['splitter'];
   readonly #headFields: readonly string[];
   /**
    * The term that each hash had most recently. Most words are found here, which is much faster than
@@ -47,7 +47,8 @@ export class FoundWords implements WordSink {
   #weight = 1;
 
   /** `chars` is the size of all rows that will be added. */
-  constructor({ fields, list }: WordShape, chars: number) {
+  constructor({ fields, list, splitter }: WordShape, chars: number) {
+    this.#splitter = splitter;
     this.#list = list;
     this.#headFields = fields.slice(0, list.at);
     let slots = 1;
@@ -71,7 +72,7 @@ export class FoundWords implements WordSink {
 
   readonly #split = (text: string, weight: number): void => {
     this.#weight = weight;
-    splitText(text, this);
+    this.#splitter.split(text, this);
   };
 
   asciiWord(text: string, from: number, to: number, hash: number): void {
@@ -96,7 +97,7 @@ export class FoundWords implements WordSink {
   }
 
   get #isRowFull(): boolean {
-    return this.terms.length - this.#firstPosting === modelLimits.wordsPerRowMax;
+    return this.terms.length - this.#firstPosting === this.#list.entriesMax;
   }
 
   #count(term: Term | undefined): void {

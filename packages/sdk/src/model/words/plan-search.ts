@@ -22,7 +22,7 @@ export function planSearch(
   const words = [...new Set(wordsOf(text))].sort((a, b) => b.length - a.length);
   const [longest, ...others] = words;
   return {
-    head, words,
+    head, text,
     bounds: longest === undefined ? undefined : startBounds([...head, longest]),
     filter: others.length === 0 ? undefined : hasAllStarts(head, others, wordsIn),
   };

@@ -20,7 +20,7 @@ function plainWords<F extends string>(...fields: [F, ...F[]]): ReturnType<typeof
     const head = parts.slice(0, -1);
     const [longest, ...others] = [...new Set(wordsByRules(String(parts.at(-1))))].sort((a, b) => b.length - a.length);
     const filter = ({ row }: IndexHit): boolean => others.every((start) => entries(row).some((word) => word.startsWith(start)));
-    return { head, words: [], bounds: longest === undefined ? undefined : startBounds([...head, longest]), filter };
+    return { head, text: '', bounds: longest === undefined ? undefined : startBounds([...head, longest]), filter };
   };
   return { kind: 'words', fields, split: wordsByRules, entries, entriesMax: modelLimits.wordsPerRowMax, planSearch };
 }

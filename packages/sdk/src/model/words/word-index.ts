@@ -17,7 +17,7 @@ import type { ListIndex } from '../rows/table-shape.js';
 import { afterPlace, indexKey } from '../values/key.js';
 import { BlockHits, UnorderedHits, type BlockWithRows } from './block-hits.js';
 import { Block, type BlockRow } from './block.js';
-import { blockCharsOf, type WordShape } from './texts.js';
+import { ROW_CHARS, type WordShape } from './texts.js';
 
 /** A block of English text of this size is built in about 15 ms. */
 export const BLOCK_CHARS = 384 * 1024;
@@ -75,15 +75,16 @@ export class WordIndex implements ListIndex {
     const state = this.#state;
     if (state.next !== undefined && key >= state.next) return;
     if (old !== undefined && state.waiting.delete(key)) {
-      state.waitingChars -= blockCharsOf(this.#shape.list, old);
+      state.waitingChars -= this.#sizeOf(old);
     } else if (old !== undefined) {
       const hasSameWords = row !== undefined && samePlace(this.#shape, old, row);
       this.#replace(key, old, hasSameWords ? row : undefined);
       if (hasSameWords) return;
     }
-    if (row !== undefined) {
+    const size = row === undefined ? 0 : this.#sizeOf(row);
+    if (row !== undefined && size > 0) {
       state.waiting.set(key, row);
-      state.waitingChars += blockCharsOf(this.#shape.list, row);
+      state.waitingChars += size;
     }
     if (state.waitingChars >= BLOCK_CHARS) this.#addWaiting();
   }
@@ -128,7 +129,7 @@ export class WordIndex implements ListIndex {
         ? found : { ...found, owner: this.#owner, rows: [...found.rows] };
       state.blocks[at] = own;
       own.rows[number] = row;
-      if (row === undefined) own.chars -= blockCharsOf(this.#shape.list, old);
+      if (row === undefined) own.chars -= this.#sizeOf(old);
       if (2 * own.chars >= own.builtChars) return;
       // Most of this block's memory is wasted now, so its remaining rows move to a new one.
       state.blocks.splice(at, 1);
@@ -138,23 +139,25 @@ export class WordIndex implements ListIndex {
     }
   }
 
-  /** Returns the size of the rows that it has split into words. */
+  /** Returns the size of the rows that it has looked at. */
   #buildBlock(table: OrderedMap<Row>): number {
     const state = this.#state;
     if (state.next === undefined) return this.#addWaiting();
     const rows: BlockRow[] = [];
     const cursor = table.cursor(state.next, undefined);
-    let chars = 0;
-    while (chars < BLOCK_CHARS) {
+    let [chars, work] = [0, 0];
+    while (work < BLOCK_CHARS) {
       const row = cursor.next();
       if (row === undefined) break;
-      rows.push({ key: cursor.key, tail: this.#tailOf(cursor.key, row), row });
-      chars += blockCharsOf(this.#shape.list, row);
+      const size = this.#sizeOf(row);
+      if (size > 0) rows.push({ key: cursor.key, tail: this.#tailOf(cursor.key, row), row });
+      chars += size;
+      work += size || ROW_CHARS;
     }
     const blocks = rows.length === 0 ? state.blocks : [...state.blocks, this.#blockOf(rows, chars)];
-    const next = chars < BLOCK_CHARS ? undefined : afterPlace(cursor.key);
+    const next = work < BLOCK_CHARS ? undefined : afterPlace(cursor.key);
     this.#state = { ...state, blocks, next };
-    return chars;
+    return work;
   }
 
   /** Builds a block of the waiting rows and of all blocks that are not much larger. */
@@ -181,6 +184,10 @@ export class WordIndex implements ListIndex {
     const block = new Block(this.#shape, rows, chars);
     const owner = this.#owner;
     return { owner, block, rows: rows.map(({ row }) => row), chars, builtChars: chars };
+  }
+
+  #sizeOf(row: Row): number {
+    return this.#shape.splitter.sizeOf(this.#shape.list, row);
   }
 
   #tailOf(key: KeyText, row: Row): KeyText {

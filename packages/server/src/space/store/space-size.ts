@@ -142,6 +142,7 @@ function bytesOf(shape: TableShape | undefined, key: KeyText, row: Row | null | 
   for (const index of shape.indexes) {
     if (index.list === undefined) continue;
     const chars = index.list.charsOf?.(row);
+    if (chars === 0) continue;
     if (chars === undefined) {
       for (const place of placesOf(index, row, key)) bytes += ENTRY_BYTES + place.length;
       continue;

@@ -5,19 +5,23 @@
  * word, and a ranking reads nothing but the range of each typed word.
  */
 import type { ScanOf } from '../../../model/index.js';
-import type { IndexHit } from '../../../model/rows/reader.js';
 import type { Scan, Search } from '../../../model/rows/scan.js';
 import { freezeValue } from '../../../model/values/freeze.js';
-import { compareTexts, fieldText, startBounds } from '../../../model/values/key.js';
-import { eachWord } from '../../../model/values/words.js';
-import { BlockHit } from '../../../model/words/block-hits.js';
-import { COUNT_MAX, eachText } from '../../../model/words/texts.js';
-import type { UnorderedRange } from '../../../model/words/word-index.js';
+import { compareTexts } from '../../../model/values/key.js';
+import { plainFormOf } from '../../../model/words/pairs.js';
+import { eachText } from '../../../model/words/texts.js';
 import { OxbowError } from '../../../protocol/index.js';
-import type { KeyText, Row } from '../../../protocol/index.js';
+import type { Row } from '../../../protocol/index.js';
+import { lookUp, type Candidate, type Found } from './candidates.js';
+import { isMatchOption, readTyped, type Term, type TypedText } from './typed-text.js';
 
 /** The options of {@link ranked}. */
 export interface RankedOptions<R> {
+  /**
+   * Whether a row must have `all` of the typed words, or `any` of them. Use `any` if people type
+   * whole questions. Default: `all`.
+   */
+  readonly match?: 'all' | 'any' | undefined;
   /** How many of the best rows to return. Default: 20. */
   readonly limit?: number | undefined;
   /** Leaves out the rows for which it returns false, before `limit` is applied. */
@@ -35,8 +39,8 @@ export interface RankedRow<R> {
 const SATURATION = 1.2;
 /** BM25's b: how much less a word counts in a long row. */
 const LENGTH_EFFECT = 0.75;
-/** A word counts this much if only its beginning was typed. */
-const PREFIX_SHARE = 0.25;
+/** With `any`, the table is assumed to have so many rows for each one that has a typed word. */
+const ROWS_PER_MATCH = 1.25;
 
 /**
  * Returns the rows of a search with the best matches first. It works in every kind of query, but
@@ -47,7 +51,7 @@ const PREFIX_SHARE = 0.25;
  * @example
  * ```ts
  * const hits = wiki.live((tx) =>
- *   ranked(tx.page.index('byWord').search(text), { limit: 20 }),
+ *   ranked(tx.page.index('byWord').search(text), { match: 'any' }),
  * );
  * for (const { row, score } of hits.get()) {
  *   console.log(row.title, score);
@@ -59,7 +63,7 @@ export function ranked<R, P extends readonly unknown[]>(
 ): RankedRow<R>[];
 export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<Row>[] {
   const scan: Scan = Object(given);
-  const { limit = 20, where = () => true } = options ?? {};
+  const { match = 'all', limit = 20, where = () => true } = options ?? {};
   const search = scan.searched;
   if (search === undefined) {
     throw badQuery('pass it the result of index(…).search(…) as it is. Use its options `limit` and `where` to get fewer rows');
@@ -67,6 +71,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   if (typeof (options ?? {}) !== 'object' || typeof limit !== 'number' || !(limit >= 0) || typeof where !== 'function') {
     throw badQuery('its options are { limit, where }, a count of rows and a function');
   }
+  if (!isMatchOption(match)) throw badQuery("`match` must be 'all' or 'any'");
   const { transaction } = search.part;
   if (transaction.call !== undefined) {
     throw badQuery('scores can differ between devices, so only a query may use them. Use search(…) alone here');
@@ -80,8 +85,13 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   };
   const count = Math.floor(limit);
   if (count === 0) return [];
-  if (search.words.length === 0) return firstRows(scan, count, isWanted);
-  return bestOf(scored(search), count, isWanted).map(({ hit: { row }, score }) => ({ row, score }));
+  const typed = readTyped(search.text, match);
+  if (typed.terms.length === 0) return firstRows(scan, count, isWanted);
+  const found = lookUp(search, typed.terms);
+  addScores(found, typed, match);
+  const best = bestOf(found.matches, count, (candidate) =>
+    isWanted(candidate.hit.row) && confirm(candidate, search, typed));
+  return best.map(({ hit: { row }, score }) => ({ row, score }));
 }
 
 const badQuery = (problem: string): OxbowError =>
@@ -93,23 +103,17 @@ function firstRows(scan: Scan, count: number, isWanted: (row: Row) => boolean): 
   return first;
 }
 
-/** A row that has the longest typed word. */
-interface Candidate {
-  readonly hit: IndexHit;
-  /** Where the word ends in the place of that hit. */
-  readonly wordEnd: number;
-  readonly wordCount: number;
-  /** How often each typed word counts in the row. The list ends before the first one it lacks. */
-  readonly counts: number[];
-  score: number;
-}
-
-/** Sorts only those candidates that can still be among the best, because most cannot. */
-function bestOf(all: Candidate[], count: number, isWanted: (row: Row) => boolean): Candidate[] {
+/**
+ * Sorts only those candidates that can still be among the best, because most cannot. `accept` may
+ * lower the score of a candidate.
+ */
+function bestOf(
+  all: readonly Candidate[], count: number, accept: (candidate: Candidate) => boolean,
+): Candidate[] {
   let best: Candidate[] = [];
   let lowest = 0;
   for (const candidate of all) {
-    if (candidate.score < lowest || !isWanted(candidate.hit.row)) continue;
+    if (candidate.score < lowest || !accept(candidate)) continue;
     if (best.push(candidate) < 2 * count) continue;
     best = best.sort(byScore).slice(0, count);
     lowest = best.at(-1)?.score ?? 0;
@@ -121,84 +125,65 @@ function bestOf(all: Candidate[], count: number, isWanted: (row: Row) => boolean
 const byScore = (a: Candidate, b: Candidate): number =>
   b.score - a.score || compareTexts(a.hit.place.slice(a.wordEnd), b.hit.place.slice(b.wordEnd));
 
-/** The rows that have all typed words, in any order. */
-function scored(search: Search): Candidate[] {
-  const candidates = new Map<Row, Candidate>();
-  const entryCounts: number[] = [];
-  const counter = new Counter(search);
-  let found: Candidate[] = [];
-  for (const typed of search.words.keys()) {
-    entryCounts.push(lookUp(search, typed, candidates, counter));
-    found = (typed === 0 ? [...candidates.values()] : found)
-      .filter(({ counts }) => counts.length > typed);
-    // Whatever happens in the ranges of the other words, the result stays empty.
-    if (found.length === 0) return [];
+function addScores({ matches, postings }: Found, { runs }: TypedText, match: 'all' | 'any'): void {
+  const meanLengths = { words: meanLength(matches, 'words'), pairs: meanLength(matches, 'pairs') };
+  // With `all`, we assume that half of all rows have the most common of the typed words.
+  const tableSize = match === 'any' ? ROWS_PER_MATCH * matches.length
+    : 2 * [...postings.values()].reduce((most, { entryCount }) => Math.max(most, entryCount), 0);
+  let ceiling = 0;
+  for (const [{ index, weight }, { candidates, counts, entryCount }] of postings) {
+    if (candidates.length === 0) continue;
+    const rarity = weight *
+      Math.log(match === 'any' ? tableSize / candidates.length : 1 + tableSize / entryCount);
+    ceiling += rarity;
+    candidates.forEach((candidate, at) => {
+      const count = counts[at] ?? 0;
+      const length = 1 - LENGTH_EFFECT + LENGTH_EFFECT * candidate[index] / meanLengths[index];
+      candidate.score += rarity * count / (count + SATURATION * length);
+    });
   }
 
-  const meanWordCount = found.reduce((sum, { wordCount }) => sum + wordCount, 0) / found.length;
-  // We assume that half of all rows have the most common of the typed words.
-  const tableSize = 2 * entryCounts.reduce((most, count) => Math.max(most, count));
-  const rarities = entryCounts.map((count) => Math.log(1 + tableSize / count));
-  for (const candidate of found) {
-    const length = 1 - LENGTH_EFFECT + LENGTH_EFFECT * candidate.wordCount / meanWordCount;
-    candidate.score = candidate.counts.reduce((score, count, typed) =>
-      score + (rarities[typed] ?? 0) * count / (count + SATURATION * length), 0);
+  // No score has reached the ceiling, so a row with all runs overtakes each row that has none.
+  for (const run of runs) {
+    const bonus = { run, score: ceiling / runs.length };
+    const termCounts = new Map<Candidate, number>();
+    for (const term of run.terms) {
+      for (const candidate of postings.get(term)?.candidates ?? []) {
+        termCounts.set(candidate, (termCounts.get(candidate) ?? 0) + 1);
+      }
+    }
+    for (const [candidate, termCount] of termCounts) {
+      if (termCount < run.terms.length) continue;
+      candidate.score += bonus.score;
+      if (termCount > 1) (candidate.doubtful ??= []).push(bonus);
+    }
   }
-  return found;
+}
+
+/** The mean over the rows that were found in this index. */
+function meanLength(matches: readonly Candidate[], index: Term['index']): number {
+  let [sum, count] = [0, 0];
+  for (const candidate of matches) {
+    sum += candidate[index];
+    if (candidate[index] > 0) count += 1;
+  }
+  return sum / count;
 }
 
 /**
- * Reads the range of the typed word with this number, and adds its counts to the candidates. The
- * first word finds the candidates. Returns the number of entries in the range.
+ * The index does not know whether a row's pairs follow each other, so this reads its texts. It
+ * takes back the score for each run that they lack, and returns false if the row is no match.
  */
-function lookUp(
-  search: Search, typed: number, candidates: Map<Row, Candidate>, counter: Counter,
-): number {
-  const { part: { transaction, shape: { name: table } }, index: { name: index }, head } = search;
-  const [from, to] = startBounds([...head, search.words[typed]]);
-  transaction.step();
-  transaction.readRange({ range: () => ({ table, index, from, to }) });
-  const range: UnorderedRange = { from, to, isAnyOrder: true };
-  const hits = transaction.reader.scan(table, index, range, false);
-  let entryCount = 0;
-  for (let hit = hits.take(); hit !== undefined; hit = hits.take()) {
-    entryCount += 1;
-    const candidate = candidates.get(hit.row);
-    if (typed > (candidate?.counts.length ?? 0)) continue;
-    const { count, wordCount, wordEnd } = hit instanceof BlockHit ? hit : counter.of(hit);
-    const added = wordEnd === from.length ? count : PREFIX_SHARE * count;
-    if (candidate === undefined) {
-      transaction.step();
-      candidates.set(hit.row, { hit, wordEnd, wordCount, counts: [added], score: 0 });
-    } else {
-      candidate.counts[typed] = (candidate.counts[typed] ?? 0) + added;
-    }
+function confirm(candidate: Candidate, { index }: Search, { requiredTexts }: TypedText): boolean {
+  if (candidate.doubtful === undefined && requiredTexts.length === 0) return true;
+  const texts: string[] = [];
+  eachText(index.list ?? { fields: [] }, candidate.hit.row, (text) => texts.push(text));
+  let plainTexts: string[] | undefined;
+  // Most texts are in NFC, and need not be converted to show that they have the run.
+  const has = (run: string): boolean => texts.some((text) => text.includes(run.normalize())) ||
+    (plainTexts ??= texts.map(plainFormOf)).some((text) => text.includes(run));
+  for (const { run, score } of candidate.doubtful ?? []) {
+    if (!has(run.text)) candidate.score -= score;
   }
-  return entryCount;
-}
-
-/** Counts the words of hits that come from no block, as those of an older server's index do. */
-class Counter {
-  readonly #search: Search;
-  readonly #byRow = new Map<Row, { readonly counts: Map<KeyText, number>; wordCount: number }>();
-
-  constructor(search: Search) {
-    this.#search = search;
-  }
-
-  of({ row, place }: IndexHit): Pick<BlockHit, 'count' | 'wordCount' | 'wordEnd'> {
-    const { head, index: { list = { fields: [] } } } = this.#search;
-    const counted = this.#byRow.get(row) ?? { counts: new Map<KeyText, number>(), wordCount: 0 };
-    if (!this.#byRow.has(row)) {
-      this.#byRow.set(row, counted);
-      eachText(list, row, (text, weight) => eachWord(text, (word) => {
-        const key = fieldText(word);
-        counted.counts.set(key, (counted.counts.get(key) ?? 0) + weight);
-        counted.wordCount += 1;
-      }));
-    }
-    const parts = place.split('\0', head.length + 1);
-    const count = Math.min(COUNT_MAX, counted.counts.get(parts.at(-1) ?? '') ?? 1);
-    return { count, wordCount: counted.wordCount, wordEnd: parts.join('\0').length };
-  }
+  return requiredTexts.every(has);
 }

@@ -1,13 +1,15 @@
 /**
- * Cuts the best passage out of a text, and marks the words that a search has found in it. The index
- * knows words only in lower case and without accents, and not where they stand. So the text is
- * folded char by char, and its words are looked up in that copy, one after the other.
+ * Cuts the best passage out of a text, and marks the words that a search has found in it. One quick
+ * pass finds the passage, and ends as soon as it has seen all typed words close together.
  */
-import { eachWord, wordsOf } from '../../../model/values/words.js';
 import { OxbowError } from '../../../protocol/index.js';
+import { Matcher, WordCursor, type Match } from './text-matches.js';
+import { isMatchOption, readTyped, type TypedText } from './typed-text.js';
 
 /** The options of {@link snippet}. */
 export interface SnippetOptions {
+  /** The `match` that you gave to `ranked`, so that the same words are marked. Default: `all`. */
+  readonly match?: 'all' | 'any' | undefined;
   /** The most characters to take from the text. Default: 160. `Infinity` takes all of it. */
   readonly chars?: number | undefined;
   /** Marks each end where the text was cut. Default: `…`. */
@@ -20,15 +22,10 @@ export interface SnippetPart {
   readonly isMatch: boolean;
 }
 
-/** Where a word stands in the text. `typed` numbers the typed word that begins it, or is -1. */
-interface Span {
-  readonly from: number;
-  readonly to: number;
-  readonly typed: number;
-}
-
 /** So much of a passage comes before its first match. */
 const LEAD_SHARE = 0.2;
+/** So many chars before a position show whether it lies within a word. */
+const LOOK_BACK = 16;
 
 /**
  * Returns the passage of `text` that matches the most distinct words of `typed`, split into parts
@@ -46,7 +43,7 @@ const LEAD_SHARE = 0.2;
 export function snippet(
   text: string | readonly string[] | null | undefined, typed: string, options?: SnippetOptions,
 ): SnippetPart[] {
-  const { chars = 160, ellipsis = '…' } = options ?? {};
+  const { match = 'all', chars = 160, ellipsis = '…' } = options ?? {};
   const texts = [text ?? []].flat();
   const areTexts = [...texts, typed, ellipsis].every((one) => typeof one === 'string');
   if (!areTexts || typeof (options ?? {}) !== 'object' || typeof chars !== 'number' || !(chars >= 1)) {
@@ -54,9 +51,20 @@ export function snippet(
       'bad-argument', 'Write: snippet(text, typed, { chars, ellipsis }), with strings and at least 1 char.',
     );
   }
+  if (!isMatchOption(match)) {
+    throw new OxbowError('bad-argument', "The option `match` of snippet must be 'all' or 'any'.");
+  }
   const whole = texts.join(', ');
-  const spans = spansIn(whole, [...new Set(wordsOf(typed))].sort((a, b) => b.length - a.length));
-  const [from, to] = passageOf(whole, spans, Math.floor(chars));
+  const sought = readTyped(typed, match);
+  const matcher = new Matcher(sought);
+  // In a question, the long words say more than "what is the".
+  const worthOf = (word: string): number => (match === 'any' ? word.length ** 2 : 1);
+  const [from, to] = passageOf(whole, Math.floor(chars), (room) =>
+    bestStart(whole, matcher, room, worthOf));
+  const matches: Match[] = [];
+  for (const word = new WordCursor(whole, from); word.advance(to);) {
+    matcher.collect(whole, word, matches);
+  }
 
   const parts: SnippetPart[] = [];
   const add = (piece: string, isMatch: boolean): void => {
@@ -66,8 +74,8 @@ export function snippet(
   };
   if (from > 0) add(ellipsis, false);
   let at = from;
-  for (const span of spans) {
-    if (span.typed < 0 || span.to <= at || span.from >= to) continue;
+  for (const span of withoutStrayPieces(matches, sought)) {
+    if (span.to <= at) continue;
     const start = Math.max(at, span.from);
     add(whole.slice(at, start), false);
     at = Math.min(to, span.to);
@@ -78,16 +86,31 @@ export function snippet(
   return parts;
 }
 
+/** If a passage has a typed run in one piece, its characters are not marked elsewhere. */
+function withoutStrayPieces(matches: readonly Match[], { runs }: TypedText): Match[] {
+  const found = runs.filter(({ text }) => matches.some(({ typed }) => typed === text));
+  return matches.filter(({ typed }) =>
+    found.some(({ text }) => text === typed) || !found.some(({ text }) => text.includes(typed)));
+}
+
 /** The bounds of the best passage. It begins and ends with a whole word, if one fits. */
-function passageOf(text: string, spans: readonly Span[], chars: number): [number, number] {
+function passageOf(
+  text: string, chars: number, findAnchor: (chars: number) => number,
+): [number, number] {
   if (text.length <= chars) return [0, text.length];
   const lead = Math.floor(chars * LEAD_SHARE);
-  const anchor = bestMatch(spans.filter(({ typed }) => typed >= 0), chars - lead)?.from ?? 0;
+  const anchor = findAnchor(chars - lead);
   const earliest = Math.min(anchor - lead, text.length - chars);
-  const from = earliest <= 0 ? 0 : spans.find((span) => span.from >= earliest)?.from ?? anchor;
+  let from = earliest <= 0 ? 0 : anchor;
+  for (const word = new WordCursor(text, Math.max(0, earliest - LOOK_BACK)); word.advance(from);) {
+    if (word.from >= earliest) from = word.from;
+  }
   const latest = from + chars;
   if (latest >= text.length) return [from, text.length];
-  const end = spans.findLast((span) => span.to <= latest)?.to ?? 0;
+  let end = 0;
+  for (const word = new WordCursor(text, from); word.advance(latest) && word.to <= latest;) {
+    end = word.to;
+  }
   return [from, end > anchor ? end : endOfSign(text, from, latest)];
 }
 
@@ -108,60 +131,31 @@ function endOfSign(text: string, from: number, latest: number): number {
   return (text.codePointAt(latest - 1) ?? 0) > 0xffff ? latest - 1 : latest;
 }
 
-/** The first match that is followed by the most different typed words within so many chars. */
-function bestMatch(matches: readonly Span[], chars: number): Span | undefined {
-  const countsInWindow = new Map<number, number>();
-  let [best, most, end] = [matches[0], 0, 0];
-  for (const [at, first] of matches.entries()) {
+/** Where the first stretch of so many chars begins whose different matches are worth the most. */
+function bestStart(
+  text: string, matcher: Matcher, chars: number, worthOf: (typed: string) => number,
+): number {
+  const possible = [...matcher.sought].reduce((sum, typed) => sum + worthOf(typed), 0);
+  const countsInWindow = new Map<string, number>();
+  const matches: Match[] = [];
+  // The window has the matches from `first` up to `end`.
+  let [best, most, worth, first, end] = [0, 0, 0, 0, 0];
+  const count = ({ typed }: Match, change: 1 | -1): void => {
+    const before = countsInWindow.get(typed) ?? 0;
+    countsInWindow.set(typed, before + change);
+    if (before === 0 || before + change === 0) worth += change * worthOf(typed);
+  };
+  for (const word = new WordCursor(text, 0); most < possible && word.advance(text.length);) {
+    matcher.collect(text, word, matches);
     for (let next = matches[end]; next !== undefined; next = matches[++end]) {
-      if (end > at && next.to > first.from + chars) break;
-      countsInWindow.set(next.typed, (countsInWindow.get(next.typed) ?? 0) + 1);
+      count(next, 1);
+      let oldest = matches[first] ?? next;
+      while (oldest !== next && next.to > oldest.from + chars) {
+        count(oldest, -1);
+        oldest = matches[++first] ?? next;
+      }
+      if (worth > most) [best, most] = [oldest.from, worth];
     }
-    if (countsInWindow.size > most) [best, most] = [first, countsInWindow.size];
-    const left = (countsInWindow.get(first.typed) ?? 0) - 1;
-    if (left > 0) countsInWindow.set(first.typed, left);
-    else countsInWindow.delete(first.typed);
   }
   return best;
-}
-
-function spansIn(text: string, starts: readonly string[]): Span[] {
-  // For each char of the folded text, the bounds of the char of `text` from which it comes.
-  const [froms, tos]: [number[], number[]] = [[], []];
-  let [folded, offset] = ['', 0];
-  for (const char of text) {
-    const letters = lettersOf(char);
-    const end = offset + char.length;
-    // An accent that is a char of its own belongs to the letter before it.
-    if (letters === '' && tos.length > 0) tos[tos.length - 1] = end;
-    for (let count = letters.length; count > 0; count--) {
-      froms.push(offset);
-      tos.push(end);
-    }
-    folded += letters;
-    offset = end;
-  }
-
-  const spans: Span[] = [];
-  let next = 0;
-  eachWord(text, (word) => {
-    const at = folded.indexOf(word, next);
-    if (at < 0) return;
-    next = at + word.length;
-    const typed = starts.findIndex((start) => word.startsWith(start));
-    spans.push({ from: froms[at] ?? 0, to: tos[next - 1] ?? 0, typed });
-  });
-  return spans;
-}
-
-/** By char code, because splitting a char takes far longer than looking it up. */
-const LETTERS: string[] = [];
-
-/** What a char adds to a word: its plain letters, a space if it ends the word, or nothing. */
-function lettersOf(char: string): string {
-  const fold = (): string => {
-    const added = wordsOf(`0${char}0`).join(' ').slice(1, -1);
-    return added === ' ' ? added : added.replaceAll(' ', '');
-  };
-  return char.length === 1 ? LETTERS[char.charCodeAt(0)] ??= fold() : fold();
 }
