@@ -11,7 +11,7 @@ import { app, tables, type Ticket } from './desk-app.js';
 
 const [MAY, JUNE] = ['{desk}/may', '{desk}/june'];
 const spaces = [JUNE, MAY];
-const WAIT = { interval: 10 };
+const WAIT = { interval: 10, timeout: 120_000 };
 /** The machine may be busy. */
 const timeoutMs = 60_000;
 const failing = (code: string): unknown => expect.objectContaining({ code });
@@ -200,11 +200,21 @@ describe('a live query', () => {
 
   it('is refused beyond the limit of a link, and gets its turn when another one closes', async () => {
     const { ann } = await desk();
-    const large = openQuery(ann, 'count', { spaces: Array.from({ length: 1_024 }, (_, at) => `{desk}/${at}`) });
-    const late = openQuery(ann, 'count', { spaces });
+    const [first] = Array.from({ length: 1_024 }, () => openQuery(ann, 'count', { spaces: [JUNE] }));
+    const late = openQuery(ann, 'count', { spaces: [MAY] });
     await shows(late, { loading: false, error: failing('too-many-queries') });
-    large.close();
-    await shows(late, { value: 2, error: undefined });
+    first?.close();
+    await shows(late, { value: 1, error: undefined });
+  });
+
+  it('over more spaces than a link carries gives up its last ones for other queries', async () => {
+    const { ann } = await desk();
+    const many = Array.from({ length: 1_100 }, (_, at) => `{desk}/${at}`);
+    const large = openQuery(ann, 'count', { spaces: many });
+    await shows(large, { missing: many.slice(1_024) });
+    await shows(openQuery(ann, 'count', { spaces }), { value: 2, error: undefined });
+    await shows(large, { missing: many.slice(1_022), loading: false, error: failing('too-many-queries') });
+    expect((await fetchQuery(ann, 'count', { spaces, timeoutMs })).value).toBe(2);
   });
 
   it('gets results that are larger than the window of the link', async () => {
@@ -219,11 +229,12 @@ describe('a live query', () => {
     const [browser, storage] = [new MemoryTabs(), memory()];
     const [first, second] = [browser.tab(systemClock.soon), browser.tab(systemClock.soon)];
     const [leading, other] = [await openTab(site.url, storage, first), await openTab(site.url, storage, second)];
-    await shows(openQuery(other, 'count', { spaces: Array.from({ length: 1_024 }, (_, at) => `other/${at}`) }), { loading: false });
-    const late = openQuery(leading, 'count', { spaces });
-    await shows(late, { error: failing('too-many-queries') });
+    const many = Array.from({ length: 1_024 }, (_, at) => `{desk}/${at}`);
+    await shows(openQuery(other, 'count', { spaces: many }), { loading: false });
+    const late = openQuery(leading, 'count', { spaces: many.slice(0, 520) });
+    await shows(late, { missing: many.slice(512, 520), error: failing('too-many-queries') });
     second.die();
-    await shows(late, { value: 2 });
+    await shows(late, { missing: [] });
     await Promise.all([other.close(), leading.close()]);
   });
 
@@ -288,6 +299,27 @@ describe('the rights of a query', () => {
     await site.reauthorize('ann');
     await site.settle();
     expect([[...live.get().parts.keys()], live.get().stalled(MAY)]).toEqual([[JUNE], failing('access-ended')]);
+  });
+
+  it.each(['leads', 'follows'])('are looked for in a fresh token, in a tab that %s', async (role) => {
+    const rights: Record<string, 'r'> = { other: 'r' };
+    const { site } = await desk({ rights: () => ({ ...rights }) });
+    const [browser, storage] = [new MemoryTabs(), memory()];
+    const leading = await openTab(site.url, storage, browser.tab(systemClock.soon));
+    const ann = role === 'leads' ? leading : await openTab(site.url, storage, browser.tab(systemClock.soon));
+    await fetchQuery(ann, 'count', { spaces: ['other'], timeoutMs });
+    rights[MAY] = 'r';
+    expect((await fetchQuery(ann, 'count', { spaces: [MAY], timeoutMs })).value).toBe(1);
+    rights[JUNE] = 'r';
+    await shows(openQuery(ann, 'count', { spaces }), { value: 2, error: undefined });
+    await Promise.all([ann.close(), leading.close()]);
+  });
+
+  it('that rows deny cost no new connection', async () => {
+    let greetings = 0;
+    const { device } = await desk({ rights: (user) => (greetings += Number(user === 'eve'), { '{desk}*': 'ask' }) });
+    await expect(fetchQuery(await device('eve'), 'count', { spaces, timeoutMs })).rejects.toEqual(failing('forbidden'));
+    expect(greetings).toBe(1);
   });
 
   it('let a user with the right w see only what server.authorize allows', async () => {

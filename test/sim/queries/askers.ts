@@ -115,7 +115,7 @@ export class Askers {
     query.follow(spaces);
     const [queries, answers] = [OpenQueries.of(machine), new Map<string, QueryAnswer>()];
     const lines = spaces.map((space) => new ServerLine(
-      { space: spaceId(space), name, args, isLive: true }, queries.newBackoff(), (answer) => answers.set(space, answer)));
+      answers, { space: spaceId(space), name, args, isLive: true }, queries.newBackoff(), (answer) => answers.set(space, answer)));
     const ends = [query.join(machine), ...lines.map((line) => () => line.end()), queries.add({
       get dueMs() {
         return Math.min(...lines.map(({ dueMs }) => dueMs));

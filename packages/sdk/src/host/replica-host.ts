@@ -231,8 +231,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     if (use === 'app' && !this.hasRoomFor(space)) return this.later(done, tooManySpaces());
     const wasAsked = this.#asked[use].has(space);
     this.#asked[use].add(space);
-    // The space may be closing, and must return to its links then.
-    if (this.machine.spaces.get(space)?.isDetached === true) this.machine.endTurnSoon();
+    const open = this.machine.spaces.get(space);
+    // A space that is closing must return to its links, and named queries may move to it.
+    if (open && (open.isDetached || (use === 'app' && !wasAsked))) this.machine.endTurnSoon();
     this.want(space, (opened) => {
       if (!opened.ok || !this.#isOpeningFirst) return done(opened);
       this.#afterFirst.push((error) => {

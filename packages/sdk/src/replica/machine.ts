@@ -195,6 +195,8 @@ implements SessionOwner, SyncLinkOwner {
   readonly app: A;
   readonly dev: boolean;
   readonly out: ReplicaOutputs;
+  /** See `MachineConfig.isAsked`. */
+  readonly isAsked: (space: SpaceId) => boolean;
   readonly identity: Identity;
   readonly saving: Saving;
   readonly sessions: SessionPool;
@@ -228,6 +230,7 @@ implements SessionOwner, SyncLinkOwner {
     this.app = app;
     this.dev = config.dev;
     this.out = out;
+    this.isAsked = isAsked;
     this.identity = new Identity({ profile, app: app.name, newId, user });
     this.#guard = config.newGuard?.((error) => out.report(error));
     this.saving = new Saving({

@@ -87,6 +87,7 @@ export async function fetchQuery(
     });
     const unavailable = (): OxbowError => {
       const { awaited, obstacle } = query;
+      if (obstacle?.code === 'forbidden') return new OxbowError(obstacle.code, obstacle.message);
       const why = obstacle === undefined ? 'Try again.' : `${obstacle.code}: ${obstacle.message}`;
       const message = `The query '${name}' got no answer for '${awaited}' within ${timeoutMs} ms. ${why}`;
       return new OxbowError('query-unavailable', message);

@@ -84,6 +84,8 @@ export interface Committed {
  */
 export interface Neighbours {
   readonly log: TentativeLog;
+  /** True if own updates of other spaces have written rows here that no commit has brought yet. */
+  readonly hasOwnWrites: boolean;
   /** Begins a batch of changes. If necessary, it goes on in the logs of other spaces. */
   begin(ground: Ground): Batch;
   /** The rows of other spaces for an update that comes last in all of them. */

@@ -18,6 +18,8 @@ export interface QueriesParts extends ReportTasksParts {
 
 export interface ScheduledQuery extends Tenant {
   readonly space: SpaceId;
+  /** The name and the arguments, which are the same in all spaces that a client asks about. */
+  readonly call: string;
   /** True if the run may have to read from disk. */
   readonly isCold: boolean;
   begin(): void;
@@ -38,8 +40,8 @@ export class GroupQueries {
   readonly #paused = new Map<ScheduledQuery, number>();
   #firstPauseEndsMs = Infinity;
   readonly #warm = new Set<ScheduledQuery>();
-  /** By user, in the order of their turns. */
-  readonly #cold = new Map<Tenant['user'], Set<ScheduledQuery>>();
+  /** By user and then by call, both in the order of their turns. */
+  readonly #cold = new Map<Tenant['user'], Map<string, Set<ScheduledQuery>>>();
   readonly #toAnswer = new Set<ScheduledQuery>();
   #needsTurn = false;
 
@@ -65,8 +67,10 @@ export class GroupQueries {
       this.#paused.set(query, notBeforeMs);
       this.#firstPauseEndsMs = Math.min(this.#firstPauseEndsMs, notBeforeMs);
     } else if (query.isCold) {
-      const cold = this.#cold.get(query.user) ?? new Set<ScheduledQuery>();
-      this.#cold.set(query.user, cold.add(query));
+      const { user, call } = query;
+      const calls = this.#cold.get(user) ?? new Map<string, Set<ScheduledQuery>>();
+      const queries = calls.get(call) ?? new Set<ScheduledQuery>();
+      this.#cold.set(user, calls.set(call, queries.add(query)));
       this.#needsTurn = true;
     } else this.#warm.add(query);
   }
@@ -76,8 +80,7 @@ export class GroupQueries {
     this.#paused.delete(query);
     this.#warm.delete(query);
     this.#toAnswer.delete(query);
-    const cold = this.#cold.get(query.user);
-    if (cold?.delete(query) === true && cold.size === 0) this.#cold.delete(query.user);
+    this.#leaveCold(query);
     const isFreed = this.parts.node.budgets.queries.endLoad(query);
     if (isFreed && this.#cold.size > 0) this.#needsTurn = true;
   }
@@ -112,15 +115,24 @@ export class GroupQueries {
   #beginLoads(): void {
     const { turn: { now }, budgets: { queries: room } } = this.parts.node;
     if (room.isBusy(now)) return;
-    for (const [user, queries] of [...this.#cold]) {
-      for (const query of queries) {
-        if (query.isCold && !room.beginLoad(query, now)) break;
-        queries.delete(query);
-        this.#cold.delete(user);
-        if (queries.size > 0) this.#cold.set(user, queries);
+    for (const [user, calls] of [...this.#cold]) {
+      // A call that moves to the end of the map comes up again in this loop.
+      for (const [call, queries] of calls) {
+        const [query] = queries;
+        if (query === undefined || (query.isCold && !room.beginLoad(query, now))) break;
+        this.#leaveCold(query);
+        if (calls.delete(call)) calls.set(call, queries);
+        if (this.#cold.delete(user)) this.#cold.set(user, calls);
         query.begin();
       }
     }
+  }
+
+  #leaveCold(query: ScheduledQuery): void {
+    const calls = this.#cold.get(query.user);
+    const queries = calls?.get(query.call);
+    if (queries?.delete(query) === true && queries.size === 0) calls?.delete(query.call);
+    if (calls?.size === 0) this.#cold.delete(query.user);
   }
 
   /** Call this at the end of each turn, before `TaskQueue.told`. */

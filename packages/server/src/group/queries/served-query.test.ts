@@ -112,6 +112,17 @@ describe('the right to a query', () => {
 });
 
 describe('a live query', () => {
+  it('does not wait until all spaces of an earlier query of its user are loaded', () => {
+    const { server } = newServer();
+    const ann = server.client('r1');
+    for (let id = 1; id <= 40; id++) ask(ann, id, `{a}/${id}`);
+    ask(ann, 41, MAY, { name: 'note', args: encodeValue('a') });
+    server.pass(500);
+    const order = framesOf(ann).map((frame) => decodeAnswer(frame)[0]);
+    expect(order).toHaveLength(41);
+    expect(order.slice(0, 6)).toContain(41);
+  });
+
   it('runs again only for rows that it has read, pauses between runs, and sends no equal result', () => {
     const { server, commit, runs } = newServer();
     const ann = server.client('r1');

@@ -105,6 +105,10 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
     this.user = client.claims.user;
   }
 
+  get call(): string {
+    return `${this.question.name} ${this.question.args.json}`;
+  }
+
   get isCold(): boolean {
     const { spaces } = this.#queries.parts;
     return this.question.at !== undefined || spaces.actor(this.space) === undefined;
@@ -169,7 +173,8 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
   }
 
   get #forbidden(): QueryRefusal {
-    return refusalOf(queryForbidden(this.question));
+    const isFromRows = this.#right?.watch !== undefined || undefined;
+    return { ...refusalOf(queryForbidden(this.question)), isFromRows };
   }
 
   // 2. The space.
@@ -265,6 +270,7 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
 
   #failureOf(error: unknown, isOutsider: boolean): QueryAnswer {
     const { code, message } = refusalOf(error);
+    if (code === 'forbidden') return this.#forbidden;
     if (code !== 'query-failed') return { code, message, ends: FINAL.has(code) };
     this.#client.failed(this, { code, message });
     // The text of an error may quote rows.

@@ -39,6 +39,10 @@ export class JointSpace implements Neighbours, Joint {
     this.find = find;
   }
 
+  get hasOwnWrites(): boolean {
+    return this.log.parts.some(({ whole, execution }) => whole.own && execution.effects.length > 0);
+  }
+
   begin(ground: Ground): Batch {
     return new JointRebase(this, ground);
   }

@@ -64,7 +64,7 @@ export class FetchedQuery implements OpenQuery {
       if (space === undefined) break;
       if (this.#results.has(space) || this.#lines.has(space)) continue;
       this.#lines.set(space, new ServerLine(
-        { space, name, args, at }, OpenQueries.of(turn.machine).newBackoff(),
+        this, { space, name, args, at }, OpenQueries.of(turn.machine).newBackoff(),
         (answer) => this.#onAnswer(space, answer)));
     }
     for (const line of this.#lines.values()) {

@@ -48,8 +48,6 @@ interface Combined {
   readonly failure?: OxbowError;
 }
 
-const UNDER_WAY: ReadonlySet<string> = new Set(['live', 'connecting', 'resuming']);
-
 export class LiveNamedQuery implements OpenQuery, PartOwner {
   readonly name: string;
   readonly args: EncodedValue;
@@ -76,8 +74,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   }
 
   get mayAnswer(): boolean {
-    const links = this.#queries?.machine.links ?? [];
-    return links.some(({ state, leaderless }) => UNDER_WAY.has(state) && !leaderless);
+    return this.#queries?.hopefulLinks.some(({ leaderless }) => !leaderless) === true;
   }
 
   get live(): LiveInsides {
@@ -157,7 +154,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     const queries = this.#queries;
     if (queries !== undefined) {
       for (const part of this.parts.values()) part.look(queries, turn);
-      const isReachable = queries.machine.links.some(({ state }) => UNDER_WAY.has(state));
+      const isReachable = queries.hopefulLinks.length > 0;
       if (isReachable !== this.#isReachable) this.changed();
       this.#isReachable = isReachable;
     }

@@ -3,6 +3,7 @@
  * import this file: it joins a machine when it is first used.
  */
 import type { Value } from '../../../protocol/index.js';
+import type { LinkHealth } from '../../../replica/links/session.js';
 import type { Companion, Extension, ReplicaMachine } from '../../../replica/machine.js';
 import { Backoff } from '../../../replica/primitives/backoff.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
@@ -51,6 +52,8 @@ export class OpenQueries implements Extension {
   readonly machine: ReplicaMachine;
   readonly all = new Set<OpenQuery>();
   #links = '';
+  /** The transports whose last attempt to connect has failed. */
+  readonly #failed = new Set<string>();
 
   static of(machine: ReplicaMachine): OpenQueries {
     return machine.extensions.find((one) => one instanceof OpenQueries) ?? new OpenQueries(machine);
@@ -81,6 +84,15 @@ export class OpenQueries implements Extension {
     return lacksRight(tabs?.stallOf(space) ?? machine.spaceRefusal(space) ?? forbidden);
   }
 
+  /**
+   * The links that are live, or may soon be. After a failure, further attempts do not count, or a
+   * page would show its spinner again with each of them.
+   */
+  get hopefulLinks(): readonly LinkHealth[] {
+    return this.machine.links.filter(({ state, transport }) => state === 'live' ||
+      state === 'resuming' || (state === 'connecting' && !this.#failed.has(transport)));
+  }
+
   newBackoff(): Backoff {
     return new Backoff(PAUSES, this.machine.sessions.config.random);
   }
@@ -92,10 +104,14 @@ export class OpenQueries implements Extension {
   }
 
   endTurn(): void {
-    if (this.all.size === 0) return;
     const { machine } = this;
-    // The link to the leader tab stays when that tab finds another server, so that counts, too.
     const { links } = machine;
+    for (const { state, transport } of links) {
+      if (state === 'waiting' || state === 'refused') this.#failed.add(transport);
+      else if (state !== 'connecting') this.#failed.delete(transport);
+    }
+    if (this.all.size === 0) return;
+    // The link to the leader tab stays when that tab finds another server, so that counts, too.
     const isLive = links.some(({ state }) => state === 'live');
     const { code, reason = '' } = links.find((link) => !isLive && link.code !== undefined) ?? {};
     const turn = {

@@ -43,6 +43,11 @@ const NO_PROGRESS = {
 };
 const ACCESS_ENDED = { code: 'access-ended', message: 'Your right to this result has ended.' };
 
+/** Includes the waiting updates that were made in another space, and write here with `tx.in`. */
+function hasOwnWrites({ unsettledCount, insides: { state } }: SpaceReplica): boolean {
+  return unsettledCount > 0 || state.ground.neighbours?.hasOwnWrites === true;
+}
+
 export class QueryPart implements PartFacts {
   readonly space: SpaceId;
   stall: Stall | undefined;
@@ -92,7 +97,9 @@ export class QueryPart implements PartFacts {
   look(queries: OpenQueries, turn?: QueryTurn): void {
     const { machine } = queries;
     const known = machine.spaces.get(this.space);
-    const open = known?.isDetached === false && !queries.isBarred(known) ? known : undefined;
+    const isUsable = known?.isDetached === false && !queries.isBarred(known) &&
+      (machine.isAsked(this.space) || this.#mayUseClosed(known.replica));
+    const open = isUsable ? known : undefined;
     // A page that the user has left has no session either, but its dropped rows are no result.
     const isHere = open !== undefined && (open.replica.isLoaded ||
       (machine.sessions.all.length === 0 && !open.replica.insides.state.isDropped));
@@ -111,9 +118,18 @@ export class QueryPart implements PartFacts {
     if (turn === undefined) return;
     const { name, args } = this.#owner;
     this.#line ??= new ServerLine(
-      { space: this.space, name, args, isLive: true }, queries.newBackoff(),
+      this.#owner, { space: this.space, name, args, isLive: true }, queries.newBackoff(),
       (answer) => this.#onAnswer(answer, machine.dev));
     this.#line.look(turn);
+  }
+
+  /**
+   * A closed space is also in memory while it is downloaded, or open in another tab. A query that
+   * moved there each time would freeze the page while it builds its indexes.
+   */
+  #mayUseClosed(replica: SpaceReplica): boolean {
+    return this.#device?.replica === replica || replica.unsettledCount > 0 ||
+      !this.#owner.mayAnswer;
   }
 
   #newSource(replica: SpaceReplica, user: string | null): DeviceSource {
@@ -125,7 +141,7 @@ export class QueryPart implements PartFacts {
   /** A user who begins a space offline must find what they write there. */
   #lookAtPreview(unloaded: SpaceReplica | undefined, user: string | null): void {
     const hasServerRows = this.#isCurrent && this.#seen.csn > 0;
-    const isUseful = unloaded !== undefined && unloaded.unsettledCount > 0 &&
+    const isUseful = unloaded !== undefined && hasOwnWrites(unloaded) &&
       !unloaded.insides.state.isDropped && !this.isRefused && !hasServerRows;
     if (!isUseful || this.#preview?.device.replica !== unloaded) this.#endPreview();
     if (!isUseful) return;
@@ -149,14 +165,14 @@ export class QueryPart implements PartFacts {
     const { history, csn } = this.#seen;
     if (this.#owner.startsAtServer && !this.#hadResult) {
       // Without a server, the page may have come from a cache, and be much older than the rows.
-      return replica.unsettledCount > 0 || !this.#owner.mayAnswer || this.stall !== undefined;
+      return hasOwnWrites(replica) || !this.#owner.mayAnswer || this.stall !== undefined;
     }
     if (this.#result === undefined || csn === 0) return true;
     const own = replica.summary();
     // After a restore the numbers say nothing. A server that answers knows the present history.
     if (own.history !== history && own.history !== '') return !this.#isCurrent;
     // A user who writes offline must see those writes, even on older rows.
-    return own.csn >= csn || (!this.#isCurrent && replica.unsettledCount > 0);
+    return own.csn >= csn || (!this.#isCurrent && hasOwnWrites(replica));
   }
 
   #readDevice(device: DeviceSource): void {

@@ -3,7 +3,7 @@ import type { QueryAnswer, QueryQuestion } from '../../../protocol/wire/queries.
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { Backoff } from '../../../replica/primitives/backoff.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
-import { askQuery } from '../../../replica/query-lines.js';
+import { QueryLines, type Asker } from '../../../replica/query-lines.js';
 
 /** What a turn of the replica tells its queries. */
 export interface QueryTurn {
@@ -22,6 +22,7 @@ export class ServerLine {
   dueMs = 0;
   /** True from when the question is sent until its first answer has been passed on. */
   isUnanswered = false;
+  readonly #asker: Asker;
   readonly #question: QueryQuestion;
   readonly #backoff: Backoff;
   readonly #answered: (answer: QueryAnswer) => void;
@@ -29,7 +30,11 @@ export class ServerLine {
   /** The links at the last attempt. Another server may know the query, or give other rights. */
   #links: string | undefined;
 
-  constructor(question: QueryQuestion, backoff: Backoff, answered: (answer: QueryAnswer) => void) {
+  constructor(
+    asker: Asker, question: QueryQuestion, backoff: Backoff,
+    answered: (answer: QueryAnswer) => void,
+  ) {
+    this.#asker = asker;
     this.#question = question;
     this.#backoff = backoff;
     this.#answered = answered;
@@ -51,7 +56,8 @@ export class ServerLine {
       this.isUnanswered = false;
     };
     const asked = refusal === undefined
-      ? askQuery(machine, this.#question, answered) : { ...refusal, isPassing: true };
+      ? QueryLines.of(machine).ask(this.#asker, this.#question, answered)
+      : { ...refusal, isPassing: true };
     this.isUnanswered = typeof asked === 'function';
     if (typeof asked === 'function') this.#stop = asked;
     else answered({ ...asked, ends: true });

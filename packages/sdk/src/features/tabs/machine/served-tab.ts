@@ -20,7 +20,7 @@ import {
 import { isReportTask } from '../../../protocol/wire/report-task.js';
 import type { UnfinishedSpace } from '../../../replica/health.js';
 import { askForNames } from '../../../replica/list-questions.js';
-import { askQuery, NOT_CONNECTED } from '../../../replica/query-lines.js';
+import { NOT_CONNECTED, QueryLines } from '../../../replica/query-lines.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -169,9 +169,9 @@ export class ServedTab<A extends AppDefinition> {
 
   #query(id: number, question: QueryQuestion): void {
     if (this.#queries.has(id)) return;
-    const { space } = question;
-    const { machine } = this.#config;
-    const asked = askQuery(machine, question, (answer) => this.#answer(id, space, answer));
+    const { space, name, args } = question;
+    const asked = QueryLines.of(this.#config.machine).ask(
+      `${this.seat} ${name} ${args.json}`, question, (answer) => this.#answer(id, space, answer));
     if (typeof asked === 'function') this.#queries.set(id, { space, stop: asked });
     else this.#answer(id, space, { ...asked, ends: true });
   }
