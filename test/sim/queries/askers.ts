@@ -135,7 +135,9 @@ export class Askers {
       for (const [space, { result, csn }] of query.parts) {
         const before = shown.get(space) ?? 0;
         shown.set(space, result === undefined ? 0 : csn);
-        if (result === undefined || csn >= before || (machine.space(spaceId(space))?.unsettledCount ?? 0) > 0) continue;
+        const replica = machine.space(spaceId(space));
+        const hasOwnWrites = (replica?.unsettledCount ?? 0) > 0 || replica?.insides.state.ground.neighbours?.hasOwnWrites === true;
+        if (result === undefined || csn >= before || hasOwnWrites) continue;
         throw new Violation('a part never goes back in time', `${device.name} shows commit ${csn} of ${space} after ${before}`);
       }
     });
