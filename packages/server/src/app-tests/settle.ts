@@ -40,6 +40,9 @@ const hostOf = (replica: object): Host =>
 const queriesOf = (replica: object): LiveQuery[] =>
   hostOf(replica).machine.extensions.flatMap(({ liveQueries = [] }) => liveQueries);
 
+const awaitsAnswer = (replica: object): boolean =>
+  queriesOf(replica).some(({ parts }) => parts.some(({ isAwaited }) => isAwaited));
+
 const lacksRight = (stall: Stall | undefined): boolean =>
   stall?.code === 'forbidden' || stall?.code === 'access-ended';
 
@@ -54,7 +57,8 @@ export async function settle<A extends AppDefinition>(
       const online = replicas.filter(isOnline);
       await Promise.all(online.map((replica) => catchUp(replica, signal)));
       const after = online.flatMap(describe).join('\n');
-      if (after === before) return;
+      // A forbidden query may have begun a new link while the other devices caught up.
+      if (after === before && !online.some(awaitsAnswer)) return;
       before = after;
       signal.throwIfAborted();
     }
@@ -102,8 +106,7 @@ async function catchUp<A extends AppDefinition>(
     }));
   }
   for (const query of queriesOf(replica)) query.askAgain();
-  const isAwaited = ({ parts }: LiveQuery): boolean => parts.some((part) => part.isAwaited);
-  while (queriesOf(replica).some(isAwaited)) await sleep(POLL_MS, undefined, { signal });
+  while (awaitsAnswer(replica)) await sleep(POLL_MS, undefined, { signal });
 }
 
 async function catchUpIn<A extends AppDefinition>(
