@@ -59,6 +59,10 @@ export class WordCursor {
   advance(end: number): boolean {
     const text = this.#text;
     for (let at = this.to; at < end;) {
+      if (text.charCodeAt(at) === 0x20) {
+        at += 1;
+        continue;
+      }
       const { kind, length } = charAt(text, at);
       if (kind !== 'gap' && kind !== 'mark') {
         this.from = at;
@@ -75,7 +79,14 @@ export class WordCursor {
 /** The first position from `from` on whose char is neither a mark nor of this kind. */
 function skip(text: string, from: number, kind: Char['kind']): number {
   let at = from;
-  while (at < text.length) {
+  const { length } = text;
+  if (kind === 'letter') {
+    // Most words consist of small ASCII letters and end at a space, which needs no table.
+    let code = 0;
+    while (at < length && (code = text.charCodeAt(at)) >= 0x61 && code <= 0x7a) at += 1;
+    if (code === 0x20) return at;
+  }
+  while (at < length) {
     const char = charAt(text, at);
     if (char.kind !== kind && char.kind !== 'mark') break;
     at += char.length;
