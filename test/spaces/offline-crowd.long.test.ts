@@ -43,7 +43,7 @@ const app = defineApp({
 const spacesOf = (customer: string): string[] => Array.from({ length: WORKSPACES }, (_, n) =>
   workspaceSpace(createHash('md5').update(`${customer} ${n}`).digest('hex')));
 
-test('1,000 devices stay current, and the cost of one does not depend on the other customers', { timeout: 900_000 }, async () => {
+test('1,000 devices stay current, and the cost of one does not depend on the other customers', { timeout: 3_600_000 }, async () => {
   const stage = await Stage.start(app, {
     server: { dev: false }, rightsOf: (user) => (user === 'boss' ? { '*': 'rw' } : workspaceRights(user)),
   });

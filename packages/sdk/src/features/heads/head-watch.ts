@@ -189,7 +189,8 @@ export class HeadWatch {
     this.#asks = answer.asks;
     this.isPartial = answer.isPartial === true;
     this.lacksPast = answer.lacksPast === true;
-    this.obstacle = answer.isListed ? undefined : 'not-listed';
+    const unlisted = answer.edits === undefined ? 'not-listed' : 'not-leader';
+    this.obstacle = answer.isListed ? undefined : unlisted;
     this.#parts.list?.take(answer);
     this.ask();
     this.#awaitAnswer();

@@ -232,6 +232,10 @@ export class Downloader<A extends AppDefinition> {
   #watchStall(): Stall | undefined {
     for (const { obstacle: code } of this.#watches) {
       if (code === 'server-outdated') return stallFrom(serverOutdated());
+      if (code === 'not-leader') {
+        const message = 'Changes of some spaces are not heard of, because their server is unreachable or not yet updated. It is asked again.';
+        return { code: 'no-progress', message };
+      }
       if (code === 'server-busy' || code === 'no-answer') {
         const message = 'The server does not tell at present which spaces have changed. It is asked again.';
         return { code: code === 'no-answer' ? 'no-progress' : code, message };

@@ -80,7 +80,7 @@ export class WatchedSpaces {
   #onAnswer({ turn, edits, heads }: HeadsNews): void {
     if (edits === undefined) this.#watchPatterns();
     if (turn === 0) for (const listener of this.#lists.keys()) listener.began();
-    if (heads.length > 0) this.#tell(heads.map(([space]) => space));
+    this.#tell(heads.map(([space]) => space));
   }
 
   #watchPatterns(): void {

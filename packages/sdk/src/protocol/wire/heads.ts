@@ -25,7 +25,8 @@
  *
  * The watch of a list begins with the empty edit 0, which older programs ignore. It tells the head
  * of each new name, and then each change. The csn is 0 if the space is empty or may not be read.
- * Its marks are always for the present, and their answers have no timestamp.
+ * Its marks are always for the present, and their answers have no timestamp. `isListed` is
+ * false while no leader can be found to watch some of the names.
  */
 import { BadField, fieldsOf, history, integer, list, spaceId, text } from '../data/check.js';
 import type { SpaceId } from '../data/ids.js';

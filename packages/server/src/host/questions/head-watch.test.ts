@@ -22,6 +22,8 @@ function scene(names: readonly SpaceId[]) {
   const store = new Map(names.map((space) => [space, 1]));
   const [owners, servingGroups, held] = [[0, 0, 1, 1], [0, 1], new Set<SpaceId>()];
   const ownerOf = (space: SpaceId): number => owners[partitionOf(space, PARTITIONS)] ?? 0;
+  /** The groups whose leaders know no lists. */
+  const outdated = new Set<number>();
   const turn = { elapsedMs: 0 };
   const tasks = new Set<{ readonly atMs: number; readonly task: () => void }>();
   const after = (delayMs: number, task: () => void): (() => void) => {
@@ -60,6 +62,7 @@ function scene(names: readonly SpaceId[]) {
       ask: ((_node: string, question: Question<'heads'> | Question<'listed-heads'>, done: (found: unknown) => void) => {
         const answer = (found: unknown): void => void after(0, () => done(found));
         if (question.what === 'heads') leaders[question.group]?.ask(question.ask, answer);
+        else if (outdated.has(question.group)) answer(undefined);
         else leaders[question.group]?.askOfList(question.ask, answer);
       }) as NodeQuestions['ask'],
     },
@@ -95,7 +98,7 @@ function scene(names: readonly SpaceId[]) {
     const news = () => answers.flatMap((answer) => ('code' in answer ? [] : [answer]));
     return { own, answers, news, heads, state, ask, marks: () => news().flatMap(({ mark }) => mark ?? []) };
   };
-  return { store, owners, servingGroups, held, watches, pass, commit, connect };
+  return { store, outdated, owners, servingGroups, held, watches, pass, commit, connect };
 }
 
 test('a long list comes in bounded answers, and lacks no commit that is made meanwhile', () => {
@@ -269,4 +272,18 @@ test('long lists take turns on a full node, and never displace a short one', () 
   pass(11, 1_000);
   areBusy.push(watch('cem', 50_000));
   expect(areBusy.map((isBusy) => isBusy())).toEqual([true, false, true, true, false]);
+});
+
+test('a list is told while one of its leaders is too old, and is complete after the update', () => {
+  const names = namesOf(20);
+  const { store, outdated, pass, connect } = scene(names);
+  const client = connect();
+  outdated.add(1);
+  Object.assign(client.state, { list: { edit: 1, add: names }, mark: { serial: 1 } });
+  client.ask();
+  pass(100, 100);
+  expect([client.news().at(-1)?.isListed, client.heads.size > 0, client.marks()]).toEqual([false, true, []]);
+  outdated.clear();
+  pass(50, 100);
+  expect([client.news().at(-1)?.isListed, client.heads, client.marks().length]).toEqual([true, store, 1]);
 });

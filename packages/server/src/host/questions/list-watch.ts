@@ -56,6 +56,7 @@ export class ListWatch {
   #history = '';
   #edits = 0;
   #toldEdits = -1;
+  #wasStuck = false;
   /** The serial of the client's mark, until it is reached. */
   #mark: number | undefined;
   #lastSerial = 0;
@@ -127,9 +128,18 @@ export class ListWatch {
       [...this.#groups.values()].every(({ mark }) => mark === undefined);
   }
 
+  get #isPlaced(): boolean {
+    return this.#unplaced.size === 0 && [...this.#groups.values()].every((one) => one.answered > 0);
+  }
+
+  /** True if a group has had no leader for some seconds, or one that is too old for lists. */
+  get #isStuck(): boolean {
+    return this.#retryMs === RETRY_MS.max && !this.#isPlaced;
+  }
+
   #maybeTell(): void {
     const isNews = this.#untold.size > 0 || this.#edits > this.#toldEdits || this.#isMarkReached;
-    if (this.#isAsked && isNews) this.#tell();
+    if (this.#isAsked && (isNews || this.#isStuck !== this.#wasStuck)) this.#tell();
   }
 
   #tell(): void {
@@ -141,10 +151,11 @@ export class ListWatch {
     const serial = this.#isMarkReached ? this.#mark : undefined;
     if (serial !== undefined) this.#mark = undefined;
     this.#toldEdits = this.#edits;
+    this.#wasStuck = this.#isStuck;
     this.#isAsked = false;
     this.#after(LIST_BEAT_MS + HEADS_SILENT_MS, () => this.end('link-stalled'));
     this.#order.send({
-      turn: this.#turn++, history: this.#history, heads, isListed: true, asks: false,
+      turn: this.#turn++, history: this.#history, heads, isListed: !this.#wasStuck, asks: false,
       edits: this.#edits, mark: serial === undefined ? undefined : { serial, at: 0, held: [] },
     });
   }
@@ -225,7 +236,7 @@ export class ListWatch {
   #take(part: Part, { history, heads, mark }: ListFound): void {
     if (this.#history !== '' && history !== this.#history) return this.end('history-changed');
     this.#history = history;
-    if (this.#unplaced.size === 0) this.#retryMs = RETRY_MS.min;
+    if (this.#retryMs > RETRY_MS.min && this.#isPlaced) this.#retryMs = RETRY_MS.min;
     for (const head of heads) {
       const [space, csn, at] = head;
       const watched = this.#names.get(space);
