@@ -63,7 +63,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a recovered update runs although a later backup has it',
     breaks: 'no request is applied twice', home: after({ again: 'later', keptEntries: 6 }),
     file: `${server}/space/actor.ts`,
-    find: 'context.was?.csns === undefined && ',
+    find: 'context.was?.csns === undefined\n      && ',
     put: '',
   },
 ];
