@@ -95,6 +95,16 @@ describe('a paged table', () => {
     }
     expect(builds.map((build) => build())).toEqual([false]);
   });
+
+  test('soon stops skipping the rows of a bulk change, however many pages they are in', () => {
+    const rows = Array.from({ length: 20_000 }, (_, n): PageRow => [keyText(n), { a: n }]);
+    const { paged, builds } = bothOf(rows, 500, new Map(rows.slice(0, -1).map(([one]) => [one, null])));
+    for (let n = 0; n < 16; n++) expect(paged.scan('item', 'byA', ALL, false).take()?.row['a']).toBe(19_999);
+    expect(builds).toHaveLength(1);
+    let pagesLeft = 1;
+    while (builds[0]?.()) pagesLeft += 1;
+    expect(pagesLeft).toBeLessThan(5);
+  });
 });
 
 describe('a space that has received a large table', () => {

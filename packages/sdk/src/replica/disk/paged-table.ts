@@ -105,8 +105,9 @@ export class PagedTable implements Table {
     const index = shape && (this.#indexes.get(shape) ?? this.#newIndex(shape));
     if (!shape || !index) return this.#asOrdinary().scan(name, range, reverse);
     if (++index.scans === SCANS_BEFORE_BUILD) this.#builds.push(() => this.#build(shape, index));
-    if ((index.searches += index.runs.length) > SEARCHES_PER_PAGE) {
-      index.searches = 0;
+    index.searches += index.runs.length;
+    while (index.searches > SEARCHES_PER_PAGE) {
+      index.searches -= SEARCHES_PER_PAGE;
       // An outer loop may be reading the present map.
       index.hits = index.hits.clone();
       this.#build(shape, index);
