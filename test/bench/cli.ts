@@ -16,6 +16,7 @@ import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
+import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
 import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
@@ -76,6 +77,7 @@ const benches: Readonly<Record<string, Bench>> = {
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
   client: measureClient,
+  large: (flags) => documented('large', (options) => measureLarge({ ...flags, ...options }))(flags),
   peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
   group: documented('group', measureGroup),
 };
@@ -109,6 +111,9 @@ search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:
   --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus
   --profile DIR    write a CPU profile of Oxbow's server during the measured writes
+large takes both, too, and:
+  --peers a,b      some of oxbow, dexie and replicache
+  --before COMMIT  also measure the SDK of this commit
 text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:

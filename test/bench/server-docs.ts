@@ -63,7 +63,30 @@ const ofSearch = (title: string, figure: string): [string, ...Cell[]] => [
   title, ...['oxbow', 'minisearch', 'flexsearch'].map((name) => `${name}.${figure}`), [`oxbow.${figure}`, `minisearch.${figure}`],
 ];
 
+const ofLarge = (title: string, figure: string): [string, ...Cell[]] =>
+  [title, ...['oxbow', 'dexie', 'replicache'].map((name) => `${name}.${figure}`)];
+
+const LARGE_STEPS = [
+  ['first load', 'load'], ['cold open', 'open'], ['then the newest 50 issues', 'list'],
+  ['opening five issues', 'issues'], ['counting the comments of 50 issues', 'lookups'],
+] as const;
+
 export const TABLES = {
+  large: [[
+    ['longest task, ms', 'Oxbow', 'Dexie', 'Replicache'],
+    ...LARGE_STEPS.map(([title, step]) => ofLarge(title, `${step}_longest_ms`)),
+  ], [
+    ['elapsed time, ms', 'Oxbow', 'Dexie', 'Replicache'],
+    ...LARGE_STEPS.map(([title, step]) => ofLarge(title, `${step}_ms`)),
+    ofLarge('counting them again later', 'repeated_ms'),
+  ], [
+    ['size, MB', 'Oxbow', 'Dexie', 'Replicache'],
+    ofLarge('memory of the page after the first load', 'loaded_mb'),
+    ofLarge('the same after the cold open and the queries', 'used_mb'),
+    ofLarge('download of the first load', 'load_mb'),
+    ofLarge('download of 5,000 missed commits', 'catch_up_mb'),
+    ofLarge('written to disk for them', 'catch_up_written_mb'),
+  ]],
   'end-to-end': [[
     ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
     ofAll('from a write until a teammate sees it, median, ms', 'delay_p50_ms'),

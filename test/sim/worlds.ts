@@ -15,7 +15,7 @@ export const MANY_COMMITS: Scene['faults'] = {
 
 /** Devices often get all rows, in many pages, and spaces are erased. */
 export const SMALL_PAGES: Scene = {
-  servers: 1, programs: 2, browsers: 1, pageRows: 3, combined: 1, features: ['erasure', 'closed spaces'], idle: 0,
+  servers: 1, programs: 2, browsers: 1, pageRows: 1, combined: 1, features: ['erasure', 'closed spaces'], idle: 0,
   faults: { firstLoadChars: 1, keptEntries: 4, programs: { crashEveryMs: 1_500 } },
 };
 

@@ -68,7 +68,7 @@ export class Sessions {
     return new Sessions(scratch, executable, server);
   }
 
-  serve(peer: PeerName, script: string): void {
+  serve(peer: string, script: string): void {
     this.#scripts.set(peer, script);
   }
 
@@ -110,7 +110,7 @@ export class Sessions {
    * browser.
    */
   async inBrowser<T>(
-    profile: string, peer: PeerName, task: (page: Page) => Promise<T>,
+    profile: string, peer: string, task: (page: Page) => Promise<T>,
   ): Promise<T> {
     // reason: a TCP server that listens has an address with a port.
     const { port } = this.#server.address() as AddressInfo;

@@ -10,8 +10,16 @@ declare module 'dexie' {
     bulkPut(rows: readonly T[]): Promise<unknown>;
     toArray(): Promise<T[]>;
     where(index: string): {
-      between(from: string, to: string, withFrom: boolean, withTo: boolean): { toArray(): Promise<T[]> };
+      between(from: IDBValidKey, to: IDBValidKey, withFrom: boolean, withTo: boolean): Collection<T>;
     };
+    get(key: string): Promise<T | undefined>;
+    orderBy(index: string): Collection<T>;
+  }
+  interface Collection<T> {
+    reverse(): Collection<T>;
+    limit(count: number): Collection<T>;
+    toArray(): Promise<T[]>;
+    count(): Promise<number>;
   }
   export class Dexie {
     constructor(name: string);
@@ -19,6 +27,7 @@ declare module 'dexie' {
     open(): Promise<unknown>;
     close(): void;
     table<T>(name: string): Table<T>;
+    transaction<T, R>(mode: 'r', table: Table<T>, task: () => Promise<R>): Promise<R>;
   }
   export function liveQuery<T>(query: () => Promise<T>): {
     subscribe(changed: (result: T) => void): { unsubscribe(): void };
@@ -41,7 +50,9 @@ declare module 'replicache' {
     scan<V>(options: { readonly prefix: string }): Scan<V, string>;
     scan<V>(options: {
       readonly indexName: string;
-      readonly start: { readonly key: readonly [string] };
+      readonly start?: { readonly key: readonly [string] };
+      readonly prefix?: string;
+      readonly limit?: number;
     }): Scan<V, readonly [indexed: string, key: string]>;
   }
   export interface WriteTransaction extends ReadTransaction {

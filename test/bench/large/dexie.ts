@@ -1,0 +1,26 @@
+/** The tracker with Dexie, which leaves rows and indexes in IndexedDB. */
+import { Dexie } from 'dexie';
+import { fetchChunk, install } from './page.js';
+import type { Comment, Issue } from './tracker.js';
+
+const database = new Dexie('tracker');
+database.version(1).stores({ issue: 'id,modified,number,[assignee+modified],[state+modified]', comment: 'id,[issue+at]' });
+const issues = database.table<Issue>('issue');
+const comments = database.table<Comment>('comment');
+const commentsOf = (id: string) => comments.where('[issue+at]').between([id, 0], [id, Infinity], true, false);
+
+install({
+  open: async () => void await database.open(),
+  async sync() {
+    for (let n = 0; ; n++) {
+      const chunk = await fetchChunk(n);
+      await issues.bulkPut(chunk.issues);
+      await comments.bulkPut(chunk.comments);
+      if (chunk.isLast) return;
+    }
+  },
+  newest: (count) => issues.orderBy('modified').reverse().limit(count).toArray(),
+  thread: async (id) => [await issues.get(id), ...await commentsOf(id).toArray()],
+  commentCounts: (ids) => database.transaction('r', comments, () => Promise.all(ids.map((id) => commentsOf(id).count()))),
+  close: async () => database.close(),
+});

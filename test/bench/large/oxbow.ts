@@ -1,0 +1,25 @@
+/** The tracker with Oxbow, which gets its rows from a real server. */
+import { indexedDb, openReplica, server, type Replica, type Space } from '@oxbow/sdk';
+import { app } from './app.js';
+import { install } from './page.js';
+
+let replica: Replica<typeof app>;
+let space: Space<typeof app>;
+
+install({
+  async open(url) {
+    replica = await openReplica({ app, user: 'ann', dev: false, storage: indexedDb('tracker'), sync: [server(url, { token: 'dev:ann' })] });
+    replica.goOffline();
+    space = await replica.open('team');
+  },
+  async sync() {
+    replica.goOnline();
+    await space.read(() => undefined, { timeoutMs: 900_000 });
+    // An update is saved after everything that came before it.
+    await space.mutate.fill({ from: 0, to: 0 }).until('saved');
+  },
+  newest: async (count) => space.query((tx) => tx.issue.index('byModified').reverse().limit(count).all()),
+  thread: async (id) => space.query((tx) => [tx.issue.get(id), ...tx.comment.index('byIssue').get(id).all()] as const),
+  commentCounts: async (ids) => space.query((tx) => ids.map((id) => tx.comment.index('byIssue').get(id).count())),
+  close: () => replica.close(),
+});
