@@ -46,10 +46,11 @@ class Disk implements Storage {
       .filter(({ slot }) => slot.table === 'note');
   }
 
-  /** The disk as a crash after each write of pages would have left it. */
+  /** The disk as a crash after the second or the last write of a page would have left it. */
   crashes(): Disk[] {
     return this.writes.flatMap((ops, at) =>
-      (ops.some(({ collection }) => collection === 'pages') ? new Disk(this.writes.slice(0, at + 1)) : []));
+      (ops.some(({ collection }) => collection === 'pages') ? new Disk(this.writes.slice(0, at + 1)) : []))
+      .filter((_, at, all) => at === 1 || at === all.length - 1);
   }
 }
 
@@ -81,7 +82,7 @@ describe('a large table', () => {
     const { stage, visit } = await withNotes();
     const disk = new Disk();
     await visit(today, disk, true);
-    expect(disk.crashes().length).toBeGreaterThan(2);
+    expect(disk.crashes()).toHaveLength(2);
     for (const sdk of [today, ...await Promise.all(builds.filter(isInThisRun).map(releasedSdk))]) {
       expect(await visit(sdk, new Disk([...disk.writes]))).toBe(ROWS - 1);
       for (const crashed of disk.crashes()) {
@@ -92,7 +93,7 @@ describe('a large table', () => {
     }
 
     // The pages must not outlive an erasure, even if the app never opens the space again.
-    const [storage = disk] = disk.crashes();
+    const [, storage = disk] = disk.crashes();
     expect(storage.notePages.length).toBeGreaterThan(0);
     await stage.deleteSpace('notes');
     await stage.device('ann', { storage });

@@ -10,7 +10,7 @@ import { LAYOUT_BOUNDS } from '../../../packages/sdk/src/replica/disk/layout.js'
 export function useSmallPages(rowsPerPageMax: number): () => void {
   const [page, layout] = [{ ...PAGE_BOUNDS }, { ...LAYOUT_BOUNDS }];
   Object.assign(PAGE_BOUNDS, { rowsPerPageMax });
-  Object.assign(LAYOUT_BOUNDS, { rowsPerPageMax, largeTablePages: 2, pagesPerWrite: 1, checkpointEntriesMin: 16 });
+  Object.assign(LAYOUT_BOUNDS, { rowsPerPageMax, largeTablePages: 2, pagesPerWriteMax: 2, checkpointEntriesMin: 16 });
   return () => {
     Object.assign(PAGE_BOUNDS, page);
     Object.assign(LAYOUT_BOUNDS, layout);

@@ -13,7 +13,7 @@ import type { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import { Backoff } from './primitives/backoff.js';
 import type { Identity } from './identity/identity.js';
-import type { Change, PersistOp, ReplicaOutputs, Token } from './primitives/outputs.js';
+import type { Change, ReplicaOutputs, Token, WriteAhead } from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
 type Space = Pick<OpenSpace,
@@ -36,7 +36,7 @@ export class Saving {
    */
   #batch: readonly Change[] = [];
   /** The writes that must still come before the batch, beginning with the one under way. */
-  #ahead: PersistOp[][] = [];
+  #ahead: WriteAhead[] = [];
   /** The spaces whose changes are in the latest write. */
   readonly #written = new Set<Space>();
   /** The number of the write under way. Undefined while no answer of the disk is expected. */
@@ -216,7 +216,7 @@ export class Saving {
   #write(): void {
     this.#retryAtMs = Infinity;
     this.#token = this.#config.nextNumber();
-    if (this.#ahead[0]) return this.#config.out.persist(this.#ahead[0], this.#token);
+    if (this.#ahead[0]) return this.#config.out.persist(this.#ahead[0](), this.#token);
     this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);
   }
 

@@ -28,7 +28,7 @@ const [ME, ANN] = ['me', 'ann'] as [ReplicaId, ReplicaId];
 const TABLES = ['a', 'b', 'unknown'];
 const BOUNDS: LayoutBounds = {
   pageCharsMin: 120, pageCharsTarget: 240, pageCharsMax: 480, rowsPerPageMax: 8,
-  checkpointEntriesMin: 3, checkpointCharsMin: 1000, largeTablePages: 3, pagesPerWrite: 1,
+  checkpointEntriesMin: 3, checkpointCharsMin: 1000, largeTablePages: 3, pagesPerWriteMax: 2,
 };
 const app = defineApp({ name: 'layout', version: 1, tables: {}, mutations: {} });
 
@@ -216,7 +216,7 @@ class Rig {
   /** Writes in slices, and crashes after so many of them. With fewer, the write is completed. */
   flushInSlices(crashAfter: number): void {
     const ahead = this.layout.takeAhead();
-    for (const ops of ahead.slice(0, crashAfter)) this.disk.write(ops);
+    for (const ops of ahead.slice(0, crashAfter)) this.disk.write(ops());
     if (ahead.length < crashAfter) return this.flush();
     const { stored, layout, damage } = this.restore();
     expect(damage).toBeUndefined();

@@ -27,7 +27,7 @@ import { entryTextAlone, rowLines } from '../../protocol/wire/record-codec.js';
 import type { ReplicaChanges, SpaceHead, StoredUpdate } from './changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
-import type { PersistOp } from '../primitives/outputs.js';
+import type { PersistOp, WriteAhead } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
@@ -130,8 +130,8 @@ export interface LayoutBounds extends PageBounds {
   readonly checkpointCharsMin: number;
   /** A table with this many pages is large. A smaller one is parsed and sorted in a few frames. */
   readonly largeTablePages: number;
-  /** How many pages of a first load share one write. */
-  readonly pagesPerWrite: number;
+  /** More new pages than this are written one by one. */
+  readonly pagesPerWriteMax: number;
 }
 
 export interface LayoutOptions {
@@ -151,7 +151,7 @@ export const LAYOUT_BOUNDS: LayoutBounds = {
   checkpointEntriesMin: limits.checkpointEntriesMin,
   checkpointCharsMin: limits.checkpointCharsMin,
   largeTablePages: 12,
-  pagesPerWrite: 8,
+  pagesPerWriteMax: 16,
 };
 
 export class SpaceLayout implements ReplicaChanges {
@@ -223,14 +223,13 @@ export class SpaceLayout implements ReplicaChanges {
   }
 
   /**
-   * If many new pages wait, returns them as several small writes, because one large write would
-   * freeze the app. These must be followed by the write that `take` returns next.
+   * If many new pages wait, returns a write for each, because one large write would freeze the app.
+   * These must be followed by the write that `take` returns next.
    */
-  takeAhead(): PersistOp[][] {
-    const { pagesPerWrite } = this.#bounds;
+  takeAhead(): WriteAhead[] {
     const pending = this.#pending.get('pages');
     const pages = [...pending ?? []].filter(([, text]) => text !== undefined);
-    if (pages.length <= 2 * pagesPerWrite || this.#needsRepair) return [];
+    if (pages.length <= this.#bounds.pagesPerWriteMax || this.#needsRepair) return [];
     const space = this.#space;
     // Any build would take pages without a main record and a directory for damage.
     const blanks = [
@@ -238,14 +237,11 @@ export class SpaceLayout implements ReplicaChanges {
       [pagesKey(space), NO_PAGES],
       [unlistedKey(space), true],
     ] as const;
-    const writes = [blanks.flatMap(([key, value]) =>
-      (this.#metaKeys.has(key) ? [] : opOf('meta', key, sealed(JSON.stringify(value)))))];
-    pages.forEach(([key, text], at) => {
-      pending?.delete(key);
-      (writes[Math.floor(at / pagesPerWrite)] ??= []).push(opOf('pages', key, text?.()));
-    });
+    const first = blanks.flatMap(([key, value]) =>
+      (this.#metaKeys.has(key) ? [] : opOf('meta', key, sealed(JSON.stringify(value)))));
+    for (const [key] of pages) pending?.delete(key);
     this.#set('meta', unlistedKey(space));
-    return writes;
+    return [() => first, ...pages.map(([key, text]) => () => [opOf('pages', key, text?.())])];
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import { placesOf, type IndexHit, type IndexShape } from '../../model/index.js';
 import type { KeyText, PageRow, Row } from '../../protocol/index.js';
-import { rowsOfLines, type Orders, type TextPage } from './text-page.js';
+import { rowOfLine, rowsOfLines, type Orders, type TextPage } from './text-page.js';
 
 /** The entries that one page has in an index, in the order of that index. */
 export interface Run {
@@ -117,9 +117,8 @@ export class SortedPage {
   #at(line: number): PageRow {
     const known = this.#rows[line];
     if (known !== undefined) return known;
-    const text = this.#lines.slice(this.#starts[line], (this.#starts[line + 1] ?? Infinity) - 1);
+    const text = this.#lines.slice(this.#starts[line], this.#starts[line + 1]);
     if (++this.#parsed === this.#rows.length) this.#lines = '';
-    // reason: a line has one row.
-    return (this.#rows[line] = rowsOfLines(text)[0] as PageRow);
+    return (this.#rows[line] = rowOfLine(text));
   }
 }

@@ -56,11 +56,15 @@ export class TextPage implements Sleeper<Row> {
       const value = lines.slice(at + mark.length, lines.indexOf('"', at + mark.length));
       if (!value.includes('\\') && isOutside(range, fieldText(value))) continue;
       const line = lines.slice(lines.lastIndexOf('\n', at) + 1, lines.indexOf('\n', at) >>> 0);
-      for (const [key, row] of rowsOfLines(line)) if (!this.over.has(key)) this.over.set(key, row);
+      const [key, row] = rowOfLine(line);
+      if (!this.over.has(key)) this.over.set(key, row);
     }
     return present([...this.over]);
   }
 }
+
+// reason: the checksum of the page shows that `rowLines` has written this text.
+export const rowOfLine = (line: string): PageRow => madeOf(JSON.parse(line) as Written);
 
 export const rowsOfLines = (lines: string): PageRow[] =>
   // reason: the checksum of the page shows that `rowLines` has written this text.

@@ -32,11 +32,14 @@ export type PersistOp =
       readonly key: string;
     };
 
+/** Makes the operations of a write only when its turn has come, because that takes time too. */
+export type WriteAhead = () => readonly PersistOp[];
+
 /** Changes that belong together: either all of them are on disk, or none. */
 export interface Change {
   readonly ops: readonly PersistOp[];
   /** Writes that must be on disk before `ops`, and mean nothing without them. */
-  readonly ahead?: PersistOp[][];
+  readonly ahead?: WriteAhead[];
   /** Called when this change is on disk, after the `saved` functions of earlier changes. */
   readonly saved: (() => void) | undefined;
 }

@@ -15,7 +15,7 @@ import type { SpaceDamage, SpaceReading } from '../disk/layout-reading.js';
 import { pageEndOf, withPageEnds, type PageEnd } from '../disk/page-ends.js';
 import type { Identity } from '../identity/identity.js';
 import type { Neighbours } from '../log/ground.js';
-import type { Change, PersistOp } from '../primitives/outputs.js';
+import type { Change, PersistOp, WriteAhead } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
 import { KnownRight } from './known-right.js';
 import { SpaceReplica } from './space.js';
@@ -32,7 +32,7 @@ export interface Place {
 interface Records extends ReplicaChanges {
   readonly hasChanges: boolean;
   readonly needsCheckpoint: boolean;
-  takeAhead(): PersistOp[][];
+  takeAhead(): WriteAhead[];
   take(): readonly PersistOp[];
   lastBeyond(keptChars: number): number;
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
