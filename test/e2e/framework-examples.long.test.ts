@@ -181,5 +181,5 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
   }, TEST_MS);
 
   // `next build` checks the types itself.
-  test.runIf(example === 'sveltekit')('has no type errors', () => project.run('npm run check'), TEST_MS);
+  if (example === 'sveltekit') test('has no type errors', () => project.run('npm run check'), TEST_MS);
 });
