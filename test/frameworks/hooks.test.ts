@@ -177,6 +177,22 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     await page.mustShow([['milk'], null, []]);
   });
 
+  test("a sign-out removes the server's value from a component that has never had the replica", async () => {
+    const { client } = await annsHome();
+    const showServed = (server: string[]) => show(null, ({ useQuery }) => {
+      const state = useQuery(() => undefined, 'list', () => ({ spaces: ['home'], server }));
+      return () => state().value;
+    });
+    const annsRows = ['of Ann'];
+    const page = showServed(annsRows);
+    await client.signOut('ben');
+    await page.mustShow(annsRows);
+    await client.signOut('ann');
+    await page.mustShow(null);
+    await showServed(annsRows).mustShow(null);
+    await showServed(['of Ben']).mustShow(['of Ben']);
+  });
+
   test("the server's value gives way to the device's rows offline, and belongs to its question", async () => {
     const { stage, client, replica, home } = await annsHome();
     await home.mutate.add('later').until('committed');

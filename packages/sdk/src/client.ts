@@ -16,6 +16,7 @@ import {
 import { destroyStorage } from './features/tabs/destroy-storage.js';
 import { canShare, tabs } from './features/tabs/tabs.js';
 import { replicaClosed } from './host/closing.js';
+import { noteSignOut } from './host/withdrawal.js';
 import { mustBeApp, sameValue, type AppDefinition } from './model/index.js';
 import { openReplica, type OpenOptions } from './open-replica.js';
 import { OxbowError } from './protocol/index.js';
@@ -307,7 +308,9 @@ export class Client<A extends AppDefinition> {
 
   #end(user: string): void {
     if (this.#isFollowed(user)) this.#signedOut = user;
-    if (this.#login?.user !== user) return;
+    // If somebody else has signed in since, the rows on the page are theirs.
+    if (this.#login !== undefined && this.#login.user !== user) return;
+    noteSignOut(this.#report);
     this.#leave();
     this.#listeners.call(this.#report);
   }

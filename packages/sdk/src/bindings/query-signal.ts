@@ -28,6 +28,7 @@ export function querySignal(
     name, args: args().value, list: spaces().value.list, isServed: server() !== undefined,
   }));
   signals.effect((onCleanup) => onCleanup(store().value.subscribe(trigger)));
+  signals.effect((onCleanup) => onCleanup(served().value.signOut.subscribe(trigger)));
   signals.effect((onCleanup) => onCleanup(store().value.follow(spaces().value.list)));
   signals.effect(() => {
     track();

@@ -8,6 +8,7 @@ import {
   followList, isLive, joinPage, type OpenQueryOptions,
 } from '../features/queries/open-query.js';
 import { encodedArgs } from '../features/queries/query-call.js';
+import { atNextSignOut, type Withdrawal } from '../host/withdrawal.js';
 import type { AppDefinition } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import { encodeValue } from '../protocol/data/value.js';
@@ -56,12 +57,17 @@ export function keyOf(value: Value): string {
 export const listKeyOf = (spaces: Spaces): unknown =>
   (isLive(spaces) ? spaces : JSON.stringify(spaces));
 
+/** A framework may mount a route again after a sign-out, with the props that it had before. */
+const signOutsByValue = new WeakMap<object, Withdrawal>();
+
 /**
  * A page keeps passing the server's value when the user types other arguments, picks other spaces
  * or signs out. So the value counts only for the question and the replica that it was first seen
  * with.
  */
 export class ServedValue {
+  /** The first sign-out after the value arrived, which may come before any replica has. */
+  readonly signOut: Withdrawal;
   readonly #value: Value;
   readonly #question: string;
   #replica: Replica<AppDefinition> | undefined;
@@ -69,12 +75,15 @@ export class ServedValue {
   constructor(name: string, options: AnyQueryOptions) {
     this.#value = options.server;
     this.#question = questionOf(name, options);
+    const identity: object = Object(options.server);
+    this.signOut = signOutsByValue.get(identity) ?? atNextSignOut();
+    signOutsByValue.set(identity, this.signOut);
   }
 
   valueFor(
     replica: Replica<AppDefinition> | undefined, name: string, options: AnyQueryOptions,
   ): Value {
-    if (this.#value === undefined) return undefined;
+    if (this.#value === undefined || this.signOut.hasBegun) return undefined;
     const first = this.#replica ??= replica;
     const isOver = (replica ?? first) !== first || first?.[INSIDES].closing.isOpen === false;
     return isOver || questionOf(name, options) !== this.#question ? undefined : this.#value;

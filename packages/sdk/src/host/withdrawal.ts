@@ -36,3 +36,14 @@ export function noteDeletion(storage: Storage): void {
   const begin = sharedName === undefined ? byStorage.get(storage) : byName.get(sharedName);
   begin?.();
 }
+
+let nextSignOut: Withdrawal | undefined;
+
+/** Returns the withdrawal for rows that belong to no replica, such as those in a page's HTML. */
+export const atNextSignOut = (): Withdrawal => (nextSignOut ??= new Withdrawal());
+
+export function noteSignOut(report: Report): void {
+  const withdrawal = nextSignOut;
+  nextSignOut = undefined;
+  withdrawal?.begin(report);
+}

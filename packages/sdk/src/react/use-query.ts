@@ -1,5 +1,5 @@
 /** `@oxbow/sdk/queries/react`: a named query for a component. */
-import { useMemo, useSyncExternalStore } from 'react';
+import { useInsertionEffect, useMemo, useReducer, useSyncExternalStore } from 'react';
 import type { Replica } from '../api/replica.js';
 import {
   checked, keyOf, listKeyOf, queryStore, ServedValue, shownState, type AnyQueryOptions,
@@ -43,6 +43,9 @@ export function useQuery(
   const spaces = useMemo(() => checked(options.spaces), [listKeyOf(options.spaces)]);
   const serverKey = useMemo(() => keyOf(options.server), [options.server]);
   const served = useMemo(() => new ServedValue(name, options), [serverKey]);
+  // Unlike other effects, this one stays while `Activity` hides the component.
+  const [, renderAgain] = useReducer((renders: number) => renders + 1, 0);
+  useInsertionEffect(() => served.signOut.subscribe(renderAgain), [served]);
   const server = served.valueFor(opened, name, options);
   const store = useMemo(
     () => queryStore(opened, { name, args, list: spaces.list, isServed: server !== undefined }),
