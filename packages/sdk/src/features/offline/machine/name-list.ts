@@ -16,6 +16,13 @@ export class NameList {
   #differing = new Set<SpaceId>();
   #edit: ListEdit = { edit: 0 };
   #isTaken = false;
+  /**
+   * The name at which the last watch broke off. The next one begins there, because a link that
+   * keeps breaking would otherwise never reach the end of a long list.
+   */
+  #resumeAt: SpaceId | undefined;
+  /** The first name for which the last edit had no room. */
+  #firstUnsent: SpaceId | undefined;
 
   /** True if the server has all wanted names. */
   get isSent(): boolean {
@@ -33,14 +40,20 @@ export class NameList {
 
   want(names: ReadonlySet<SpaceId>): void {
     this.#wanted = names;
-    this.#differing = new Set([...this.#sent.keys(), ...names]
+    const all = [...names];
+    const start = Math.max(0, all.findIndex((space) => space === this.#resumeAt));
+    this.#differing = new Set([...this.#sent.keys(), ...all.slice(start), ...all.slice(0, start)]
       .filter((space) => names.has(space) !== this.#sent.has(space)));
   }
 
   /** The watch has ended, so the server has no names, and the heads say nothing about it. */
   reset(): void {
-    if (this.#edit.edit > 0) this.#differing = new Set(this.#wanted);
-    this.#sent.clear();
+    if (this.#edit.edit > 0) {
+      const untold = [...this.#sent].find(([, head]) => head === undefined);
+      this.#resumeAt = untold?.[0] ?? this.#firstUnsent;
+      this.#sent.clear();
+      this.want(this.#wanted);
+    }
     this.#edit = { edit: 0 };
     this.#isTaken = false;
   }
@@ -59,6 +72,7 @@ export class NameList {
       (this.#sent.delete(space) ? drop : add).push(space);
     }
     for (const space of add) this.#sent.set(space, undefined);
+    [this.#firstUnsent] = this.#differing;
     this.#isTaken = false;
     return this.#edit = { edit: this.#edit.edit + 1, add, drop };
   }
