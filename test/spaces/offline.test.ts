@@ -2,11 +2,13 @@
 import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, tabs, type Replica, type SpaceId } from '@oxbow/sdk/node';
 import { keepOffline } from '@oxbow/sdk/offline';
+import { openQuery } from '@oxbow/sdk/queries';
 import { testServer } from '@oxbow/server/testing';
 import { describe, test } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { readSummaries } from '../../packages/sdk/src/features/stored-spaces/stored.js';
+import { app as shop } from '../calls/shop-app.js';
 import { album, type Album } from '../files/album-app.js';
 import { bytesOf, content, deviceWorld, until } from '../files/device-world.js';
 import { add, app as notes, notesIn } from '../set-back/app.js';
@@ -151,6 +153,28 @@ describe.concurrent('keepOffline', () => {
     await until(async () => expect(await storedCsn()).not.toBe(before));
     bob.goOffline();
     expect(notesIn(await bob.open('page'))).toEqual([]);
+  });
+
+  test.for(['a single server', 'partitions'] as const)('deletes the closed spaces that reauthorize takes away, on %s', async (kind, { expect, onTestFinished }) => {
+    let pattern = '*';
+    const stage = await Stage.start(shop, { kind, onTestFinished, rightsOf: () => ({ [pattern]: 'rw' }) });
+    const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
+    const names = ['home', ...namesOf(20)];
+    // A forbidden query must not replace the link on which the rights were taken.
+    openQuery(bob, 'total', { spaces: ['page/0'] });
+    await Promise.all(names.map(async (name) => (await ann.open(name)).mutate.hidden().until('committed')));
+    const kept = keepOffline(bob, names);
+    await kept.whenCurrent();
+    await until(() => expect(bob[INSIDES].page.present.machine.spaces.size).toBe(0));
+    pattern = 'home';
+    await stage.server.reauthorize('bob');
+    const { refused } = await kept.whenCurrent();
+    expect(refused.map(({ space }) => space)).toEqual(namesOf(20));
+    expect(await bob.stored()).toEqual(['home']);
+
+    pattern = '*';
+    await stage.server.reauthorize('bob');
+    expect(await kept.whenCurrent()).toMatchObject({ available: 21, refused: [] });
   });
 
   test('does not call a copy current that has commits which the server has lost', async ({ expect, onTestFinished }) => {

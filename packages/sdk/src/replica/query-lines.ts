@@ -72,7 +72,7 @@ export class QueryLines implements Extension {
     if (typeof id !== 'number') return refusalOf(id.code);
 
     const onAnswer = (answer: QueryAnswer): void => {
-      const mayTokenHelp = 'code' in answer && answer.code === 'forbidden' && !answer.isFromRows;
+      const mayTokenHelp = 'code' in answer && answer.code === 'forbidden' && !answer.isDecided;
       if (answer.ends === true) close();
       else if (mayTokenHelp) renewals.liveForbidden(id, space);
       else renewals.release(id, space);

@@ -29,7 +29,7 @@ import {
   EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, SLICE_LOST, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
 } from './refused.js';
 import { EVERYBODY, Renewal } from './renewal.js';
-import { isExpired } from './rights.js';
+import { isExpired, withTaken } from './rights.js';
 import type { TickList } from './tick-list.js';
 import type { Turn } from './turn.js';
 import type { UnfinishedUploads } from './unfinished-uploads.js';
@@ -391,12 +391,13 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const isRefused = 'code' in claims || claims.user !== this.#user ||
       Object.keys(claims.spaces).length > limits.claimPatternsMax || isExpired(claims, turn.now);
     if (isRefused) return this.refuse(NOT_RENEWED);
-    this.#phase = { ...phase, client: { ...phase.client, claims } };
+    const renewed = withTaken(claims, phase.client.claims, limits.claimPatternsMax);
+    this.#phase = { ...phase, client: { ...phase.client, claims: renewed } };
     this.wake();
     this.#listing = undefined;
     this.#watches?.end('token-expired');
     this.#watches = undefined;
-    phase.handler.changeClaims(claims);
+    phase.handler.changeClaims(renewed);
     if (!this.isEnded) this.#renewal?.verified();
   }
 

@@ -92,5 +92,30 @@ const renameAsked = (
 export const mayGiveRead = (space: SpaceId, claims: Claims): boolean =>
   includesRead(rightTo(space, claims)) || asks(space, claims);
 
+export interface RenewedClaims extends Claims {
+  /** The entries of earlier tokens that `reauthorize` has taken away. Older leaders ignore them. */
+  readonly taken?: Claims['spaces'];
+}
+
+/**
+ * Adds to renewed claims the entries that they have lost, up to the newest `entriesMax`. The device
+ * asks about its closed spaces only afterwards, and must still hear that its access has ended.
+ */
+export function withTaken(
+  claims: Claims, before: RenewedClaims, entriesMax: number,
+): RenewedClaims {
+  const taken = [...Object.entries(before.taken ?? {}), ...Object.entries(before.spaces)]
+    .filter(([pattern, right]) => right !== 'w' && claims.spaces[pattern] !== right);
+  if (taken.length === 0) return claims;
+  return { ...claims, taken: Object.fromEntries(taken.slice(-entriesMax)) };
+}
+
+/** True if only an earlier token of the connection has covered the space. */
+export function wasTaken(space: SpaceId, claims: RenewedClaims): boolean {
+  const { user, taken: spaces } = claims;
+  if (spaces === undefined || mayGiveRead(space, claims)) return false;
+  return mayGiveRead(space, { user, spaces });
+}
+
 export const isExpired = ({ expiresAtMs }: Claims, now: number): boolean =>
   expiresAtMs !== undefined && expiresAtMs <= now;

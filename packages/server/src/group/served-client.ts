@@ -6,8 +6,8 @@
 import { CALLS, QUIET, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
   BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, SMALL_MESSAGES, decodePeerMessage, encodeMessage,
-  encodePastPage, encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
-  readPastQuestion, decodePresence,
+  encodePastPage, encodePeerMessage, isDroppedHistory, isReportTask, isTicketQuestion,
+  limits as protocolLimits, readPastQuestion, decodePresence,
 } from '@oxbow/sdk/protocol';
 import type {
   Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update,
@@ -16,7 +16,7 @@ import type { Client, ClientConnection, ClientHandler } from '../clients/connect
 import type { Claims } from '../clients/outputs.js';
 import { RIGHT_ENDED } from '../clients/refused.js';
 import {
-  asks, hasAll, isExpired, isMap, mayGiveRead, rightTo, withAnswer,
+  asks, hasAll, isExpired, isMap, mayGiveRead, rightTo, wasTaken, withAnswer,
 } from '../clients/rights.js';
 import { includesRead, type Ask, type Right } from '../space/running/right.js';
 import type { SpaceActor } from '../space/actor.js';
@@ -413,12 +413,20 @@ export class ServedClient implements ClientHandler, PastReader {
       this.#watches.set(space, watch);
       return watch.start();
     }
+    if (this.#hasTakenRows(space)) return this.#tellEnded(space, RIGHT_ENDED.message);
     if (!includesRead(given)) {
       this.#note('space-forbidden', { space });
       this.#noteDenied(space);
       return this.#exchanges.refuse(space, 'forbidden', `You have no right to '${space}'.`);
     }
     this.#admit(space);
+  }
+
+  /** A client without rows gets `forbidden` instead, so that it tries a fresh token. */
+  #hasTakenRows(space: SpaceId): boolean {
+    if (!wasTaken(space, this.#claims)) return false;
+    const { history = '', csn = 0 } = this.#exchanges.asked(space)?.summary ?? {};
+    return csn > 0 && !isDroppedHistory(history);
   }
 
   #admit(space: SpaceId): void {

@@ -12,7 +12,7 @@
  * | | `value` | the result on the rows of the commit `csn` of `history` |
  * | | `code`, `message` | instead of these: why there is no result |
  * | | `isPassing` | the client should ask again, with a new id |
- * | | `isFromRows` | with `forbidden`: the app's `access` has decided, so no new token is needed |
+ * | | `isDecided` | with `forbidden`: by `access` or `reauthorize`, so no new token is needed |
  * | `unquery` | `id` | the client wants no more answers |
  *
  * Flow control counts answers as it counts commits, so the client must acknowledge them.
@@ -52,7 +52,7 @@ export interface QueryRefusal {
   readonly code: string;
   readonly message: string;
   readonly isPassing?: boolean | undefined;
-  readonly isFromRows?: boolean | undefined;
+  readonly isDecided?: boolean | undefined;
 }
 
 export type QueryAnswer = (QueryResult | QueryRefusal) & { readonly ends?: boolean | undefined };
@@ -97,7 +97,7 @@ export const decodeAnswer = (frame: string): readonly [id: number, QueryAnswer] 
     } : {
       ends, code: text(code, 'code', limits.codeCharsMax),
       message: text(message, 'message', limits.textCharsMax), isPassing: fields['isPassing'] === true,
-      isFromRows: fields['isFromRows'] === true || undefined,
+      isDecided: fields['isDecided'] === true || undefined,
     }];
   });
 

@@ -21,6 +21,7 @@ import type { Observed, Reader } from '@oxbow/sdk/model';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { answerQuery, queryForbidden, queryNames, queryOf } from '@oxbow/sdk/several-spaces';
 import type { Claims } from '../../clients/outputs.js';
+import { wasTaken } from '../../clients/rights.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { includesRead } from '../../space/running/right.js';
@@ -173,8 +174,10 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
   }
 
   get #forbidden(): QueryRefusal {
-    const isFromRows = this.#right?.watch !== undefined || undefined;
-    return { ...refusalOf(queryForbidden(this.question)), isFromRows };
+    // A new link would forget what was taken, before the device has asked about its closed spaces.
+    const isTaken = this.question.isLive === true && wasTaken(this.space, this.#client.claims);
+    const isDecided = isTaken || this.#right?.watch !== undefined || undefined;
+    return { ...refusalOf(queryForbidden(this.question)), isDecided };
   }
 
   // 2. The space.
