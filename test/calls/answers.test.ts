@@ -1,4 +1,4 @@
-/** The memory for answers, on a real server with callers that do not read. */
+/** The memory for answers and bodies, on a real server with callers that do not read. */
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -7,7 +7,7 @@ import { post, Shop, tokenOf } from './shop.js';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const answersBytesMax = 8_000_000;
-const shop = new Shop({ limits: { answersBytesMax } });
+const shop = new Shop({ limits: { answersBytesMax, bodiesBytesMax: 4_000_000 } });
 const responses: IncomingMessage[] = [];
 let [ann, bob] = ['', ''];
 beforeAll(async () => {
@@ -64,4 +64,31 @@ it('a batch whose answers are together larger than the memory gets them all', as
 it('callers that leave in the middle of a batch give their places back', async () => {
   const batch = Array.from({ length: 16 }, (_, id) => ({ jsonrpc: '2.0', id, method: 'tools/call', params: { name: 'listSpaces' } }));
   for (let i = 0; i < 70; i++) expect((await unread(batch)).destroy().statusCode).toBe(200);
+});
+
+const noteOf = (token: string, chars: number) => shop.call(token, 'note', { space: 'notes', args: { value: 'x'.repeat(chars) } });
+
+it('unread batches count with the size of their parsed bodies, and keep out only their own user', async () => {
+  const batch = [tool(1, 8), { jsonrpc: '2.0', id: 2, method: 'ping', params: { objects: Array<object>(20_000).fill({}) } }];
+  await unread(batch);
+  await unread(batch);
+  expect(await noteOf(ann, 20_000)).toMatchObject({ status: 429, body: { code: 'too-many-calls' } });
+  expect([(await noteOf(ann, 10)).status, (await noteOf(bob, 500_000)).status]).toEqual([200, 200]);
+  for (const response of responses) response.destroy();
+  await expect.poll(async () => (await noteOf(ann, 20_000)).status, PATIENT).toBe(200);
+});
+
+it('bodies that are announced but never sent keep nobody out', async ({ onTestFinished }) => {
+  for (const user of ['cat', 'dan', 'eve', 'fay']) {
+    const token = await tokenOf(user);
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', 'content-length': 2 ** 20, expect: '100-continue' };
+    await noteOf(token, 1);
+    await Promise.all(Array.from({ length: 64 }, () => {
+      const sent = request(`${shop.http}/sync/call/note`, { method: 'POST', headers, agent: false });
+      // Ending a request without a response is an error to Node.
+      onTestFinished(() => void sent.on('error', () => undefined).destroy());
+      return once(sent, 'continue');
+    }));
+  }
+  expect((await noteOf(bob, 500_000)).status).toBe(200);
 });

@@ -8,6 +8,7 @@
 import { limits } from '@oxbow/sdk/protocol';
 import type { FairMemory } from '../clients/fair-memory.js';
 import { isTooDeep } from '../clients/nesting.js';
+import { parsedBytesOf, type BodyMemory } from './body-memory.js';
 import type { Caller, Credentials, Requester } from './caller.js';
 import { callLimits } from './limits.js';
 import { RPC_ERRORS, type McpHeaders } from './mcp-revisions.js';
@@ -44,11 +45,18 @@ type Handler = (who: Requester, body: unknown) => void;
 
 export interface Admitted {
   readonly needsBody: boolean;
+  /** Call this with the bytes of the body so far. After a problem, drop them and refuse. */
+  arrived(bytes: number): Problem | undefined;
   answer(body: string): void;
   /** Call this when the response has closed. */
   closed(): void;
   /** Call this once, when the request takes neither work nor memory any more. */
   release(): void;
+}
+
+export interface CallMemory {
+  readonly bodies: BodyMemory;
+  readonly answers: FairMemory;
 }
 
 export class CallRoutes {
@@ -57,18 +65,18 @@ export class CallRoutes {
   readonly #operations: Operations;
   readonly #mcp: Mcp;
   readonly #openApi: Reply;
-  readonly #answers: FairMemory;
+  readonly #memory: CallMemory;
   /** How many requests each user has under way. */
   readonly #requests = new Map<string | null, number>();
 
-  constructor(offers: Offers, answers: FairMemory, parts: OperationsParts) {
+  constructor(offers: Offers, memory: CallMemory, parts: OperationsParts) {
     const { app, caller } = parts;
     this.#caller = caller;
     this.#offers = offers;
     this.#operations = new Operations(parts);
     this.#mcp = new Mcp(app, offers, this.#operations);
     this.#openApi = refusable({ status: 200, body: openApiOf(app, offers) });
-    this.#answers = answers;
+    this.#memory = memory;
   }
 
   admit(head: RequestHead, outlet: Outlet, done: (result: Admitted | Problem) => void): void {
@@ -83,12 +91,19 @@ export class CallRoutes {
       const underWay = this.#requests.get(user) ?? 0;
       if (underWay >= callLimits.requestsPerUserMax) return done(TOO_MANY);
       this.#count(user, 1);
-      const responder = new Responder(user, this.#answers, outlet);
+      const responder = new Responder(user, this.#memory.answers, outlet);
+      const weighBody = this.#memory.bodies.begin(user);
       done({
         needsBody,
         closed: () => responder.closed(),
-        release: () => this.#count(user, -1),
+        release: () => {
+          weighBody(0);
+          this.#count(user, -1);
+        },
+        arrived: weighBody,
         answer: (text) => {
+          const noRoom = weighBody(parsedBytesOf(text));
+          if (noRoom !== undefined) return responder.send(failure(noRoom));
           const body = needsBody ? parse(text) : { json: undefined };
           if ('json' in body) handler({ token, address, responder }, body.json);
           else if (path === MCP_PATH) responder.send(rpcFailure(RPC_ERRORS.parse, body.message));

@@ -6,8 +6,8 @@ const MI = 1024 * 1024;
 export const callLimits = {
   /** The size of a request's body (`body-too-large`). */
   bodyBytesMax: protocolLimits.updateCharsMax,
-  /** The bodies of all requests that a node is working on (`server-busy`). */
-  bodiesBytesMax: 256 * MI,
+  /** A body that takes this little memory is never refused. */
+  smallBodyBytes: 16_384,
   /** An answer of this size takes less than its connection, so it is never refused or cut. */
   smallAnswerBytes: 4_096,
   /** How long a caller may take to send its body (`body-too-slow`). */

@@ -194,6 +194,11 @@ export interface NodeLimits {
    * eighth of the process's memory, but 64 to 256 MiB.
    */
   readonly answersBytesMax: number;
+  /**
+   * The memory for the bodies of calls over HTTP. A user who would take more than remains free gets
+   * `too-many-calls`. It has the same default as `answersBytesMax`.
+   */
+  readonly bodiesBytesMax: number;
   /** A space that a query has read stays in memory for this long, unless memory is short. */
   readonly queriedIdleMs: number;
   /**
@@ -290,6 +295,7 @@ export const nodeLimits: NodeLimits = {
   reportMapMs: 500,
   queriesBytesMax: 300 * MI,
   answersBytesMax: 256 * MI,
+  bodiesBytesMax: 256 * MI,
   queriedIdleMs: 60 * 60_000,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,
@@ -406,12 +412,13 @@ export function resolveNodeLimits(
   const room = roomForSpaces(processBytes);
   // The newest commits of the spaces take memory in addition to their rows.
   const keptCharsInAllMax = Math.min(nodeLimits.keptCharsInAllMax, room.spacesBytesMax / 4);
+  const callsBytes = Math.max(64 * MI, Math.floor(processBytes / 8));
   const limits = {
     ...nodeLimits, ...room,
     keptCharsInAllMax: Math.max(nodeLimits.keptCharsMax, Math.floor(keptCharsInAllMax)),
     queriesBytesMax: Math.min(nodeLimits.queriesBytesMax, Math.floor(room.spacesBytesMax / 8)),
-    answersBytesMax:
-      Math.min(nodeLimits.answersBytesMax, Math.max(64 * MI, Math.floor(processBytes / 8))),
+    answersBytesMax: Math.min(nodeLimits.answersBytesMax, callsBytes),
+    bodiesBytesMax: Math.min(nodeLimits.bodiesBytesMax, callsBytes),
     ...given,
   };
   checkNodeLimits(limits);

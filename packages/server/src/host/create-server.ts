@@ -234,6 +234,7 @@ export class NodeServer implements OxbowServer {
     this.#calls = openCalls(options, {
       logger: this.#logger, origins: this.#origins, linksMax: this.#limits.linksMax,
       meter: metrics, answersBytesMax: this.#limits.answersBytesMax,
+      bodiesBytesMax: this.#limits.bodiesBytesMax,
       accept: (link) => this.#node?.acceptCaller(link) ?? notYet(link),
       runApp: (call, run) => (this.#asApp ?? plainly)(call, this.#limits.appCodeMs, run),
     });

@@ -1,6 +1,7 @@
 /** Builds the routes for calls over HTTP from the option `calls`. */
 import { randomUUID } from 'node:crypto';
 import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { BodyMemory } from '../calls/body-memory.js';
 import { CallRoutes } from '../calls/call-routes.js';
 import { offersOf } from '../calls/offers.js';
 import type { OperationsParts } from '../calls/operations.js';
@@ -20,7 +21,7 @@ export interface OpenCalls {
 
 type CallsParts = Pick<NodeCallerParts, 'accept' | 'logger' | 'linksMax'>
   & Pick<CallsHttpOptions, 'origins' | 'meter'> & Pick<OperationsParts, 'runApp'>
-  & Pick<NodeLimits, 'answersBytesMax'>;
+  & Pick<NodeLimits, 'answersBytesMax' | 'bodiesBytesMax'>;
 
 /** RFC 6749, section 3.3. */
 const SCOPE = /^[!#-[\]-~]+( [!#-[\]-~]+)*$/;
@@ -45,7 +46,8 @@ export function openCalls(options: ServerOptions, parts: CallsParts): OpenCalls 
   const newId = (): ReplicaId => randomUUID() as ReplicaId;
   const caller = nodeCaller({ ...parts, app, newId, clock: systemClock });
   const answers = new FairMemory(parts.answersBytesMax);
-  const routes = new CallRoutes(offers, answers, { ...parts, app, caller, now: systemClock.now });
+  const memory = { answers, bodies: new BodyMemory(parts.bodiesBytesMax) };
+  const routes = new CallRoutes(offers, memory, { ...parts, app, caller, now: systemClock.now });
   const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   return {
     http: new CallsHttp({ ...parts, routes, issuer, scope, behindProxy }),

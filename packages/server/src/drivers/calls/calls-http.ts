@@ -34,7 +34,6 @@ export interface CallsHttpOptions {
   readonly scope: string | undefined;
   readonly meter: OutletParts['meter'];
   readonly logger: Logger;
-  readonly limits?: { readonly bodyMs: number; readonly bodiesBytesMax: number };
 }
 
 const PREFLIGHT = {
@@ -45,7 +44,6 @@ const PREFLIGHT = {
 
 export class CallsHttp {
   readonly #options: CallsHttpOptions;
-  #bodiesBytes = 0;
 
   constructor(options: CallsHttpOptions) {
     this.#options = options;
@@ -122,20 +120,12 @@ export class CallsHttp {
       await Promise.all([outlet.answered, closed]);
     };
     if (!admitted.needsBody) return answer('');
-    const { bodyMs, bodiesBytesMax } = this.#options.limits ?? callLimits;
     const { 'content-length': length, 'content-encoding': encoding = 'identity' } = request.headers;
-    const bytes = Number(length ?? callLimits.bodyBytesMax);
     if (encoding !== 'identity') return COMPRESSED;
-    if (bytes > callLimits.bodyBytesMax) return TOO_LARGE;
+    if (Number(length) > callLimits.bodyBytesMax) return TOO_LARGE;
     if (request.readableEnded) return READ_BEFORE;
-    if (this.#bodiesBytes + bytes > bodiesBytesMax) return BUSY;
-    this.#bodiesBytes += bytes;
-    try {
-      const body = await readBody(request, bodyMs);
-      return typeof body === 'string' ? await answer(body) : body;
-    } finally {
-      this.#bodiesBytes -= bytes;
-    }
+    const body = await readBody(request, admitted);
+    return typeof body === 'string' ? answer(body) : body;
   }
 
   #resource(request: IncomingMessage): object {
@@ -196,16 +186,17 @@ function headOf(
   };
 }
 
-function readBody(request: IncomingMessage, withinMs: number): Promise<string | Problem> {
+function readBody(request: IncomingMessage, admitted: Admitted): Promise<string | Problem> {
   if (request.destroyed) return Promise.resolve(CUT);
   return new Promise((resolve) => {
     const parts: Buffer[] = [];
     let bytes = 0;
-    const timer = setTimeout(() => end(tooSlow(withinMs)), withinMs);
+    const timer = setTimeout(() => end(TOO_SLOW), callLimits.bodyMs);
     const add = (part: Buffer): void => {
       bytes += part.length;
-      if (bytes > callLimits.bodyBytesMax) end(TOO_LARGE);
-      else parts.push(part);
+      const problem = bytes > callLimits.bodyBytesMax ? TOO_LARGE : admitted.arrived(bytes);
+      if (problem === undefined) parts.push(part);
+      else end(problem);
     };
     const end = (result: string | Problem): void => {
       clearTimeout(timer);
@@ -223,9 +214,9 @@ function readBody(request: IncomingMessage, withinMs: number): Promise<string | 
   });
 }
 
-const tooSlow = (withinMs: number): Problem => ({
-  code: 'body-too-slow', message: `The body did not arrive within ${withinMs / 1_000} seconds. Check Content-Length, and try again.`,
-});
+const TOO_SLOW: Problem = {
+  code: 'body-too-slow', message: `The body did not arrive within ${callLimits.bodyMs / 1_000} seconds. Check Content-Length, and try again.`,
+};
 const CUT = badRequest('The connection ended before the body was complete.');
 const TOO_LARGE: Problem = {
   code: 'body-too-large', message: `The body has more than ${callLimits.bodyBytesMax} bytes. Send less at once.`,
@@ -235,6 +226,5 @@ const READ_BEFORE: Problem = {
   code: 'body-already-read',
   message: 'Other code has read the body of this request. Call handleRequest before any body parser.',
 };
-const BUSY: Problem = { code: 'server-busy', message: 'Too many large requests are under way. Try again.' };
 const FOREIGN: Problem = { code: 'origin-refused', message: 'Pages of this origin may not use this server (--origin).' };
 const FAILED: Problem = { code: 'internal-error', message: 'The server failed on this request. Its log says why.' };
