@@ -56,6 +56,7 @@
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world healing (six such programs whose links fall silent, see healing.ts),
  * --world calls (combined, with calls over HTTP; --calls 1 adds them to any scene with servers),
+ * --world answers (--calls 1 --queries 1: a greedy caller fills the memory for calls),
  * --world combined (--combined 1), --world postgres (--postgres 1), --world regrouping
  * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1),
  * --world queries (combined, with named queries; --queries 1 adds them to any scene),

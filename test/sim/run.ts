@@ -223,7 +223,7 @@ class Run {
     this.#servers = this.#people() ?? (swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients));
-    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff, this.#traveller, this.#callers]
+    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files, this.#staff, this.#traveller, this.#callers, this.#callers?.readers]
       .filter((part) => part !== undefined);
   }
 
@@ -251,7 +251,7 @@ class Run {
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
       deeds: this.#servers instanceof People ? this.#servers.deeds : {
-        ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts,
+        ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts, ...this.#callers?.readers?.counts,
         ...this.#setting.network.lean?.counts,
       },
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],

@@ -65,5 +65,6 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   recovery: { recovery: {} },
   train: { train: {} },
   calls: { combined: 1, calls: 1 },
+  answers: { calls: 1, queries: 1, browsers: 0 },
   serverless: { serverless: 1, reads: 1 },
 };

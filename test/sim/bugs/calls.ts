@@ -5,6 +5,7 @@ import type { PlantedBug } from './planted-bug.js';
 const server = 'packages/server/src';
 
 const ALONE: Scene = { calls: 1, combined: 1, servers: 1, browsers: 0, features: [] };
+const READING: Scene = { ...ALONE, queries: 1 };
 const FAILING_OVER: Scene = { calls: 1, servers: 3, browsers: 0, partitions: 0, outage: 'none' };
 
 export const CALL_BUGS: readonly PlantedBug[] = [
@@ -45,5 +46,32 @@ export const CALL_BUGS: readonly PlantedBug[] = [
     file: `${server}/calls/caller.ts`,
     find: 'done(isOpen ? unconfirmed(call, result) : result);',
     put: 'done(result);',
+  },
+  {
+    name: 'unread-answer-not-counted',
+    what: 'an answer no longer counts once it is written',
+    breaks: 'calls stay within their memory',
+    home: READING,
+    file: `${server}/calls/responder.ts`,
+    find: 'this.#drop = this.#cut;',
+    put: 'this.#leave();',
+  },
+  {
+    name: 'newest-answer-gives-way',
+    what: 'a full memory for answers refuses whoever comes last',
+    breaks: 'one caller never costs another an answer',
+    home: READING,
+    file: `${server}/clients/fair-memory.ts`,
+    find: 'most === own && own.tenants.has(tenant)',
+    put: 'own.tenants.has(tenant)',
+  },
+  {
+    name: 'body-counted-for-ever',
+    what: 'the memory of a body is never given back',
+    breaks: 'a request that has ended takes no memory',
+    home: READING,
+    file: `${server}/calls/call-routes.ts`,
+    find: 'weighBody(0);',
+    put: 'if (user === "modest") weighBody(0);',
   },
 ];

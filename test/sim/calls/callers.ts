@@ -18,6 +18,7 @@ import { truthOf, type Part, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import type { Process } from '../world/world.js';
+import { Readers } from './readers.js';
 
 const CALL_EVERY_MS = 200;
 const LATENCY_MS = 10;
@@ -41,6 +42,8 @@ interface Wish {
 
 export class Callers implements Part {
   readonly counts = { calls: 0, 'repeated calls': 0, 'unconfirmed calls': 0 };
+  /** Undefined if the app has no named queries. */
+  readonly readers: Readers | undefined;
   readonly #setting: Setting;
   readonly #random: Random;
   readonly #turmoil: Turmoil;
@@ -52,6 +55,7 @@ export class Callers implements Part {
     this.#setting = setting;
     this.#random = setting.seeds.fork('callers');
     this.#turmoil = new Turmoil(setting.world, this.#random);
+    this.readers = setting.swarm.queries && new Readers(setting);
   }
 
   /** Call this whenever a server has started. */
@@ -67,6 +71,7 @@ export class Callers implements Part {
         }),
       },
     });
+    this.readers?.started(process, caller);
     this.#nodes.set(process, process.bound((call, token, done) => caller.call({ token }, call, done)));
   }
 
