@@ -134,5 +134,5 @@ export const sealed = (text: string): string => checksum(text) + text;
 /** The text of a record without its checksum. Undefined if the record is missing or damaged. */
 export function unsealed(record: string | undefined): string | undefined {
   const text = record?.slice(SEAL_CHARS);
-  return text !== undefined && record === checksum(text) + text ? text : undefined;
+  return text !== undefined && record?.startsWith(checksum(text)) ? text : undefined;
 }
