@@ -1,12 +1,13 @@
 /** A new device must tell whether a space is empty, still loading, or cannot be loaded. */
 import { describe, expect, it } from 'vitest';
-import type { SpaceId } from '../protocol/index.js';
+import { cutPages, type PageRow, type SpaceId } from '../protocol/index.js';
 import { stallMs } from '../protocol/data/limits.js';
+import { PAGE_BOUNDS } from '../protocol/wire/page.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { ReplicaHost } from './replica-host.js';
 import { seededEntropy } from './testing/manual-clock.js';
 import { ManualStorage } from './testing/manual-storage.js';
-import { put, world, type App, type Started } from './testing/world.js';
+import { items, put, world, type App, type Started } from './testing/world.js';
 
 const seen = ({ host }: Pick<Started, 'host'>): unknown => {
   // reason: test data may use any text as an id.
@@ -78,5 +79,45 @@ describe('a replica without data', () => {
     open(host);
     clock.pass(stallMs);
     expect(seen({ host })).toEqual([true, undefined]);
+  });
+});
+
+describe('an edit that is made while a slow disk stores a large first load', () => {
+  const PAGES = 240;
+
+  function editing() {
+    const { clock, start, open } = world();
+    const { host, storage } = start(undefined, { offline: true });
+    const space = open(host);
+    const rows = Array.from({ length: PAGES }, (_, n): PageRow => [`i${100 + n}`, put(`i${100 + n}`)]);
+    const pages = [...cutPages('item', rows, { ...PAGE_BOUNDS, rowsPerPageMax: 1 })];
+    const finishWrites = (count: number): void => {
+      for (let n = 0; n < count; n++) {
+        clock.pass(500);
+        storage.finishHeld();
+        clock.settle();
+      }
+    };
+    storage.isHeld = true;
+    space.receiveBase({ history: 'one', csn: 1, at: 1, lamport: 1, ledger: [], pages });
+    finishWrites(3);
+    expect(storage.keys('pages')).toHaveLength(2);
+    space.mutate('put', put('mine'), clock.now());
+    return { host, finishWrites, stored: () => items(open(start(storage.copy(), { offline: true }).host)) };
+  }
+
+  it('does not wait for a write of each page', () => {
+    const { finishWrites, stored } = editing();
+    finishWrites(PAGES / 6);
+    expect(stored()).toHaveLength(PAGES + 1);
+  });
+
+  it('is saved before `close` gives up', () => {
+    const { host, finishWrites, stored } = editing();
+    const results: unknown[] = [];
+    host.close((result) => results.push(result.ok || result.error.code));
+    finishWrites(PAGES);
+    expect(results).toEqual([true]);
+    expect(stored()).toHaveLength(PAGES + 1);
   });
 });

@@ -28,6 +28,9 @@ export interface SavingConfig {
   readonly spaces: () => Iterable<Space>;
 }
 
+/** An update waits for all writes before it, so this many of those that go ahead become one. */
+const JOINED_FOR_UPDATE = 8;
+
 export class Saving {
   readonly #config: SavingConfig;
   /**
@@ -37,6 +40,8 @@ export class Saving {
   #batch: readonly Change[] = [];
   /** The writes that must still come before the batch, beginning with the one under way. */
   #ahead: WriteAhead[] = [];
+  /** True if the store is about to close, which leaves no time for many small writes. */
+  #isEnding = false;
   /** The spaces whose changes are in the latest write. */
   readonly #written = new Set<Space>();
   /** The number of the write under way. Undefined while no answer of the disk is expected. */
@@ -115,6 +120,7 @@ export class Saving {
    */
   endTurn(now: number, isLast = false): void {
     this.#nowMs = now;
+    this.#isEnding = isLast || (this.#isEnding && !this.#isIdle);
     if (!isLast && now < this.#receivedDueMs && this.#hasReceivedOnly) {
       this.#changedMs = now;
       this.#receivedDueMs = Math.min(this.#receivedDueMs, now + limits.receivedSaveMs);
@@ -149,6 +155,9 @@ export class Saving {
     this.#nowMs = now;
     if (this.#ahead.shift()) {
       this.#forgetFailure();
+      const count = this.#hasOwnChanges ? JOINED_FOR_UPDATE : 1;
+      const next = this.#ahead.splice(0, this.#isEnding ? Infinity : count);
+      if (next.length > 0) this.#ahead.unshift(() => next.flatMap((ops) => ops()));
       return this.#write();
     }
     this.#savedMs = now;
@@ -237,9 +246,12 @@ export class Saving {
   }
 
   get #hasReceivedOnly(): boolean {
-    if (!this.#hasChanges || this.#config.identity.hasChanges) return false;
-    for (const space of this.#config.spaces()) if (space.hasOwnChanges) return false;
-    return true;
+    return this.#hasChanges && !this.#config.identity.hasChanges && !this.#hasOwnChanges;
+  }
+
+  get #hasOwnChanges(): boolean {
+    for (const space of this.#config.spaces()) if (space.hasOwnChanges) return true;
+    return false;
   }
 
   get #needsCheckpoint(): boolean {

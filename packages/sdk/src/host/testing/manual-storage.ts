@@ -73,6 +73,11 @@ export class ManualStorage implements Storage {
 
   release(): void {
     this.isHeld = false;
+    this.finishHeld();
+  }
+
+  /** Completes the writes that wait now, but not those that follow them. */
+  finishHeld(): void {
     for (const answer of this.#waiting.splice(0)) answer();
   }
 
