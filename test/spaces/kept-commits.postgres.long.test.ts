@@ -1,4 +1,4 @@
-/** A large space keeps more commits, so that a device that was away need not load its rows again. */
+/** A large space keeps more commits, so that a device that was away need not reload its rows. */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import { expect, test } from 'vitest';
 import { ROWS_PER_KEPT_FACTOR } from '../../packages/server/src/space/store/recent-log.js';

@@ -37,7 +37,8 @@ export const folderOption = (variable: string, description: string): Option =>
 
 /** Any other text is taken for a URL, so that a mistyped one does not become a folder. */
 export const folderOf = (place: string | undefined): string | undefined =>
-  (place !== undefined && /^(?:\.{0,2}[/\\]|[a-z]:(?:\\|\/(?!\/)))/iu.test(place) ? place : undefined);
+  (place !== undefined && /^(?:\.{0,2}[/\\]|[a-z]:(?:\\|\/(?!\/)))/iu.test(place)
+    ? place : undefined);
 
 /** Undefined: `url` is missing, or names a folder. Errors: `config-invalid`. */
 export function s3Of(url: string | undefined, flags: S3Flags): S3Options | undefined {
