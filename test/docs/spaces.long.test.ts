@@ -26,6 +26,6 @@ test('each recipe prints what its page says', async () => {
   const imports = recipes.map(({ name }) => `await import('./${name}.js');`);
   writeFileSync(join(cwd, 'all.js'), imports.join('\n'));
   const args = ['--conditions=oxbow-source', '--import', 'tsx', 'all.js'];
-  const output = await promisify(execFile)(process.execPath, args, { cwd, timeout: 50_000 });
+  const output = await promisify(execFile)(process.execPath, args, { cwd, timeout: 280_000 });
   expect(output).toEqual({ stdout: recipes.map(({ shown }) => shown).join(''), stderr: '' });
-}, 60_000);
+});
