@@ -71,3 +71,15 @@ test('a busy space that has left the list is checked ever more rarely, but at on
   for (const step of plan.next(100_000)) plan.finished(step, { rows: undefined, hasFiles: false }, 0);
   expect(plan.watched).toEqual([]);
 });
+
+test('a refusal that crosses the return of the right is soon asked about again', () => {
+  const { plan, tell } = current();
+  const refused = { rows: undefined, hasFiles: false, refusal: { code: 'access-ended', message: '' } };
+  tell('absent');
+  const crossing = plan.next(0);
+  tell(FIFTH);
+  for (const step of crossing) plan.finished(step, refused, 0);
+  expect(plan.isWaiting(ROOMS)).toBe(true);
+  for (const step of plan.next(0)) plan.finished(step, refused, 0);
+  expect([plan.next(0).length, plan.next(4_000).length]).toEqual([0, 1]);
+});

@@ -234,6 +234,10 @@ export class DownloadPlan {
     const isShort = refusal !== undefined || contradictsHead || need === 'check';
     entry.setbacks = isShort ? entry.setbacks + 1 : 0;
     entry.notBeforeMs = now + pauseMs(entry);
+    // The server tells a head only to a reader, so the refusal may be older than the right.
+    if (refusal !== undefined && typeof this.#config.headOf(space) === 'object') {
+      entry.notBeforeMs = head ? now + Math.min(HOUR_MS, REST_MS * 2 ** entry.setbacks) : 0;
+    }
     // The files of a space follow its rows without a pause.
     if (!isShort && this.#needOf(space) === 'files') entry.notBeforeMs = 0;
     this.#review(space);
