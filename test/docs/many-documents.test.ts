@@ -116,6 +116,8 @@ const STORY = `
   while (await outbox.read((tx) => tx.oxbowJob.all().length, patient) > 0) await sleep(50);
   stop.abort();
   await working;
+  // Bob has closed the page, and it has left his list, but his device must learn of the erasure.
+  while (seen.reports.length === 0) await sleep(50);
   const cat = await device('cat');
   seen.leftOnServer = await Promise.all([fares, travel].map((id) =>
     cat.read([pageSpace(TEAM, id)], (tx) => contentOf(tx.in(pageSpace(TEAM, id)).body, id) !== undefined, patient)));
@@ -134,7 +136,7 @@ test('the wiki lists, searches and downloads its pages, hides private ones, and 
   const { stdout, stderr } = await node('--conditions=oxbow-source', '--import', 'tsx', 'story.mjs');
   expect(stderr).toBe('');
   expect(JSON.parse(stdout)).toEqual({
-    reports: [],
+    reports: ['bob: space-deleted'],
     listed: 36,
     onServer: { titles: ['Trains', 'Travel'], missing: [] },
     storedAfterSearch: ['{team}/index'],
