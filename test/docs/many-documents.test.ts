@@ -45,6 +45,8 @@ const STORY = `
     const page = await openPage(wiki, index.id, id);
     page.body.splice(0, 0, text);
     page.close();
+    // The server shares this process, and would report a long run of pages as a stalled event loop.
+    await sleep(0);
     return id;
   }
   async function found(wiki, sections, typed) {
