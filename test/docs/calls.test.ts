@@ -22,6 +22,8 @@ test('the guide calls with curl, a webhook and an agent, and its rendered page g
     import { promisify } from 'node:util';
     import { memory, openReplica, server } from '@oxbow/sdk/node';
     import { createServer, silentLogger } from '@oxbow/server';
+    // This takes seconds to load, which a running server would report as a stalled event loop.
+    import 'happy-dom';
     import { createElement } from 'react';
     import { pickNails } from './agent.ts';
     import { LowStock } from './low.tsx';
