@@ -2,9 +2,9 @@
  * The newest commits of a space, in memory. Most clients that connect lack only a few commits, and
  * get them from here. If a client lacks more, it gets all rows of the space.
  *
- * Those rows cost more in a large space, so it keeps more commits. The additional ones only serve
- * clients that catch up. No decision about an update looks at them, so nodes decide alike even if
- * some are of a version that does not keep them.
+ * Those rows cost more in a large space, so it keeps more commits. The additional ones serve
+ * clients that catch up, and can date an update that uses another space. Searches for duplicates
+ * and outcomes skip them, because nodes of older versions do not keep them.
  */
 import { decodeEntry, encodeEntry, storedEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
