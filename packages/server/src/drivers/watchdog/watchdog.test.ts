@@ -54,6 +54,12 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
     expect(readdirSync(data)).toEqual([]);
   });
 
+  test('an optimized loop that makes arrays of a fixed length is stopped', async () => {
+    const code = 'run(() => { for (const kept = []; ;) kept[0] = new Array(100).fill(1); }, 500);';
+    const { ended } = start(before, code, undefined, findNode24());
+    expect(await ended).toEqual({ lines: ['time'], err: '', end: 0 });
+  });
+
   test('code is not stopped for the time in which its process was frozen', async () => {
     const { child, ended } = start(before, `
       let isFirst = true;

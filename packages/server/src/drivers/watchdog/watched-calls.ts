@@ -12,6 +12,7 @@ import type { AppCall, AsApp } from '../../space/running/app-code.js';
 import { asApp } from '../process/app-work.js';
 import { systemClock } from '../process/host-clock.js';
 import type { Logger } from '../process/log.js';
+import { keepLoopsStoppable } from './stoppable-loops.js';
 import { watchdog } from './watchdog.js';
 
 /** For so long a call is refused. After that, the app may have been corrected. */
@@ -37,6 +38,7 @@ export async function watchAppCalls(place: WatchPlace, logger: Logger): Promise<
   await watchdog.start().catch((error: unknown) => {
     logger.log('warn', 'watchdog-failed', { error, message: UNWATCHED });
   });
+  keepLoopsStoppable();
   let file = '';
   let refused = new Map<string, number>();
   const tried = (step: () => void): void => {
