@@ -4,7 +4,7 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { adminTokenOf, mustAdminToken } from '../../admin/admin-http.js';
-import { readClusterSecret, readSecret } from '../../drivers/settings/settings-file.js';
+import { readClusterSecret, readSecret, unusable } from '../../drivers/settings/settings-file.js';
 
 export interface ProofFlags {
   readonly clusterSecretFile?: string | undefined;
@@ -16,7 +16,12 @@ export function adminToken({ clusterSecretFile, adminTokenFile }: ProofFlags): s
   if (adminTokenFile !== undefined) {
     return mustAdminToken(readSecret(adminTokenFile, 'admin token'));
   }
-  if (clusterSecretFile !== undefined) return adminTokenOf(readClusterSecret(clusterSecretFile));
+  if (clusterSecretFile !== undefined) {
+    const secret = readClusterSecret(clusterSecretFile);
+    if (secret !== '') return adminTokenOf(secret);
+    const file = { path: clusterSecretFile, what: 'cluster secret' };
+    throw unusable(file, 'it is empty. Give the same file that the nodes use.');
+  }
   throw new OxbowError(
     'config-invalid',
     'Cannot prove that you may: give --cluster-secret-file or --admin-token-file, as to serve.',
