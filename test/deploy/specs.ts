@@ -95,6 +95,8 @@ export function podSpecs(
     mkdirSync(join(from, volume === undefined ? 'lost+found' : '..data'));
     const put = (source: string, path: string, mode: number): void => {
       copyFileSync(join(inputs, source), join(from, '..data', path));
+      // Kubernetes gives the files to the pod's group, but Node 24 copies the source's owner.
+      chownSync(join(from, '..data', path), 0, fsGroup);
       chmodSync(join(from, '..data', path), mode);
       symlinkSync(join('..data', path), join(from, path));
     };
