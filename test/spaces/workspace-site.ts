@@ -144,7 +144,14 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
 
 /** Which of these texts are in any file below the folder. */
 export function textsIn(folder: string, texts: readonly string[]): string[] {
-  const contents = readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile()).map((entry) => readFileSync(join(entry.parentPath, entry.name)));
-  return texts.filter((text) => contents.some((bytes) => bytes.includes(text)));
+  try {
+    const contents = readdirSync(folder, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile()).map((entry) => readFileSync(join(entry.parentPath, entry.name)));
+    return texts.filter((text) => contents.some((bytes) => bytes.includes(text)));
+  } catch (error) {
+    const { code, path } = error as NodeJS.ErrnoException;
+    if (code !== 'ENOENT' || path === folder) throw error;
+    // The server has moved a file meanwhile. Skipping it could miss a text, so we look again.
+    return textsIn(folder, texts);
+  }
 }
