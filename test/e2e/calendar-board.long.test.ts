@@ -394,7 +394,7 @@ describe.runIf(chromium !== undefined)('the calendar board', () => {
     await who.seesBooking('Night shift', 'committed');
     await who.page.setViewportSize({ width: 718, height: 1046 });
     await who.page.emulateMedia({ media: 'print' });
-    const card = await who.page.locator('[data-title="Night shift"]').boundingBox();
+    const card = await who.page.locator('.card[data-title="Night shift"]').boundingBox();
     expect((card?.y ?? NaN) + (card?.height ?? NaN)).toBeLessThan(980);
     const page = who.page.locator('html');
     expect(await page.evaluate((html) => html.scrollHeight <= html.clientHeight)).toBe(true);
