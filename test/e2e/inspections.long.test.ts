@@ -337,11 +337,11 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await expect.poll(() => picturesOn(inspector)).toEqual(hashes);
 
     // Two chunks arrive, and then the connection breaks for all others.
-    const arrived: string[] = [];
+    const arrivedBytes: number[] = [];
     let [allowed, cuts] = [2, 0];
     await inspector.context().route(/\/files\/oxfile[^/]*\/\d+\?/, (route) => {
-      if (arrived.length < allowed) {
-        arrived.push(new URL(route.request().url()).pathname);
+      if (arrivedBytes.length < allowed) {
+        arrivedBytes.push(route.request().postDataBuffer()?.length ?? 0);
         return route.continue();
       }
       cuts += 1;
@@ -356,7 +356,8 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     allowed = Infinity;
     await expect.poll(() => picturesOn(manager), { timeout: 70_000 }).toEqual(hashes);
     await inspector.getByText('Online', { exact: true }).waitFor();
-    expect(arrived.length).toBe(photos.reduce((sum, { buffer }) => sum + Math.ceil(buffer.length / 2 ** 20), 0));
+    // After a cut, chunks travel in parts, but no byte is sent twice.
+    expect(arrivedBytes.reduce((sum, bytes) => sum + bytes)).toBe(photos.reduce((sum, { buffer }) => sum + buffer.length, 0));
 
     await manager.evaluate('navigator.serviceWorker.ready.then(() => true)');
     await stop(example.child);
