@@ -27,7 +27,7 @@ test('npm start in a fresh clone installs only the demo, gets no warning from np
   expect(first.output).not.toMatch(/npm warn|engine/i);
   expect(existsSync(join(clone, 'node_modules/vitest'))).toBe(false);
   const page = await visit(browser, address);
-  for (const step of ['Begin the first act', 'Take both offline', 'Both book Harbour', 'Bring both online']) {
+  for (const step of ['Start the first act', 'Take both offline', 'Both book Harbour', 'Bring both online']) {
     await page.locator('[data-testid=next-step][aria-disabled=false]', { hasText: step }).click();
   }
   await page.frameLocator('[name=ben]').locator('[data-booking-id^=act-][data-title=Planning][data-stage=committed]').waitFor();
