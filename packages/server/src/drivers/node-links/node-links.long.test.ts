@@ -11,7 +11,7 @@ import { nodeChannels } from '../../cluster/node-links.js';
 import { bufferedBytes, listen, nodeLinksLaws, stopped, type LinksBench, type LinksEnd } from '../../cluster/testing/node-links-laws.js';
 import type { Logger } from '../process/log.js';
 import { silentLogger } from '../process/log.js';
-import { PULSE_CHANNEL } from '../process/pulse-channel.js';
+import { pulseCounter } from '../process/pulse-counter.js';
 import { failAccept } from '../testing/accept-failure.js';
 import { TestAuthority } from '../testing/test-certificates.js';
 import { frameHeader, frameKind } from './frame.js';
@@ -115,9 +115,7 @@ describe.each(['a secret', 'mTLS'])('with %s, a pulse of the watchdog', (kind) =
     const [a, b] = [await open('a'), await open('b')];
     // Only the node that knows the other's address can send pulses.
     a.want(new Map([['b', `${LOOPBACK}:${b.address.port}`]]));
-    const watchdog = new BroadcastChannel(PULSE_CHANNEL);
-    onTestFinished(() => watchdog.close());
-    await expect.poll(() => (watchdog.postMessage(null), busy.length), WAIT).toBeGreaterThan(3);
+    await expect.poll(() => (Atomics.notify(pulseCounter, 0), busy.length), WAIT).toBeGreaterThan(3);
     expect(new Set(busy)).toEqual(new Set(['b hears a']));
     expect(new Set(logged)).toEqual(new Set(['peer-linked']));
   });

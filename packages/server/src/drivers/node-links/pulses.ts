@@ -10,7 +10,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from '../process/log.js';
-import { PULSE_CHANNEL } from '../process/pulse-channel.js';
+import { pulseCounter } from '../process/pulse-counter.js';
 
 /** How to reach a node. */
 export interface PulseRoute {
@@ -31,7 +31,7 @@ const NO_PULSES = 'Other nodes may replace this one as their leader whenever an 
 
 /** The program is a text, so that an app that bundles the server needs no second file. */
 const PULSE_THREAD = `
-const { BroadcastChannel, parentPort, workerData } = require('node:worker_threads');
+const { parentPort, workerData: pulseCounter } = require('node:worker_threads');
 const targets = new Map();
 const sockets = new Map();
 
@@ -51,13 +51,22 @@ function open({ id, host, port, tls, connect }) {
 }
 
 const closing = setTimeout(() => sockets.forEach((socket) => socket.destroy()), ${LINGER_MS});
-new BroadcastChannel(workerData).onmessage = () => {
+
+function pulse() {
   closing.refresh();
   for (const target of targets.values()) {
     const socket = sockets.get(target.id) ?? open(target);
     if (socket.writable && socket.writableLength === 0) socket.write(target.frame);
   }
-};
+}
+
+async function followCounter() {
+  for (;;) {
+    await Atomics.waitAsync(pulseCounter, 0, Atomics.load(pulseCounter, 0)).value;
+    pulse();
+  }
+}
+followCounter();
 `;
 
 /** One thread serves all nodes of the process. It starts with the first link. */
@@ -90,7 +99,7 @@ class Pulses {
     };
     try {
       const thread = new Worker(PULSE_THREAD, {
-        eval: true, execArgv: [], workerData: PULSE_CHANNEL,
+        eval: true, execArgv: [], workerData: pulseCounter,
         resourceLimits: { maxYoungGenerationSizeMb: 1 },
       });
       thread.on('error', fail).unref();

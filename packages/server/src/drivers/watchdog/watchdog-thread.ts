@@ -45,7 +45,7 @@ export interface ThreadData {
   readonly takesSignal: boolean;
   /** See `ThreadTime.statFile`. */
   readonly statFile: number | undefined;
-  readonly pulseChannel: string;
+  readonly pulseCounter: Int32Array;
 }
 
 /** A call that has ended by itself after a long time. */
@@ -93,12 +93,11 @@ const STALLED = 'The event loop stands still, so this server answers nobody. Thi
   "app's code. Look for an endless loop in what that call or one before it has started, such as code after an `await`.";
 
 export const WATCHDOG_THREAD = `
-const { BroadcastChannel, parentPort, workerData } = require('node:worker_threads');
+const { parentPort, workerData } = require('node:worker_threads');
 const { appendFileSync, readSync, writeSync } = require('node:fs');
 const { runInThisContext } = require('node:vm');
-const { cells, text, seq, growthBytesMax, takesSignal, statFile, pulseChannel } = workerData;
+const { cells, text, seq, growthBytesMax, takesSignal, statFile, pulseCounter } = workerData;
 const CELL = ${JSON.stringify(CELL)};
-const pulses = new BroadcastChannel(pulseChannel);
 const buffer = Buffer.alloc(1024);
 // A full disk or a closed pipe must not keep the thread from stopping the call.
 const tried = (write) => { try { write(); } catch (error) { return error.code; } };
@@ -184,7 +183,10 @@ function watchTurn(count, isInCall, look) {
   const isAtWork = isInCall || look.idleMs < ${IDLE_MS};
   const hangs = turn.usedMs > 2 * limitMs + ${HANG_USED_MS} || turn.ms > Math.max(${HANG_MS}, 10 * limitMs);
   const isAwaited = turn.ms >= ${PULSES_FROM_MS} && cells[CELL.isAlone] === 0;
-  if (isAwaited && isAtWork && !hangs && turn.looks++ % 2 === 0) pulses.postMessage(null);
+  if (isAwaited && isAtWork && !hangs && turn.looks++ % 2 === 0) {
+    Atomics.add(pulseCounter, 0, 1);
+    Atomics.notify(pulseCounter, 0);
+  }
   if (turn.unwatchedMs < ${STALLED_MS} || turn.isLogged || cells[CELL.isDebugged] === 1) return;
   turn.isLogged = true;
   const last = cells[CELL.chars] === 0 ? {} : { ...lastCall().fields, calledMsAgo: Math.round(performance.now() - call.seenAtMs) };

@@ -16,7 +16,7 @@ beforeAll(async () => {
   mkdirSync(scratch, { recursive: true });
   folder = mkdtempSync(join(scratch, 'watchdog-'));
   await build({
-    stdin: { contents: "export * from './watched-calls.ts'; export * from './watchdog.ts'; export * from '../process/pulse-channel.ts';", resolveDir: import.meta.dirname },
+    stdin: { contents: "export * from './watched-calls.ts'; export * from './watchdog.ts'; export * from '../process/pulse-counter.ts';", resolveDir: import.meta.dirname },
     outfile: join(folder, 'watchdog.mjs'), bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
   });
 });
@@ -24,7 +24,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-')), node = process.execPath) {
   const child = spawn(node, ['--input-type=module', '-e', `
-    import { watchAppCalls, PULSE_CHANNEL, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
+    import { watchAppCalls, pulseCounter, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
     let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
     let isAlone = false;
     ${before}
@@ -186,11 +186,9 @@ describe('a call that has ended the process', () => {
 });
 
 describe('a long turn', () => {
-  /** Pulses wait in the channel until the turn is over. */
+  /** `pulses` returns how many there have been since its last call. */
   const COUNT_PULSES = `
-    const channel = new BroadcastChannel(PULSE_CHANNEL);
-    const { receiveMessageOnPort } = await import('node:worker_threads');
-    const pulses = () => { let count = 0; while (receiveMessageOnPort(channel)) count++; return count; };
+    const pulses = () => Atomics.exchange(pulseCounter, 0, 0);
     const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);`;
 
   test('in a call has pulses, and is logged with the call', async () => {

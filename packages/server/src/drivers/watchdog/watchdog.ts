@@ -11,7 +11,7 @@ import { runInThisContext, Script } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
 import type { AppCall, Ran, Stopped } from '../../space/running/app-code.js';
 import { processBytes } from '../process/process-memory.js';
-import { PULSE_CHANNEL } from '../process/pulse-channel.js';
+import { pulseCounter } from '../process/pulse-counter.js';
 import { withFairLimit } from './fair-limit.js';
 import { ThreadTime } from './thread-time.js';
 import { withTimer } from './timer-limit.js';
@@ -68,7 +68,7 @@ class Watchdog {
       const workerData: ThreadData = {
         cells: this.#cells, text: this.#text, seq: this.#seq, takesSignal,
         growthBytesMax: Math.min(GROWTH_BYTES_MAX, processBytes() / 4),
-        statFile: this.#threadTime.statFile, pulseChannel: PULSE_CHANNEL,
+        statFile: this.#threadTime.statFile, pulseCounter,
       };
       this.#hasSignal = takesSignal;
       process.on('newListener', (event) => {
