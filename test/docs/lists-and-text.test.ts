@@ -14,7 +14,28 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 const files = new Map(['search', 'text', 'document-recipes'].flatMap((page) =>
   [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```tsx?\n(\/\/ (\w+\.tsx?)\n[\s\S]*?)```/g)]
     .map(([, code = '', name = '']) => [name, code] as const)));
+files.set('many-spaces.ts', searchOfManySpaces());
 let folder: string;
+
+/** Completes the examples of "Search many spaces" with the app at the top of their page. */
+function searchOfManySpaces(): string {
+  const page = readFileSync(join(root, 'docs/search.md'), 'utf8');
+  const [first = '', definition = '', call = ''] = [...page.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code);
+  const [, beforeApp = '', fields = ''] = /^([\s\S]*)const app = defineApp\(\{([\s\S]*?)\n\}\);/.exec(first) ?? [];
+  return `
+    import { testServer } from '@oxbow/server/testing';
+    ${beforeApp}
+    ${definition.replace(/\/\/ .*/, fields)}
+    const server = await testServer({ app, rights: () => ['jobs/*'] });
+    const ann = await server.device('ann');
+    (await ann.open('jobs/2026')).mutate.add({ id: 'a', title: 'Garden', notes: 'Paint the fence.' });
+    (await ann.open('jobs/2025')).mutate.add({ id: 'b', title: 'Fence', notes: 'Which paint lasts?' });
+    await server.settle();
+    const replica = await server.device('bob');
+    ${call}
+    await server.close();
+  `;
+}
 
 beforeAll(() => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
@@ -32,6 +53,10 @@ test.each(isAtLength ? ['write.ts', 'ranking.ts'] : ['ranking.ts'])('%s prints w
   const said = [...files.get(name)?.matchAll(/console\.log\(.*; +\/\/ (.*)/g) ?? []].map(([, line]) => `${line}\n`);
   expect(said.length).toBeGreaterThan(1);
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });
+});
+
+test('the search of many spaces finds rows that are only on the server, and puts the best first', async () => {
+  expect(await run('many-spaces.ts')).toEqual({ stdout: 'jobs/2025 Fence\njobs/2026 Garden\n', stderr: '' });
 });
 
 test('the first example of the page on text shares a textarea with another user', async () => {
