@@ -194,7 +194,9 @@ describe('a long turn', () => {
   test('in a call has pulses, and is logged with the call', async () => {
     // Pulses are at least 80 ms apart, so the watchdog has seen more than a second of this call.
     const { ended } = start(`${COUNT_PULSES} logger = { log: (level, event, { space }) => (console.log(event, space), process.exit()) };`, `
-      run(() => { pulses(); for (let count = 0; count < 16; count += pulses()) block(50); return 'done'; }, 5_000);`);
+      run(() => { pulses(); for (let count = 0; count < 16; count += pulses()) block(50); return 'done'; }, 5_000);
+      // The watchdog does not keep the process alive until it has reported the call.
+      setInterval(() => {}, 1_000);`);
     expect(await ended).toMatchObject({ lines: ['done', 'app-code-slow home'], end: 0 });
   });
 
