@@ -22,6 +22,7 @@ import { seededRandom } from './primitives/backoff.js';
 import type { LinkId, ReplicaOutputs, Token } from './primitives/outputs.js';
 import { stallOf, type SpaceFacts } from './health.js';
 import { Identity } from './identity/identity.js';
+import type { Committer } from './identity/own-commits.js';
 import { readSpace, type SpaceReading } from './disk/layout-reading.js';
 import { newListeners } from './primitives/listeners.js';
 import {
@@ -202,6 +203,9 @@ implements SessionOwner, SyncLinkOwner {
   readonly sessions: SessionPool;
   /** The open spaces, also those that the app has closed and that still have work. */
   readonly spaces = new Map<SpaceId, OpenSpace<A>>();
+  /** A function that was made in `openSpace` would keep all stored records of the space alive. */
+  readonly #openStates = (): Committer[] =>
+    Array.from(this.spaces.values(), ({ replica }) => replica.insides.state);
   /** The servers to which we are connected, or the tab that is connected to them. */
   readonly syncLinks = new Map<LinkId, SyncLink>();
   readonly reads = new Reads(this.syncLinks, (peer, { space }) => {
@@ -410,8 +414,7 @@ implements SessionOwner, SyncLinkOwner {
         neighbours: this.joint?.neighboursOf(space),
       });
       opened.right.read(stored.meta);
-      opened.replica.insides.state.others = () =>
-        Array.from(this.spaces.values(), ({ replica }) => replica.insides.state);
+      opened.replica.insides.state.others = this.#openStates;
       this.spaces.set(space, opened);
       this.joint?.opened();
       this.attach(opened);
