@@ -46,7 +46,9 @@ const writes = (
 });
 
 const stored = (count: number): Seed => ({
-  name: String(count), fill: (inBrowser) => inBrowser((page) => call(page, 'bulk', count)),
+  name: String(count),
+  fill: (inBrowser) => inBrowser((page) => call(page, 'bulk', count)),
+  check: (page) => call(page, 'openAll', count),
 });
 
 const VARIED: Seed = {

@@ -35,6 +35,8 @@ export type InBrowser = <T>(task: (page: Page) => Promise<T>) => Promise<T>;
 export interface Seed {
   readonly name: string;
   fill(inBrowser: InBrowser): Promise<unknown>;
+  /** Runs on a copy of the filled profile, and throws if events are missing. */
+  readonly check?: (page: Page) => Promise<unknown>;
 }
 
 export class Sessions {
@@ -100,6 +102,8 @@ export class Sessions {
     mkdirSync(folder, { recursive: true });
     await this.inProfile(async (profile) => {
       await seed.fill((task) => this.inBrowser(profile, peer, task));
+      const { check } = seed;
+      if (check !== undefined) await this.inProfile((copy) => this.inBrowser(copy, peer, check), profile);
       renameSync(profile, kept);
     });
     return kept;

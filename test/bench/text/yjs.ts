@@ -9,6 +9,7 @@ import { median } from '../statistics.js';
 import type { Keystroke, Typing } from './typing.js';
 
 interface Doc {
+  clientID: number;
   getText(): { insert(at: number, text: string): void; delete(at: number, count: number): void; toString(): string };
   transact(act: () => void): void;
   on(event: 'update', listener: (update: Uint8Array) => void): void;
@@ -36,6 +37,8 @@ function type(doc: Doc, keys: readonly Keystroke[]): void {
 
 export function replayInYjs(Y: Yjs, { keys, end }: Typing): Record<string, number> {
   const doc = new Y.Doc();
+  // A random ID usually takes five bytes, like this one. A shorter one would change the sizes by a tenth.
+  doc.clientID = 2 ** 31;
   let bytes = 0;
   doc.on('update', ({ length }) => (bytes += length));
   const start = ownMs();

@@ -10,9 +10,10 @@ import type { Peer } from '../peer.js';
 const PREFIX = 'event/';
 /**
  * Replicache writes to its store when it is idle, and does not report when it has finished. So wait
- * this long.
+ * this long, and longer after a first load.
  */
 const IDLE_MS = 4_000;
+const IDLE_MS_PER_LOADED_EVENT = 0.4;
 
 const mutators = {
   put: (tx: WriteTransaction, event: Event): Promise<void> => tx.set(PREFIX + event.id, event),
@@ -28,6 +29,7 @@ class ReplicachePeer implements Peer {
   #replica: Replicache<typeof mutators> | undefined;
   /** The changes that the server sends when Replicache asks for the next time. */
   #news: PatchOperation[] | undefined;
+  #idleMs = IDLE_MS;
 
   async open(name: string): Promise<void> {
     this.#replica = new Replicache({
@@ -49,11 +51,12 @@ class ReplicachePeer implements Peer {
 
   /** Loads the events as in a first sync: the server sends all of them at once. */
   bulk(events: readonly Event[]): Promise<void> {
+    this.#idleMs += events.length * IDLE_MS_PER_LOADED_EVENT;
     return this.receive(events);
   }
 
   settle(): Promise<void> {
-    return new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+    return new Promise((resolve) => setTimeout(resolve, this.#idleMs));
   }
 
   all(): Promise<Event[]> {
