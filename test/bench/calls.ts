@@ -19,8 +19,8 @@ const ROWS = 20_000;
 const ROWS_AT_ONCE = 2_500;
 const ROUNDS = 10;
 
-export const measureCalls = ({ quick = false }: { readonly quick?: boolean | undefined }): Promise<Record<string, number>> =>
-  withServer(new URL('calls-app.ts', import.meta.url), (own) => measure(own, quick ? 50 : 1_000));
+export const measureCalls = ({ isQuick }: { readonly isQuick: boolean }): Promise<Record<string, number>> =>
+  withServer(new URL('calls-app.ts', import.meta.url), (own) => measure(own, isQuick ? 50 : 1_000));
 
 async function measure({ url, pid }: OwnServer, perRound: number): Promise<Record<string, number>> {
   const writers = new Set<string>();

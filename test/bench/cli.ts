@@ -66,7 +66,7 @@ const benches: Readonly<Record<string, Bench>> = {
   neighbours: documented('neighbours', measureNeighbours),
   queries: documented('queries', measureQueries),
   access: documented('access', measureAccess),
-  calls: measureCalls,
+  calls: documented('calls', measureCalls),
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
   transfers: measureTransfers,
@@ -105,7 +105,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

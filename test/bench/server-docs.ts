@@ -236,6 +236,12 @@ export const TABLES = {
     meanwhile('uploads files', 'upload'),
     meanwhile('searches 200 spaces that are on disk', 'cold'),
   ]],
+  calls: [[
+    ['', 'a call', "a device's commit", 'ratio'],
+    ['processor time of the server, µs', 'call.cpu_us', 'device.cpu_us', 'call.cpu_to_device'],
+    ['bytes of request and answer, with headers', 'call.bytes', '', ''],
+    ["lines that all calls add to the space's list of replicas", 'call.ledger_lines', '', ''],
+  ]],
   queries: [[
     ['a device with the open issues of three teams', 'received, kB', 'more memory, MiB'],
     ['searches all titles for a rare word', 'device.rare_kb', 'device.rare_mib'],
