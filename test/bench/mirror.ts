@@ -105,7 +105,8 @@ async function firstCopy(site: Site, pool: pg.Pool, rows: number): Promise<Figur
   const child = await site.startBackend({ LEASE_MS: '10000', NODE_OPTIONS: '--max-old-space-size=128' }, console.error);
   const { pid = 0 } = child;
   const backend = startClock(pid);
-  const isDone = 'select from mirror_shop.state where compared is not null and (select min(space) from mirror_shop.note) is null';
+  const isDone = `select from mirror_shop.state
+    where direction = 'read' and compared is not null and (select min(space) from mirror_shop.note) is null`;
   while ((await pool.query(isDone)).rowCount === 0) {
     if (!child.connected) throw new Error('The backend has ended.');
     await sleep(50);

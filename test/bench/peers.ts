@@ -188,10 +188,12 @@ async function delayOf(ann: Page, bob: Page, count: number): Promise<number> {
 function measurePair(pages: Pages, library: Library): Promise<Record<string, number>> {
   return withPair(pages, library, async (ann, bob, linkMs) => {
     const oneUpdateMs = await delayOf(ann, bob, QUESTIONS);
+    // The first updates may arrive before `receive` begins.
+    const sizeBefore = await bob.evaluate(() => members[0]?.size() ?? 0);
     const beforeMs = ownProcessorMs();
     // Both pages have the clock of this machine.
     const [endMs = NaN, startMs = NaN] = await Promise.all([
-      bob.evaluate((count) => members[0]?.receive(count), UPDATES),
+      bob.evaluate(([count, size]) => members[0]?.receive(count, size), [UPDATES, sizeBefore] as const),
       ann.evaluate(([count, chars]) => members[0]?.writeMany(count, chars), [UPDATES, CHARS] as const),
     ]);
     return {

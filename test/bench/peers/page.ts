@@ -38,6 +38,10 @@ export class Workload {
     return this.#member.links;
   }
 
+  size(): number {
+    return this.#member.size;
+  }
+
   write(id: string, text: string): void {
     this.#member.write(id, text);
   }
@@ -92,11 +96,10 @@ export class Workload {
   }
 
   /** Returns the time when all updates of `writeMany` were here, in ms since 1970. */
-  async receive(count: number): Promise<number> {
-    const before = this.#member.size;
+  async receive(count: number, sizeBefore: number): Promise<number> {
     await this.#until(() => this.#member.has(`update ${count - 1}`));
     const endMs = Date.now();
-    const missing = count - (this.#member.size - before);
+    const missing = count - (this.#member.size - sizeBefore);
     if (missing !== 0) throw new Error(`${missing} of ${count} updates are missing`);
     return endMs;
   }
