@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { chartOf } from './chart.js';
-import { bestOf, pageOf } from './docs.js';
+import { bestOf, pageOf, withClientSection } from './docs.js';
 import { eventOf, eventsOf, variedEventOf } from './document.js';
 import type { ClientRun } from './measure.js';
 
@@ -32,6 +32,11 @@ test('the benchmark page says why a number is missing: the library does not offe
   expect(missing).toContain('| Replicache | `durable_per_s` | Replicache promises no durability');
   expect(missing).toContain('| Dexie | `live_p50_ms` | failed: it timed out |');
   expect(missing).toContain('| IndexedDB alone | `live_p50_ms` | IndexedDB has no queries');
+});
+
+test('a run replaces its own section of the benchmark page, and no other', () => {
+  const [before, after] = ['# Benchmarks\n\n', '## A large space\n\n## Connections between browsers\n'];
+  expect(withClientSection(`${before}## In the browser\n\n### Old\n\n${after}`, run)).toBe(before + pageOf(run) + after);
 });
 
 test('the benchmark chart has a bar for each number, and the bar of the worst library is the longest', () => {

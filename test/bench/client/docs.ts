@@ -15,14 +15,17 @@ const docs = new URL('../../../docs/', import.meta.url);
 
 export function writeClientDocs(run: ClientRun): void {
   writeFileSync(fileURLToPath(new URL('benchmarks.svg', docs)), chartOf(run));
-  const text = readFileSync(PAGE, 'utf8');
-  const [from, to] = [text.indexOf(FIRST_LINE), text.indexOf(NEXT_SECTION)];
-  if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks '${FIRST_LINE}' or '${NEXT_SECTION}'`);
-  writePage(text.slice(0, from) + pageOf(run) + text.slice(to));
+  writePage(withClientSection(readFileSync(PAGE, 'utf8'), run));
 }
 
 const FIRST_LINE = '## In the browser';
-const NEXT_SECTION = '## Connections between browsers';
+
+export function withClientSection(page: string, run: ClientRun): string {
+  const from = page.indexOf(FIRST_LINE);
+  const to = page.indexOf('\n## ', from);
+  if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks '${FIRST_LINE}', or a section after it`);
+  return page.slice(0, from) + pageOf(run) + page.slice(to + 1);
+}
 
 /** Returns the text of docs/benchmarks.md about libraries in the browser. */
 export function pageOf(run: ClientRun): string {
