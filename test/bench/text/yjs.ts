@@ -37,7 +37,7 @@ function type(doc: Doc, keys: readonly Keystroke[]): void {
 
 export function replayInYjs(Y: Yjs, { keys, end }: Typing): Record<string, number> {
   const doc = new Y.Doc();
-  // A random ID usually takes five bytes, like this one. A shorter one would change the sizes by a tenth.
+  // Most random IDs take five bytes, like this one. A shorter ID would save a tenth of the bytes.
   doc.clientID = 2 ** 31;
   let bytes = 0;
   doc.on('update', ({ length }) => (bytes += length));
