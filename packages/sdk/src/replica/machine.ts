@@ -203,7 +203,7 @@ implements SessionOwner, SyncLinkOwner {
   readonly sessions: SessionPool;
   /** The open spaces, also those that the app has closed and that still have work. */
   readonly spaces = new Map<SpaceId, OpenSpace<A>>();
-  /** A function that was made in `openSpace` would keep all stored records of the space alive. */
+  /** A closure inside `openSpace` would keep all stored records of the space in memory. */
   readonly #openStates = (): Committer[] =>
     Array.from(this.spaces.values(), ({ replica }) => replica.insides.state);
   /** The servers to which we are connected, or the tab that is connected to them. */
