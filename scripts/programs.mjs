@@ -61,7 +61,8 @@ function postgresFolders() {
   return [...(configured ? [configured] : []), ...versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'))];
 }
 
-function isMissing(need) {
+/** @param {string} need a program, or a kind of namespace. */
+export function isMissing(need) {
   if (!(need in PROBES)) return findProgram(need) === undefined;
   const [program, ...args] = PROBES[need];
   return spawnSync(program, args, { stdio: 'ignore' }).status !== 0;
@@ -70,6 +71,15 @@ function isMissing(need) {
 /** @returns {string[]} what this machine lacks for the test files with this key in their names. */
 export function missingFor(key) {
   return NEEDS[key].filter(isMissing);
+}
+
+/**
+ * @param {readonly string[]} files
+ * @returns {string[]} everything that these test files need, according to their names.
+ */
+export function needsOf(files) {
+  const keys = new Set(files.map((file) => /\.(\w+)(?:\.long)?\.test\.ts$/.exec(file)?.[1]));
+  return [...new Set(Object.entries(NEEDS).flatMap(([key, needs]) => (keys.has(key) ? needs : [])))];
 }
 
 /** For `test.skipIf`, if only some tests of a file need the program. `npm test` names skipped tests. */

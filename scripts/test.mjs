@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
 import { ensureBrowsers } from './browsers.mjs';
 import { findNode24 } from './node-24.mjs';
-import { missingFor, testsLeftOut } from './programs.mjs';
+import { isMissing, needsOf } from './programs.mjs';
 import { ensureInstalled } from './setup.mjs';
 import { printDurations, printLeftOut } from './test-summary.mjs';
 
@@ -33,9 +33,10 @@ const behind = args.length > 0
 build({ checksTypes: false });
 const missing = ensureBrowsers();
 if (node24 === undefined && !isQuick) missing.push('Node 24');
-// Besides browsers, the quick tests need only PostgreSQL.
-const programs = isQuick ? missingFor('postgres') : testsLeftOut().flatMap((tests) => tests.missing);
-const absent = [...missing, ...new Set(programs)];
+// On a fresh clone, tsx has only just been installed.
+const { tsImport } = await import('tsx/esm/api');
+const { filesOf } = await tsImport('../test/sets.ts', import.meta.url);
+const absent = [...missing, ...needsOf(filesOf(set)).filter(isMissing)];
 if (absent.length > 0 && process.env.CI) {
   console.log(`*** No ${absent.join(', no ')}: where CI is set, no test may be left out. ***`);
   console.log('0 passed, 1 failed');

@@ -1,8 +1,10 @@
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
+import { needsOf } from '../../scripts/programs.mjs';
 import { filesOf, LONG_IN_GATE, QUICK } from '../sets.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -24,6 +26,17 @@ test('every test file runs exactly once, in the gate or in the extended set', as
 test('the gate has all short tests, every seed and every kind of server', () => {
   const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(sim\/(?!planted)|ways)/;
   expect(filesOf('extended').filter((file) => belongsToGate.test(file))).toEqual([]);
+});
+
+test('the quick tests need no other program than PostgreSQL', () => {
+  expect(needsOf(filesOf('quick'))).toEqual(['postgres']);
+});
+
+test('the gate needs no program that .ci/run installs only for the extended set', () => {
+  const onlyExtended = /--gate \] \|\| packages\+=\((.+)\)/.exec(readFileSync(`${root}/.ci/run`, 'utf8'))?.[1]?.split(' ') ?? [];
+  const isOnlyExtended = (need: string) => onlyExtended.includes(need);
+  expect(needsOf(filesOf('extended')).filter(isOnlyExtended)).toContain('nginx');
+  expect(needsOf(filesOf('gate')).filter(isOnlyExtended)).toEqual([]);
 });
 
 test('each name in the lists is that of a file', () => {
