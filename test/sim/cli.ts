@@ -5,9 +5,9 @@
  *                                each seed that breaks a guarantee as a command
  * npm run sim -- --for 20m       runs fresh seeds of all worlds for that long, or those of --world.
  *                                It goes on after a failure, and prints each one as a command
- * npm run sim -- --refresh-seeds [NAME ...]
- *                                tries the noted seed of each planted bug, or of those named, and
- *                                replaces each stale one in bugs/seeds.json. It uses all cores
+ * npm run sim -- --planted [NAME ...]
+ *                                searches for a seed that catches each planted bug, or those named,
+ *                                and fails if a bug escapes. It uses all cores
  *
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
@@ -63,12 +63,11 @@
  * --world serverless (--serverless 1), --world main (the seed draws everything).
  */
 import { randomInt } from 'node:crypto';
-import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { ROLE_NAMES } from './backends/draw.js';
-import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
-import type { PlantedBug } from './bugs/planted-bug.js';
-import { endHunts, hunt, mustHoldWithout, SEEDS_TO_CATCH } from './bugs/planted.js';
+import { ALL_BUGS } from './bugs/all.js';
+import { endHunts } from './bugs/planted.js';
+import { searchFor } from './bugs/search.js';
 import { simulate } from './bundled.js';
 import { addCoverage, COUNTED_CHECKS, describeTally, emptyCoverage } from './checks/coverage.js';
 import { DATABASE_OUTAGES } from './database.js';
@@ -79,7 +78,7 @@ import { durationMs, soak } from './soak.js';
 import type { Scene } from './swarm.js';
 import { WORLDS } from './worlds.js';
 
-const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --refresh-seeds [NAME ...] ' +
+const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --planted [NAME ...] ' +
   '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--idle N] [--pageRows N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
@@ -138,7 +137,7 @@ function parsed() {
         train: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
-        'refresh-seeds': { type: 'boolean', default: false },
+        planted: { type: 'boolean', default: false },
       },
       allowPositionals: true,
     });
@@ -148,7 +147,7 @@ function parsed() {
 }
 
 const { values, positionals } = parsed();
-if (positionals.length > 0 && !values['refresh-seeds']) misused(`Unexpected argument '${positionals[0]}'.`);
+if (positionals.length > 0 && !values.planted) misused(`Unexpected argument '${positionals[0]}'.`);
 const world = values.world === undefined ? {} : WORLDS[values.world];
 if (world === undefined) misused(`There is no world ${values.world}: ${Object.keys(WORLDS).join(', ')}.`);
 const counts: Scene = Object.fromEntries(COUNTS.flatMap(([name, least, most]) => {
@@ -257,40 +256,18 @@ async function soakFor(duration: string): Promise<boolean> {
   return reportVerdict(total, commands);
 }
 
-/** Notes a new seed straight away, so that an interrupted search loses nothing. */
-async function refreshSeed(bug: PlantedBug): Promise<string> {
-  const known = seedsByBug()[bug.name];
-  const found = await hunt(bug, known);
-  if (found === undefined) throw new Error(`None of ${SEEDS_TO_CATCH} seeds breaks the promise '${bug.breaks}'.`);
-  if (found.seed === known) return `keeps seed ${known}`;
-  await mustHoldWithout(bug, found.seed);
-  noteSeeds({ [bug.name]: found.seed });
-  return `new seed ${found.seed}: ${found.violation.split('\n')[0]?.slice(0, 140)}`;
-}
-
-/** Returns whether each bug has a seed now. */
-async function refreshSeeds(names: readonly string[]): Promise<boolean> {
+/** Returns whether all bugs were caught. */
+async function catchPlanted(names: readonly string[]): Promise<boolean> {
   const named = names.map((name) => ALL_BUGS.find((bug) => bug.name === name) ?? misused(`There is no planted bug ${name}.`));
-  const waiting = (named.length > 0 ? named : ALL_BUGS).values();
-  const uncaught: string[] = [];
-  await Promise.all(Array.from({ length: availableParallelism() }, async () => {
-    for (const bug of waiting) {
-      const since = performance.now();
-      const verdict = await refreshSeed(bug).catch((error: unknown) => {
-        uncaught.push(bug.name);
-        return String(error);
-      });
-      const seconds = ((performance.now() - since) / 1_000).toFixed(1);
-      console.log(`${bug.name.padEnd(36)} ${seconds.padStart(5)} s  ${verdict}`);
-    }
-  }));
-  await endHunts();
-  if (uncaught.length > 0) console.log(`These bugs have no seed: ${uncaught.join(' ')}`);
-  return uncaught.length === 0;
+  const bugs = named.length > 0 ? named : ALL_BUGS;
+  const escaped = await searchFor(bugs, console.log).finally(endHunts);
+  console.log(`${bugs.length - escaped.length} planted bugs were caught, ${escaped.length} escaped`);
+  if (escaped.length > 0) console.log(`npm run sim -- --planted ${escaped.join(' ')}`);
+  return escaped.length === 0;
 }
 
-if (values['refresh-seeds']) {
-  if (!(await refreshSeeds(positionals))) process.exit(1);
+if (values.planted) {
+  if (!(await catchPlanted(positionals))) process.exit(1);
 } else if (values.for !== undefined) {
   if (!(await soakFor(values.for))) process.exit(1);
 } else if (values.seed !== undefined) {

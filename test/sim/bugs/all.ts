@@ -1,10 +1,7 @@
 /**
  * All planted bugs. A planted bug is a change that breaks our sources on purpose, to test whether
- * the simulation notices. seeds.json has, for each of them, the random seed with which the
- * simulation found it last.
+ * the simulation notices.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { BACKEND_BUGS } from './backends.js';
 import { CALL_BUGS } from './calls.js';
 import { CLOSING_BUGS } from './closing.js';
@@ -55,15 +52,3 @@ export const ALL_BUGS: readonly PlantedBug[] = [
  */
 const QUICK: ReadonlySet<string> = new Set(['skip-the-fsync', 'drop-the-dedupe']);
 export const QUICK_BUGS: readonly PlantedBug[] = ALL_BUGS.filter(({ name }) => QUICK.has(name));
-
-const file = fileURLToPath(new URL('seeds.json', import.meta.url));
-
-// reason: only `noteSeeds` writes the file.
-export const seedsByBug = (): Readonly<Record<string, number>> =>
-  JSON.parse(readFileSync(file, 'utf8')) as Record<string, number>;
-
-export function noteSeeds(found: Readonly<Record<string, number>>): void {
-  const known = { ...seedsByBug(), ...found };
-  const sorted = ALL_BUGS.flatMap(({ name }) => (known[name] === undefined ? [] : [[name, known[name]]]));
-  writeFileSync(file, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
-}

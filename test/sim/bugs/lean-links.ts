@@ -6,7 +6,7 @@ const server = 'packages/server/src';
 const busySpaces = `${server}/drivers/client-links/busy-spaces.ts`;
 
 export const LEAN_LINK_BUGS: readonly PlantedBug[] = [
-  ...inScene({ lean: 1, servers: 1, browsers: 0 }, [
+  ...inScene({ servers: 1, browsers: 0 }, [
     {
       name: 'one-past-for-all-spaces',
       what: 'the frames of all spaces on a link are compressed against the same past',
@@ -24,7 +24,7 @@ export const LEAN_LINK_BUGS: readonly PlantedBug[] = [
       put: '',
     },
   ]),
-  ...inScene({ lean: 1, servers: 1, browsers: 0, sharing: 1, erasure: 1, faults: { money: SHARED_MONEY } }, [
+  ...inScene({ servers: 1, browsers: 0, sharing: 1, erasure: 1, faults: { money: SHARED_MONEY } }, [
     {
       name: 'past-outlives-erasure',
       what: 'the past of a busy space stays after the space was erased',

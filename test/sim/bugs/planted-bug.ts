@@ -36,9 +36,6 @@ export interface PlantedBug extends Patch {
    * (packages/server/src/paxos/testing). `time` means nodes that only compare their clocks
    * (packages/server/src/time/testing). `transactions` means groups of which only the code for
    * transactions is real (packages/server/src/transactions/testing).
-   *
-   * Unless the scene has `lean: 1`, all devices have the links of version 0.4, so that a change of
-   * the current links does not make every noted seed stale.
    */
   readonly home: Scene | 'paxos' | 'time' | 'transactions';
 }

@@ -1,7 +1,6 @@
 /**
  * Tests whether the simulation finds planted bugs. It builds our code with one planted bug, and
- * runs it with the seed from seeds.json, which must break the promise that the bug names. Only
- * `npm run sim -- --refresh-seeds` searches for seeds, because a search can take minutes.
+ * runs one seed after the other until one of them breaks the promise that the bug names.
  */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +17,7 @@ const folder = join(root, '.tmp', 'planted');
 // esbuild is a Go program. With Go's default, it spends a third of a build collecting garbage.
 process.env['GOGC'] ??= '400';
 
-export const SEEDS_TO_CATCH = 500;
+export const SEEDS_TO_SEARCH: readonly number[] = Array.from({ length: 500 }, (_, index) => index + 1);
 /** The programs that run a part of a server without the rest. */
 const HUNTERS = {
   paxos: 'group-hunter.ts', time: 'time-hunter.ts', transactions: 'transactions-hunter.ts',
@@ -35,24 +34,15 @@ export const placesOf = ({ file, find }: Patch): number => {
   return existsSync(path) ? readFileSync(path, 'utf8').split(find).length - 1 : 0;
 };
 
-/** Throws unless the seed breaks the bug's promise with the bug, and holds without it. */
-export async function mustCatch(bug: PlantedBug, seed: number | undefined): Promise<void> {
-  const found = seed === undefined ? undefined : await firstCatch(bug, [seed]);
-  if (found !== undefined) return mustHoldWithout(bug, found.seed);
-  throw new Error(
-    `seeds.json has no seed with which ${bug.name} breaks the promise '${bug.breaks}'.\n` +
-    'To refresh all stale seeds: npm run sim -- --refresh-seeds\n' +
-    `To refresh only this one: npm run sim -- --refresh-seeds ${bug.name}`,
-  );
-}
-
 /**
- * Looks for a seed with which the simulation finds the bug. Returns undefined if neither the
- * `known` one nor one of the first `SEEDS_TO_CATCH` does.
+ * Returns the first of the seeds that breaks the bug's promise. Throws if there is none, or if that
+ * seed also fails without the bug.
  */
-export async function hunt(bug: PlantedBug, known = 1): Promise<Catch | undefined> {
-  const seeds = new Set([known, ...Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1)]);
-  return firstCatch(bug, [...seeds]);
+export async function mustCatch(bug: PlantedBug, seeds: readonly number[] = SEEDS_TO_SEARCH): Promise<Catch> {
+  const found = await firstCatch(bug, seeds);
+  if (found === undefined) throw new Error(`None of ${seeds.length} seeds breaks the promise '${bug.breaks}'.`);
+  await mustHoldWithout(bug, found.seed);
+  return found;
 }
 
 async function firstCatch(bug: PlantedBug, seeds: readonly number[]): Promise<Catch | undefined> {
@@ -61,7 +51,7 @@ async function firstCatch(bug: PlantedBug, seeds: readonly number[]): Promise<Ca
 }
 
 /** All calls share one thread, because a new one would have to compile everything again. */
-export const mustHoldWithout = ({ name, home }: PlantedBug, seed: number): Promise<void> => inTurn(async () => {
+const mustHoldWithout = ({ name, home }: PlantedBug, seed: number): Promise<void> => inTurn(async () => {
   const entry = entryOf(home);
   const thread = unchanged.get(entry) ?? await startThread(entry, []);
   // A run that throws ends its thread.
@@ -91,7 +81,7 @@ export async function startThread(entry: string, changes: readonly Patch[]): Pro
 async function ask(
   hunter: Worker, { home, breaks }: { readonly home: Home; readonly breaks?: string }, seeds: readonly number[],
 ): Promise<Catch | undefined> {
-  hunter.postMessage({ scene: typeof home === 'object' ? { lean: 0, ...home } : undefined, seeds, breaks } satisfies Quarry);
+  hunter.postMessage({ scene: typeof home === 'object' ? home : undefined, seeds, breaks } satisfies Quarry);
   // reason: this is what `huntWith` answers.
   const [found] = await once(hunter, 'message') as [Catch | undefined];
   return found;
