@@ -1,15 +1,17 @@
+import { randomInt } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
-import { filesOf, type TestSet } from './test/sets.js';
+import { filesOf, FUZZERS, type TestSet } from './test/sets.js';
 import { OPTIMIZING_LATE } from './test/v8-flags.js';
 
 /** Long tests run in the gate and the extended set, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
 // reason: scripts/test.mjs sets the variable.
-const inSet = new Set(filesOf((process.env.OXBOW_SET ?? 'all') as TestSet));
+const set = (process.env.OXBOW_SET ?? 'all') as TestSet;
+const inSet = new Set(filesOf(set));
 const exclude = [
   '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
   // Where CI is set, a test that lacks its program runs and fails.
@@ -67,6 +69,13 @@ const computing = { ...inParallel, testTimeout: 3_600_000 };
 /** In a brief run the computing tests end first, and then a core would be idle while a test waits. */
 const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), sequence: { groupOrder: 1 } };
 
+/** The length and the seed of the fuzzers, as test/chance.ts reads them. */
+function variablesOfFuzzers(): Record<string, string> {
+  if (set === 'gate') return { OXBOW_TESTS: 'brief' };
+  if (process.env.OXBOW_TESTS !== 'all') return {};
+  return { SEED: process.env.SEED ?? String(randomInt(2, 2 ** 31)) };
+}
+
 /**
  * Starts the files first that take minutes. Vitest begins with the largest files, so these small
  * ones would run alone at the end.
@@ -74,7 +83,7 @@ const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), seque
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const ranks = [/\/(sweep|planted|ways(\.s3)?|installing)\.long\./u, /\/test\/(sim|ways|cluster)\/|\.long\./u, /./u];
+    const ranks = [/\/(sweep|(ways|rest)(\.s3)?|installing)\.long\./u, /\/test\/(sim|ways|cluster)\/|\.long\./u, /./u];
     const rankOf = ({ moduleId }: TestSpecification): number => ranks.findIndex((rank) => rank.test(moduleId));
     return sorted.sort((a, b) => rankOf(a) - rankOf(b));
   }
@@ -110,18 +119,21 @@ export default defineConfig({
       {
         extends: true,
         // These files share their processes: loading the modules would take longer than the tests.
-        test: { name: 'pure', include: pure, exclude, isolate: false, restoreMocks: true, ...computing },
+        test: { name: 'pure', include: pure, exclude: [...exclude, ...FUZZERS], isolate: false, restoreMocks: true, ...computing },
       },
       {
         extends: true,
-        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...inBrowsers], isolate: false, restoreMocks: true, ...waiting },
+        test: {
+          name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...FUZZERS, ...inBrowsers], isolate: false, restoreMocks: true, ...waiting,
+        },
       },
+      { extends: true, test: { name: 'fuzzers', include: [...FUZZERS], exclude, env: variablesOfFuzzers(), ...waiting } },
       {
         extends: true,
         test: {
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...exclude, ...simulated, ...pure, ...sharing, ...inBrowsers, ...last],
+          exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...sharing, ...inBrowsers, ...last],
           ...waiting,
         },
       },

@@ -31,8 +31,8 @@ export function printLeftOut({ isQuick, files, absent }) {
   const list = new Intl.ListFormat('en', { type: 'conjunction' });
   if (isQuick) {
     console.log(`This was the quick check. It left out the slower tests, which these commands run:
-  npm test -- --gate       all simulated seeds, the data of released versions, and every kind of server
-  npm test -- --extended   planted bugs, long trials of clusters and browsers, and other people's tools`);
+  npm test -- --gate       all simulated seeds, real faults, the data of released versions, and every kind of server
+  npm test -- --extended   longer trials, in three parts that you can also name: faults, tools and examples`);
   }
   if (absent.length > 0) {
     console.log(`This machine lacks ${list.format(absent)}, so some tests were left out. See "Run the tests" in CONTRIBUTING.md.`);

@@ -1,6 +1,7 @@
 // npm test: installs the packages, builds the project, finds the browsers, runs the tests, and
 // prints how many have passed. By default it runs the quick tests, briefly. --gate, --extended and
-// --all run those sets of test/sets.ts at length. All other arguments go to vitest.
+// --all run those sets of test/sets.ts at length, and --extended NAME runs one part of that set. All
+// other arguments go to vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,11 +16,13 @@ import { printDurations, printLeftOut } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const SET_FLAGS = ['--gate', '--extended', '--all'];
-const args = process.argv.slice(2).filter((arg) => !SET_FLAGS.includes(arg));
+const afterExtended = process.argv.find((_, at) => process.argv[at - 1] === '--extended');
+const part = ['faults', 'tools', 'examples'].find((name) => name === afterExtended);
+const args = process.argv.slice(2).filter((arg) => !SET_FLAGS.includes(arg) && arg !== part);
 const named = SET_FLAGS.filter((flag) => process.argv.includes(flag));
 const isAtLength = named.length > 0;
 const isQuick = !isAtLength && args.length === 0;
-const set = isQuick ? 'quick' : named.length === 1 ? named[0].slice(2) : 'all';
+const set = isQuick ? 'quick' : named.length === 1 ? part ?? named[0].slice(2) : 'all';
 ensureInstalled(root);
 mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
@@ -28,8 +31,11 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // Node 24 needs a third less time for them. It also runs the tests that share processes, and those in
 // browsers. The others run on the present Node, which in CI is the oldest that Oxbow supports.
 const node24 = findNode24();
-const behind = args.length > 0
-  ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 })];
+const behind = [];
+if (args.length === 0 && ['quick', 'gate', 'all'].includes(set)) {
+  behind.push(vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 }));
+}
+if (args.length === 0 && ['tools', 'extended', 'all'].includes(set)) behind.push(searchPlantedBugs(node24));
 build({ checksTypes: false });
 const missing = ensureBrowsers();
 if (node24 === undefined && !isQuick) missing.push('Node 24');
@@ -44,7 +50,7 @@ if (absent.length > 0 && process.env.CI) {
 }
 const runs = await Promise.all(args.length > 0
   ? [vitest('test', args)]
-  : [vitest('test', projects('node')), vitest('browsers', projects('shared', 'browsers'), { isQuiet: true, node: node24 })]);
+  : [vitest('test', projects('node', 'fuzzers')), vitest('browsers', projects('shared', 'browsers'), { isQuiet: true, node: node24 })]);
 if (isAtLength && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
 runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
@@ -63,6 +69,21 @@ process.exitCode = failures.length === 0 ? 0 : 1;
 
 function projects(...names) {
   return names.map((name) => `--project=${name}`);
+}
+
+/** Runs `npm run sim -- --planted` with a lower priority, and reports it as one test. */
+async function searchPlantedBugs(node = process.execPath) {
+  const [entry, log] = ['test/sim/cli.ts', `${root}/.tmp/planted.log`];
+  const out = openSync(log, 'w');
+  const started = Date.now();
+  const child = spawn(node, ['--conditions=oxbow-source', '--import', 'tsx', entry, '--planted'], { cwd: root, stdio: ['ignore', out, out] });
+  setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+  process.once('exit', () => child.kill());
+  const [status] = await once(child, 'exit');
+  const output = readFileSync(log, 'utf8');
+  const failures = status === 0 ? [] : [['FAILED: the search for planted bugs', ...output.trimEnd().split('\n').slice(-2)].join('\n')];
+  const file = { file: entry, project: 'planted bugs', ms: Date.now() - started, passed: 1 - failures.length, failures, skipped: [] };
+  return { output, files: [file] };
 }
 
 /** Runs vitest to its end. A run that `isQuiet` prints nothing, and returns its output. */

@@ -1,20 +1,33 @@
 /**
  * Says which command runs which test files. The gate runs on each commit, and has all short tests
- * and the long ones that are listed here. The other long tests are the extended set. The quick
- * tests are a part of the gate.
+ * and the long ones that are listed here. The other long tests are the extended set, which has
+ * three parts. The quick tests are a part of the gate.
  */
 import { fileURLToPath } from 'node:url';
 import { globSync } from 'tinyglobby';
 
 /** On two slow cores, these and the short tests take most of the time that CI allows. */
 export const LONG_IN_GATE: readonly string[] = [
-  // Every seed. The planted bugs test the simulation, and not the product.
-  'test/sim/**/!(planted).long.test.ts',
+  // Every seed.
+  'test/sim/**/*.long.test.ts',
   // Released data, except where whole clusters of processes must start for each release.
   'test/released/{files,group,import,office,peers,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
   // Every kind of server.
-  'test/ways/*.long.test.ts',
-  'test/mirror/twin.postgres.long.test.ts',
+  'test/ways/{ways,ways.s3}.long.test.ts',
+  // Servers that are killed, and programs that pretend to be nodes.
+  'test/{spaces/killed,cluster/faults,groups/primary}.long.test.ts',
+  'packages/server/src/{cli/kill,drivers/node-links/node-links}.long.test.ts',
+  // A PostgreSQL that crashes or fails over.
+  'test/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
+  // The user's own database and files.
+  'test/mirror/{faults,harm,twin}.postgres.long.test.ts',
+  'test/{files/device,peers/photos}.long.test.ts',
+  'packages/server/src/cli/files/{files,files.s3}.long.test.ts',
+  // Restores and updates.
+  'test/{set-back/set-back,cluster/upgrade}.long.test.ts',
+  'packages/server/src/engine/postgres/backup/moving.postgres.long.test.ts',
+  // Tabs, full disks and uploaded scripts in real browsers.
+  'test/e2e/{tabs.browser,durability,served-files.browser}.long.test.ts',
   // The calendar's main path in a browser, and one installation of the packages.
   'test/e2e/calendar.long.test.ts',
   'test/install/creating.postgres.long.test.ts',
@@ -33,7 +46,37 @@ export const QUICK: readonly string[] = [
   'test/{docs/pages,e2e/storage-laws.browser,install/create-command,released/released,sim/short,ways/ways}.test.ts',
 ];
 
-export type TestSet = 'quick' | 'gate' | 'extended' | 'all';
+/**
+ * The fuzzers of parsers and data structures. The gate runs them briefly, because it would only
+ * repeat the same inputs. The part `tools` runs them at length, with a new seed each time.
+ */
+export const FUZZERS: readonly string[] = [
+  'packages/sdk/src/model/{rows/ordered-map,rows/tables,rows/transaction,values/key}.test.ts',
+  'packages/sdk/src/protocol/{exchange/bundle,wire/codec,wire/fuzz}.test.ts',
+  'packages/sdk/src/replica/disk/{paged-table,text-page}.test.ts',
+  'packages/server/src/{group/fuzz,log/wal/scan,paxos/codec/codec,snapshots/state-transfer}.test.ts',
+  'packages/examples/calendar/src/ics/{read,series,write}.test.ts',
+  'test/fuzz/socket.test.ts',
+];
+
+/** The long tests that spend their time in other people's tools. */
+export const TOOLS: readonly string[] = [
+  'test/{calls,deploy,dev,frameworks,monitoring,phones,platforms}/*.long.test.ts',
+  'test/install/{creating,installing}.long.test.ts',
+  'test/e2e/{dev-loop,site}.long.test.ts',
+];
+
+/** The long tests of the example apps and of the manual. */
+export const EXAMPLES: readonly string[] = [
+  'test/e2e/{by-hand,calendar-*,framework-examples,inspections,inspector,recipes}.long.test.ts',
+  'test/install/{demo,tutorial}.long.test.ts',
+  'test/docs/*.long.test.ts',
+];
+
+/** `faults` has all long tests that no list names, so a new file cannot be forgotten. */
+export const PARTS = ['faults', 'tools', 'examples'] as const;
+
+export type TestSet = 'quick' | 'gate' | typeof PARTS[number] | 'extended' | 'all';
 
 const find = (patterns: readonly string[], ignore: readonly string[] = []): string[] => globSync(patterns, {
   cwd: fileURLToPath(new URL('..', import.meta.url)),
@@ -47,7 +90,10 @@ export function filesOf(set: TestSet): string[] {
   switch (set) {
     case 'quick': return find(QUICK, long);
     case 'gate': return [...find(everyTest, long), ...find(LONG_IN_GATE)];
-    case 'extended': return find(long, LONG_IN_GATE);
+    case 'faults': return find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES]);
+    case 'tools': return find([...TOOLS, ...FUZZERS]);
+    case 'examples': return find(EXAMPLES);
+    case 'extended': return PARTS.flatMap(filesOf);
     case 'all': return find(everyTest);
   }
 }

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
 import { needsOf } from '../../scripts/programs.mjs';
-import { filesOf, LONG_IN_GATE, QUICK } from '../sets.js';
+import { EXAMPLES, filesOf, FUZZERS, LONG_IN_GATE, PARTS, QUICK, TOOLS } from '../sets.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -16,31 +16,32 @@ async function listedFor(set: string): Promise<string[]> {
   return stdout.match(/\S+\.test\.ts$/gm) ?? [];
 }
 
-test('every test file runs exactly once, in the gate or in the extended set', async () => {
-  const [gate, extended] = await Promise.all([listedFor('gate'), listedFor('extended')]);
-  expect([...gate, ...extended].sort()).toEqual(filesOf('all'));
-  expect(extended).toContain('test/sim/planted.long.test.ts');
-  expect(gate).toEqual(expect.arrayContaining(filesOf('quick')));
+const fuzzers = globSync(FUZZERS, { cwd: root });
+
+test('every test file runs once, in the gate or in a part of the extended set, and the fuzzers run in both', async () => {
+  const [gate, ...parts] = await Promise.all([listedFor('gate'), ...PARTS.map(listedFor)]);
+  expect([...gate, ...parts.flat()].sort()).toEqual([...filesOf('all'), ...fuzzers].sort());
+  expect(gate).toEqual(expect.arrayContaining([...filesOf('quick'), ...fuzzers]));
 });
 
 test('the gate has all short tests, every seed and every kind of server', () => {
-  const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(sim\/(?!planted)|ways)/;
-  expect(filesOf('extended').filter((file) => belongsToGate.test(file))).toEqual([]);
+  const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(sim\/|ways\/ways)/;
+  expect(filesOf('gate')).toEqual(expect.arrayContaining(filesOf('all').filter((file) => belongsToGate.test(file))));
 });
 
 test('the quick tests need no other program than PostgreSQL', () => {
   expect(needsOf(filesOf('quick'))).toEqual(['postgres']);
 });
 
-test('the gate needs no program that .ci/run installs only for the extended set', () => {
-  const onlyExtended = /--gate \] \|\| packages\+=\((.+)\)/.exec(readFileSync(`${root}/.ci/run`, 'utf8'))?.[1]?.split(' ') ?? [];
-  const isOnlyExtended = (need: string) => onlyExtended.includes(need);
-  expect(needsOf(filesOf('extended')).filter(isOnlyExtended)).toContain('nginx');
-  expect(needsOf(filesOf('gate')).filter(isOnlyExtended)).toEqual([]);
+test.each(['gate', 'faults', 'examples'] as const)('the set "%s" needs no program that .ci/run installs only for "tools"', (set) => {
+  const onlyForTools = /has_tools; then packages\+=\((.+)\)/.exec(readFileSync(`${root}/.ci/run`, 'utf8'))?.[1]?.split(' ') ?? [];
+  const isOnlyForTools = (need: string) => onlyForTools.includes(need);
+  expect(needsOf(filesOf('tools')).filter(isOnlyForTools)).toContain('nginx');
+  expect(needsOf(filesOf(set)).filter(isOnlyForTools)).toEqual([]);
 });
 
 test('each name in the lists is that of a file', () => {
-  const patterns = [...LONG_IN_GATE, ...QUICK].flatMap((pattern) => {
+  const patterns = [...LONG_IN_GATE, ...QUICK, ...FUZZERS, ...TOOLS, ...EXAMPLES].flatMap((pattern) => {
     const [before, names = '', after = ''] = pattern.split(/[{}]/);
     return names.split(',').map((name) => `${before}${name}${after}`);
   });

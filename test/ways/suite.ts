@@ -53,7 +53,10 @@ function isInRun(topic: unknown, way: Way): boolean {
   return way.hasAllTopics === true || !ALIKE_EVERYWHERE.includes(topic);
 }
 
-export function suite(way: Way): void {
+export function suite(way: Way, set: 'gate' | 'extended' = 'gate'): void {
+  const setOf = (name: string): typeof set => (way.topicsInGate?.includes(name) === false ? 'extended' : 'gate');
+  const chosen = Object.entries(topics).filter(([name, topic]) => setOf(name) === set && isInRun(topic, way));
+  if (chosen.length === 0) return;
   describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`on ${way.name}`, () => {
     const site = new Site(way);
     beforeAll(() => site.install());
@@ -63,8 +66,6 @@ export function suite(way: Way): void {
     });
     afterEach(() => site.endTest());
     afterAll(() => site.remove());
-    for (const [name, topic] of Object.entries(topics)) {
-      if (isInRun(topic, way)) describe(name, () => topic(site));
-    }
+    for (const [name, topic] of chosen) describe(name, () => topic(site));
   });
 }

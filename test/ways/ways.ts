@@ -18,13 +18,18 @@ export interface Way {
   readonly isQuick?: boolean;
   /** True: it also runs the topics that do not depend on the kind of server. */
   readonly hasAllTopics?: boolean;
+  /** The topics that the gate runs, if not all of them. The extended set runs the rest. */
+  readonly topicsInGate?: readonly string[];
 }
+
+/** These restart nodes or read their disks, which is where the embedded ways differ most. */
+const ON_DISKS = ['backups', 'damage', 'erasure', 'rewind', 'keep'];
 
 export const ways: readonly Way[] = [
   { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true, hasAllTopics: true },
-  { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2 },
-  { name: 'a cluster', nodes: 3, flags: [], copies: 3 },
+  { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2, topicsInGate: ON_DISKS },
+  { name: 'a cluster', nodes: 3, flags: [], copies: 3, topicsInGate: ON_DISKS },
   { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3, hasAllTopics: true },
-  { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly' },
+  { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly', topicsInGate: [] },
   { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer', hasAllTopics: true },
 ];
