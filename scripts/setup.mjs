@@ -19,14 +19,15 @@ export function ensureDemoInstalled(root) {
   // `npm ci` empties node_modules, so it would take a contributor's other packages away.
   if (existsSync(join(root, 'node_modules/eslint'))) return ensureInstalled(root);
   console.error('Installing what the demo needs …');
-  // npm also warns about the engines of packages that it leaves out. --legacy-peer-deps leaves out
-  // the optional peers of the SDK and the server.
-  install(root, ['--omit=dev', '--legacy-peer-deps', '--loglevel=error', ...DEMO_WORKSPACES.map((folder) => `--workspace=${folder}`)]);
+  // --legacy-peer-deps leaves out the optional peers of the SDK and the server.
+  install(root, ['--omit=dev', '--legacy-peer-deps', ...DEMO_WORKSPACES.map((folder) => `--workspace=${folder}`)]);
 }
 
 function install(root, flags) {
+  // npm's warnings are about the lock file, such as the engines of packages that only some tests
+  // use, so a newcomer could do nothing about them.
   // On Windows npm is a script, and Node can start a script only through a shell.
-  const run = spawnSync(`npm ci --no-audit --no-fund ${flags.join(' ')}`, { cwd: root, stdio: ['ignore', 2, 2], shell: true });
+  const run = spawnSync(`npm ci --no-audit --no-fund --loglevel=error ${flags.join(' ')}`, { cwd: root, stdio: ['ignore', 2, 2], shell: true });
   if (run.status !== 0) process.exit(run.status ?? 1);
 }
 

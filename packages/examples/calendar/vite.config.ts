@@ -14,6 +14,8 @@ export default defineConfig({
     outDir: 'dist',
     target: 'es2023',
     sourcemap: true,
+    // The calendar uses nearly every feature of the SDK, and has them in one file on purpose.
+    chunkSizeWarningLimit: 600,
     rolldownOptions: {
       input: ['index.html', 'demo.html', 'demo-device.html'],
       // The large libraries change rarely. In files of their own they stay in the browser's cache
