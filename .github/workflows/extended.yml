@@ -11,7 +11,11 @@ permissions:
 jobs:
   extended:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [faults, tools, examples]
     # `.ci/run` installs Debian's packages as root, and some tests make namespaces.
     container:
       image: node:20-bookworm
@@ -27,4 +31,10 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run --extended
+      - if: matrix.part == 'tools'
+        uses: actions/cache@v4
+        with:
+          path: .tmp/planted-seeds
+          key: planted-seeds-${{ github.run_id }}
+          restore-keys: planted-seeds-
+      - run: .ci/run --extended ${{ matrix.part }}
