@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
-const NEWEST = 'b80b8e0f';
+const NEWEST = '1de86d7b';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory()).map(({ name }) => name);
