@@ -103,7 +103,7 @@ export async function openReplica<A extends AppDefinition>(
   const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
   const { dev = isDevelopment() } = options;
   const { clock = systemClock, entropy = systemEntropy } = options.virtual ?? {};
-  const onReport = outdatedOnce(options.onReport ?? reportOnConsole);
+  const onReport = outdatedOnce(throwingLater(options.onReport ?? reportOnConsole, clock));
   mustBeApp(app);
   mustBeList(sync, usage);
   // Programs in plain JavaScript may forget this option.
@@ -198,6 +198,17 @@ function outdatedOnce(report: (error: OxbowError) => void): typeof report {
     if (error.code !== 'app-outdated') return report(error);
     first?.(error);
     first = undefined;
+  };
+}
+
+/** Reports are made in the middle of a turn, which must go on to save and send. */
+function throwingLater(report: (error: OxbowError) => void, clock: Clock): typeof report {
+  return (error) => {
+    try {
+      report(error);
+    } catch (thrown) {
+      clock.after(0, () => { throw thrown; });
+    }
   };
 }
 

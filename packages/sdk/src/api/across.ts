@@ -3,7 +3,8 @@
  * that opens and merges the spaces is loaded on demand (features/across). Until it is here, every
  * space is missing, which is also what an app sees while the spaces open.
  */
-import { freezeValue, Tables } from '../model/index.js';
+import { Tables } from '../model/index.js';
+import { freezeResult } from '../model/values/freeze.js';
 import type {
   AcrossTx, AppDefinition, KeyOf, Observed, Reader, TableName,
 } from '../model/index.js';
@@ -268,7 +269,7 @@ export class Across<A extends AppDefinition> {
         // reason: no space has rows yet, so each of them looks like all together.
         return fn(Object.assign(tx, { in: () => tx }) as AcrossTx<A>);
       });
-    if (isShared && runner.dev && run.ok) freezeValue(run.result);
+    if (isShared && runner.dev && run.ok) freezeResult(run.result);
     return run;
   }
 }

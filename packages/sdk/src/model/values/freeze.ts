@@ -25,6 +25,15 @@ export function freezeValue<T>(value: T): T {
   return value;
 }
 
+/** Freezes as much of a query's result as it can, and never throws. */
+export function freezeResult(result: unknown): void {
+  try {
+    freezeValue(result);
+  } catch {
+    // A getter or proxy that throws, or a very long chain, is a valid result in production, too.
+  }
+}
+
 const CHANGES = /^(set|add|clear|delete|getOrInsert)/;
 /**
  * For the prototypes of `Date`, `Map` and `Set`: methods that throw, under the names of those that

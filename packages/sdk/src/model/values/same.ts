@@ -13,26 +13,58 @@ import type { Value } from '../../protocol/index.js';
  * `isOrdered`, the order of properties and undefined properties matter, too.
  */
 export function sameValue(a: Value, b: Value, isOrdered = false): boolean {
-  if (Object.is(a, b)) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  if (isRecord(a)) return isRecord(b) && sameRecord(a, b, isOrdered);
-  if (Array.isArray(a)) return Array.isArray(b) && sameItems(a, b, isOrdered);
-  return sameBuiltIn(a, b, isOrdered);
+  return compare(a, b, isOrdered ? { depth: 0, met: undefined } : undefined);
 }
 
 /**
  * Compares results of queries. Here the order of properties counts, and so do undefined ones,
  * because code that loops over an object sees both.
  */
-export const sameResult = (a: unknown, b: unknown): boolean => sameValue(a, b, true);
+export function sameResult(a: unknown, b: unknown): boolean {
+  try {
+    return sameValue(a, b, true);
+  } catch {
+    // A result may have a getter that throws, or be deeper than the stack. It then counts as new.
+    return false;
+  }
+}
 
-function sameRecord(a: object, b: object, isOrdered: boolean): boolean {
-  if (isOrdered && !sameItems(Object.keys(a), Object.keys(b), false)) return false;
+/** The state of an ordered comparison, whose values may have cycles, such as links to parents. */
+interface Walk {
+  depth: number;
+  /** The pairs that were compared since the walk got deep enough to suspect a cycle. */
+  met: Map<object, Set<object>> | undefined;
+}
+
+const SUSPECT_DEPTH = 16;
+
+function compare(a: Value, b: Value, walk: Walk | undefined): boolean {
+  if (Object.is(a, b)) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (walk === undefined) return sameContents(a, b, walk);
+  if (walk.depth === SUSPECT_DEPTH) walk.met ??= new Map();
+  const partners = walk.met?.get(a);
+  if (partners?.has(b) === true) return true;
+  walk.met?.set(a, (partners ?? new Set<object>()).add(b));
+  walk.depth += 1;
+  const isEqual = sameContents(a, b, walk);
+  walk.depth -= 1;
+  return isEqual;
+}
+
+function sameContents(a: object, b: object, walk: Walk | undefined): boolean {
+  if (isRecord(a)) return isRecord(b) && sameRecord(a, b, walk);
+  if (Array.isArray(a)) return Array.isArray(b) && sameItems(a, b, walk);
+  return sameBuiltIn(a, b, walk);
+}
+
+function sameRecord(a: object, b: object, walk: Walk | undefined): boolean {
+  if (walk && !sameItems(Object.keys(a), Object.keys(b), undefined)) return false;
   // reason: plain objects; every property is compared as unknown.
   const left = a as Readonly<Record<string, unknown>>;
   // reason: a plain object, like `left`.
   const right = b as Readonly<Record<string, unknown>>;
-  for (const key in left) if (!isSame(left[key], right[key], isOrdered)) return false;
+  for (const key in left) if (!isSame(left[key], right[key], walk)) return false;
   // Look for properties that only `right` has. `left[key] === undefined` would miss some of them,
   // because every object inherits properties such as `toString`.
   for (const key in right) {
@@ -42,23 +74,23 @@ function sameRecord(a: object, b: object, isOrdered: boolean): boolean {
   return true;
 }
 
-function sameItems(a: readonly unknown[], b: readonly unknown[], isOrdered: boolean): boolean {
+function sameItems(a: readonly unknown[], b: readonly unknown[], walk: Walk | undefined): boolean {
   if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (!isSame(a[i], b[i], isOrdered)) return false;
+  for (let i = 0; i < a.length; i++) if (!isSame(a[i], b[i], walk)) return false;
   return true;
 }
 
 /**
- * Compares two fields. Most fields are equal texts, for which no call of `sameValue` is necessary.
+ * Compares two fields. Most fields are equal texts, for which no call of `compare` is necessary.
  */
-const isSame = (a: unknown, b: unknown, isOrdered: boolean): boolean =>
-  (a === b && a !== 0) || sameValue(a, b, isOrdered);
+const isSame = (a: unknown, b: unknown, walk: Walk | undefined): boolean =>
+  (a === b && a !== 0) || compare(a, b, walk);
 
-function sameBuiltIn(a: object, b: object, isOrdered: boolean): boolean {
+function sameBuiltIn(a: object, b: object, walk: Walk | undefined): boolean {
   if (isDate(a) && isDate(b)) return Object.is(a.getTime(), b.getTime());
   if (isMap(a) && isMap(b)) {
-    return sameItems([...a].flat(), [...b].flat(), isOrdered);
+    return sameItems([...a].flat(), [...b].flat(), walk);
   }
-  if (isSet(a) && isSet(b)) return sameItems([...a], [...b], isOrdered);
+  if (isSet(a) && isSet(b)) return sameItems([...a], [...b], walk);
   return false;
 }

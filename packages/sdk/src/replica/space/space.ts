@@ -6,7 +6,7 @@
  * put before or between the tentative ones (settlement.ts, log/rebase.ts). Changes that must be on
  * disk are reported to the owner (disk/changes.ts).
  */
-import { freezeValue } from '../../model/index.js';
+import { freezeResult } from '../../model/values/freeze.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
@@ -671,7 +671,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const { runner, builds } = this.#state;
     const building = builds.length;
     const run = runner.observe(this.rows(view), fn);
-    if (isShared && runner.dev && run.ok) freezeValue(run.result);
+    if (isShared && runner.dev && run.ok) freezeResult(run.result);
     // The end of the turn sets the timer for an index that has become worth building.
     if (builds.length > building) this.#owner.endTurnSoon();
     return run;

@@ -1,5 +1,6 @@
 /** A named query on the rows of one open space, with the updates that still wait. */
-import { freezeValue, type Observed, type TxCore } from '../../../model/index.js';
+import { type Observed, type TxCore } from '../../../model/index.js';
+import { freezeResult } from '../../../model/values/freeze.js';
 import { queryOnDevice, type QueryCall } from '../../../model/run/named-query.js';
 import { OxbowError, type Value } from '../../../protocol/index.js';
 import { LiveQueries, type LiveQuery } from '../../../replica/space/live.js';
@@ -23,7 +24,7 @@ export class DeviceSource {
     const run = (tx: unknown): Value => queryOnDevice(runner.app, tx as TxCore, call);
     this.#live = this.#lives.open((): Observed<Value> => {
       const observed = runner.observe(replica.rows('tentative'), run);
-      if (observed.ok && runner.dev) freezeValue(observed.result);
+      if (observed.ok && runner.dev) freezeResult(observed.result);
       return observed;
     }, 'tentative');
     replica.lives.followers.add(this.#lives);

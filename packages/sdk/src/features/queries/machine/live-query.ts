@@ -1,5 +1,6 @@
 /** A named query over a list of spaces, whose result is kept current. It combines their parts. */
-import { freezeValue, sameResult, sameValue, type AppDefinition } from '../../../model/index.js';
+import { sameResult, sameValue, type AppDefinition } from '../../../model/index.js';
+import { freezeResult } from '../../../model/values/freeze.js';
 import { reduceParts } from '../../../model/run/named-query.js';
 import { OxbowError, type Value } from '../../../protocol/index.js';
 import type { EncodedValue } from '../../../protocol/data/value.js';
@@ -190,7 +191,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   #combine(parts: ReadonlyMap<string, Value>): Combined {
     try {
       const value = reduceParts(this.#call.app, this.name, [...parts.values()]);
-      if (this.#queries?.machine.dev === true) freezeValue(value);
+      if (this.#queries?.machine.dev === true) freezeResult(value);
       const { value: before } = this.#combined;
       return (this.#combined = { value: sameResult(before, value) ? before : value });
     } catch (failure) {
