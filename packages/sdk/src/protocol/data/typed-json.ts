@@ -80,11 +80,12 @@ export function asType(json: unknown, type: string): readonly unknown[] {
  * three digits of the fraction.
  */
 const EDITED_DATE =
-  /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8}(?:\.\d{1,3})?)(?:(?<=\.\d{3})\d{1,6})?(Z|[+-]\d\d(?::\d\d)?)$/;
+  /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8})(?:(\.\d{1,3})\d{0,6})?(Z|[+-]\d\d(?::\d\d)?)$/;
 
 function editedDate(json: unknown): readonly Date[] {
-  const [, day, time, zone = ''] = (typeof json === 'string' ? EDITED_DATE.exec(json) : undefined) ?? [];
-  const date = new Date(`${day}T${time}${zone}${zone.length === 3 ? ':00' : ''}`);
+  const match = typeof json === 'string' ? EDITED_DATE.exec(json) : undefined;
+  const [, day, time, fraction = '', zone = ''] = match ?? [];
+  const date = new Date(`${day}T${time}${fraction}${zone}${zone.length === 3 ? ':00' : ''}`);
   // `Date` takes 30 February for a day in March.
   return looksLikeDate(`${day}T00:00:00.000Z`) && !Number.isNaN(date.getTime()) ? [date] : [];
 }
