@@ -246,6 +246,7 @@ implements SessionOwner, SyncLinkOwner {
       isAsked: (space) => isAsked(space) || this.#companion?.isWanted(space) === true,
       isNeeded: (open) => this.isNeeded(open),
       isSaved: (open) => this.saving.isSaved(open),
+      mayCheckpoint: () => this.saving.mayCheckpoint,
       attach: (open) => this.attach(open),
       detach: (open) => this.#detach(open),
       drop: (open) => {

@@ -7,7 +7,8 @@
  * unchanged before anything later is written, so nothing earlier is ever missing on disk.
  *
  * Committed rows are stored in pages of many rows. New commits are first stored beside the pages.
- * The pages are rewritten in quiet times.
+ * The pages are rewritten in quiet times. That only speeds up the next start, so it is the one
+ * kind of write that steps aside if the disk is full.
  */
 import type { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
@@ -59,6 +60,8 @@ export class Saving {
    */
   #changedMs = 0;
   #checkpointMs = 0;
+  /** No pages are rewritten before this time, because the disk had no room for them. */
+  #postponedUntilMs = 0;
   /** When data that was received from others must be written at the latest. */
   #receivedDueMs = Infinity;
   /**
@@ -82,6 +85,11 @@ export class Saving {
     return !space.hasChanges && (this.#isIdle || !this.#written.has(space));
   }
 
+  /** False for a while after the disk had no room for rewritten pages. */
+  get mayCheckpoint(): boolean {
+    return this.#nowMs >= this.#postponedUntilMs;
+  }
+
   /** When the last write was completed. */
   get savedMs(): number | undefined {
     return this.#savedMs;
@@ -99,7 +107,7 @@ export class Saving {
 
   get deadlineMs(): number {
     const checkpointMs = this.#isIdle && this.#needsCheckpoint
-      ? this.#changedMs + limits.checkpointIdleMs
+      ? Math.max(this.#changedMs + limits.checkpointIdleMs, this.#postponedUntilMs)
       : Infinity;
     return Math.min(this.#retryAtMs, checkpointMs, this.#receivedDueMs);
   }
@@ -175,6 +183,9 @@ export class Saving {
   persistFailed(token: Token, error: OxbowError, now: number, isLate = false): void {
     if (token !== this.#token) return;
     this.#nowMs = now;
+    if (error.code === 'store-full' && this.#batch.some(({ postpone }) => postpone)) {
+      return this.#writeWithoutCheckpoint();
+    }
     // Report it once: a disk that stays full must not fill the console, too.
     if (this.#error?.code !== error.code) this.#config.out.report(error);
     this.#error = error;
@@ -193,6 +204,17 @@ export class Saving {
   startOver(): void {
     this.#unsaved = { waiting: 0, inFlight: 0 };
     this.#forgetWrite();
+  }
+
+  #writeWithoutCheckpoint(): void {
+    this.#postponedUntilMs = this.#nowMs + limits.checkpointRetryMs;
+    this.#batch = this.#batch.flatMap((change) => {
+      if (change.postpone === undefined) return change;
+      const ops = change.postpone();
+      return ops.length > 0 ? { ops, saved: undefined } : [];
+    });
+    if (this.#isIdle) this.#forgetWrite();
+    else this.#write();
   }
 
   #forgetWrite(): void {
@@ -296,6 +318,7 @@ export class Saving {
    * that is being closed does not wait for a quiet time.
    */
   #checkpoint(isDue: boolean): Change[] {
+    if (!this.mayCheckpoint) return [];
     for (const space of this.#config.spaces()) {
       if (!(isDue || space.isDetached) || !space.needsCheckpoint) continue;
       const change = space.checkpoint();

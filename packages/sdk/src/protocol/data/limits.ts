@@ -310,6 +310,8 @@ export const probeMs = 5_000;
 /** The pauses before a failed write to the disk is repeated. */
 export const persistRetryMsMin = 200;
 export const persistRetryMsMax = 10_000;
+/** The pause before pages are rewritten again after the disk had no room for them. */
+export const checkpointRetryMs = 60_000;
 /**
  * Own updates wait for the disk before they are sent. If the disk fails for this time, they are
  * sent without it.

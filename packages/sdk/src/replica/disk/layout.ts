@@ -31,6 +31,7 @@ import type { PersistOp, WriteAhead } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
+import { PostponedCheckpoint } from './postponed-checkpoint.js';
 import { ordersOf } from './sorted-page.js';
 import {
   conflictKey, doubtedKey, headKey, olderPrefix, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
@@ -162,6 +163,7 @@ export class SpaceLayout implements ReplicaChanges {
   readonly #updates: UpdatePacks;
   readonly #entries: EntryPacks;
   readonly #older: EntryPacks;
+  readonly #postponed: PostponedCheckpoint;
   #isHeadDue = false;
   #head: SpaceHead;
   /**
@@ -192,6 +194,7 @@ export class SpaceLayout implements ReplicaChanges {
     this.#metaKeys = new Set(state.metaKeys);
     this.#needsRepair = state.garbage.length > 0;
     this.#space = space;
+    this.#postponed = new PostponedCheckpoint(pagesKey(space));
     this.#bounds = bounds;
     this.#pages = state.pages;
     this.#added = new Set(state.added);
@@ -229,7 +232,8 @@ export class SpaceLayout implements ReplicaChanges {
   takeAhead(): WriteAhead[] {
     const pending = this.#pending.get('pages');
     const pages = [...pending ?? []].filter(([, text]) => text !== undefined);
-    if (pages.length <= this.#bounds.pagesPerWriteMax || this.#needsRepair) return [];
+    const mustBeAtomic = this.#needsRepair || this.#postponed.isWaiting;
+    if (pages.length <= this.#bounds.pagesPerWriteMax || mustBeAtomic) return [];
     const space = this.#space;
     // Any build would take pages without a main record and a directory for damage.
     const blanks = [
@@ -273,7 +277,7 @@ export class SpaceLayout implements ReplicaChanges {
     }
     this.#pending = new Map();
     this.#isHeadDue = this.#needsRepair = false;
-    return ops;
+    return this.#postponed.adjust(ops);
   }
 
   /**
@@ -430,7 +434,7 @@ export class SpaceLayout implements ReplicaChanges {
     const factor = this.#checkpointFactor;
     return this.#csn - this.#reached >= factor * this.#bounds.checkpointEntriesMin ||
       this.#entries.charsOver >= factor * this.#bounds.checkpointCharsMin ||
-      this.#unsorted.size > 0;
+      this.#unsorted.size > 0 || this.#postponed.isWaiting;
   }
 
   /** The first page of each table does not count, because it may be almost empty. */
@@ -449,7 +453,7 @@ export class SpaceLayout implements ReplicaChanges {
     if (this.hasChanges || !this.needsCheckpoint) return [];
     invariant(source.head.csn === this.#csn, 'no commit is missing');
     let chars = 0;
-    while (chars < budgetChars) {
+    while (chars < budgetChars && !this.#postponed.isWaiting) {
       const [slot = this.#pages.oldestDirty()] = this.#unsorted;
       if (slot === undefined) break;
       chars += this.#rewrite(slot, source);
@@ -458,6 +462,11 @@ export class SpaceLayout implements ReplicaChanges {
     this.#dropEntries();
     this.#putDirectory();
     return this.take();
+  }
+
+  /** The checkpoint with these operations has failed. Returns those that must still be written. */
+  postpone(ops: readonly PersistOp[]): PersistOp[] {
+    return this.#postponed.postpone(ops);
   }
 
   /** Returns how many chars will be written. */

@@ -40,6 +40,8 @@ export interface Change {
   readonly ops: readonly PersistOp[];
   /** Writes that must be on disk before `ops`, and mean nothing without them. */
   readonly ahead?: WriteAhead[];
+  /** Set if the change can wait for room on the disk. Returns what to write in its place. */
+  readonly postpone?: () => readonly PersistOp[];
   /** Called when this change is on disk, after the `saved` functions of earlier changes. */
   readonly saved: (() => void) | undefined;
 }

@@ -36,6 +36,7 @@ interface Records extends ReplicaChanges {
   take(): readonly PersistOp[];
   lastBeyond(keptChars: number): number;
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
+  postpone(ops: readonly PersistOp[]): readonly PersistOp[];
   startOver(content: Content): void;
   pageEndsChanged(ends: readonly PageEnd[]): void;
   noteAdded(ops: readonly PersistOp[]): void;
@@ -334,7 +335,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     if (ops.length === 0) return { ops, saved: undefined };
     // The same write deletes the commits, because it may be the last one before the store closes.
     this.trimLog();
-    return { ops: [...ops, ...this.#layout.take()], saved: undefined };
+    const all = [...ops, ...this.#layout.take()];
+    return { ops: all, saved: undefined, postpone: () => this.#layout.postpone(all) };
   }
 
   /**
@@ -492,7 +494,7 @@ const nothing = (): void => undefined;
 /** Ignores all changes. Used in a tab that leaves the disk to another tab. */
 const UNKEPT: Records = {
   hasChanges: false, needsCheckpoint: false,
-  take: () => [], takeAhead: () => [], maybeCheckpoint: () => [],
+  take: () => [], takeAhead: () => [], maybeCheckpoint: () => [], postpone: () => [],
   startOver: nothing, pageEndsChanged: nothing,
   updateAdded: nothing, updateRemoved: nothing,
   entriesCommitted: nothing, entriesTrimmed: nothing, lastBeyond: () => 0,

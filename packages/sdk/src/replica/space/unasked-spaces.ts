@@ -22,6 +22,7 @@ export interface UnaskedConfig<A extends AppDefinition> {
   /** True if the space has work left besides the updates that this replica must bring. */
   isNeeded(open: OpenSpace<A>): boolean;
   isSaved(open: OpenSpace<A>): boolean;
+  readonly mayCheckpoint: () => boolean;
   attach(open: OpenSpace<A>): void;
   detach(open: OpenSpace<A>): void;
   drop(open: OpenSpace<A>): void;
@@ -63,7 +64,7 @@ export class UnaskedSpaces<A extends AppDefinition> {
   }
 
   endTurn(now: number): void {
-    const { spaces, isAsked, isNeeded, isSaved, drop } = this.#config;
+    const { spaces, isAsked, isNeeded, isSaved, mayCheckpoint, drop } = this.#config;
     this.tick(now);
     const busy: OpenSpace<A>[] = [];
     for (const open of spaces.values()) {
@@ -71,7 +72,7 @@ export class UnaskedSpaces<A extends AppDefinition> {
       else if (open.hasWork || isNeeded(open)) busy.push(open);
       else {
         this.#link(open, false);
-        if (isSaved(open) && !open.needsCheckpoint) drop(open);
+        if (isSaved(open) && !(open.needsCheckpoint && mayCheckpoint())) drop(open);
       }
     }
     if (busy.length > limits.unaskedSpacesMax) busy.sort((a, b) => turnOf(a) - turnOf(b));
