@@ -4,7 +4,7 @@
  * raised the version and keeps the database open holds the lock. A frozen page keeps the lock, too.
  */
 import { openDB, type IDBPDatabase } from 'idb';
-import { errorName } from './indexeddb-connection.js';
+import { errorName } from './open-database.js';
 
 /**
  * After this time the lock counts as held by another page. The browser reports only to the first

@@ -5,9 +5,10 @@
  * repeated. This is safe because puts and deletes may be done twice. But a database that was
  * emptied in the meantime must not be used as if it were the old one: that is `store-lost`.
  */
-import { openDB, type IDBPDatabase } from 'idb';
+import type { IDBPDatabase } from 'idb';
 import { OxbowError } from '../../protocol/index.js';
 import { moveLocks } from '../page/moved-locks.js';
+import { errorName, openDatabase } from './open-database.js';
 import { COLLECTIONS } from './storage.js';
 import type { Done } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
@@ -169,35 +170,29 @@ export class IndexedDbConnection {
       forget();
       this.#events.doubted();
     };
-    const opening = openDB(this.#name, DATABASE_VERSION, {
-      upgrade: (created, oldVersion, _newVersion, transaction) => {
-        // If this fails, `opening` fails as well, with the reason.
-        transaction.done.catch(() => undefined);
+    const opening = openDatabase(this.#name, DATABASE_VERSION, (request) => {
+      request.onupgradeneeded = ({ oldVersion }) => {
         isGone = oldVersion === 0 && this.#wasOpen;
-        if (isGone) {
-          transaction.abort();
-          return;
-        }
+        if (isGone) return request.transaction?.abort();
         this.fresh = oldVersion === 0;
-        for (const collection of COLLECTIONS) created.createObjectStore(collection);
+        for (const collection of COLLECTIONS) request.result.createObjectStore(collection);
         // This random name identifies the database whenever it is opened, without reading a record.
-        created.createObjectStore(systemEntropy.id());
-      },
-      // Somebody wants to delete or upgrade the database. An open connection would block this for
-      // ever.
-      blocking: (_version, newVersion) => {
-        database.close();
-        if (newVersion === null) doubt();
-        else forget();
-      },
-      terminated: () => {
-        // Chromium sends no event for a transaction that was just being committed.
-        for (const lost of this.#running) lost();
-        doubt();
-      },
+        request.result.createObjectStore(systemEntropy.id());
+      };
     });
     const database = await opening.catch((cause: unknown) => {
       throw isGone ? lostError(this.#name) : cause;
+    });
+    // Somebody wants to delete or upgrade the database, which an open connection would block.
+    database.addEventListener('versionchange', ({ newVersion }) => {
+      database.close();
+      if (newVersion === null) doubt();
+      else forget();
+    });
+    database.addEventListener('close', () => {
+      // Chromium sends no event for a transaction that was just being committed.
+      for (const lost of this.#running) lost();
+      doubt();
     });
     const stores = [...database.objectStoreNames].join();
     if (this.#wasOpen && stores !== this.#stores) {
@@ -251,8 +246,6 @@ const lostError = (name: string): OxbowError =>
     `IndexedDB '${name}' was deleted while it was open. ` +
       'The data in memory is written again.',
   );
-
-export const errorName = (cause: unknown): string => (cause instanceof Error ? cause.name : '');
 
 const errorText = (cause: unknown): string =>
   cause instanceof Error ? `${cause.name}: ${cause.message}` : 'no answer';

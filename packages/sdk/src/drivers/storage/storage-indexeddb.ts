@@ -4,10 +4,11 @@
  * keys, and their values are strings. Only pages, which contain many rows each, are stored as
  * bytes. One record for each row would take six times as long to load.
  */
-import { deleteDB, type IDBPDatabase } from 'idb';
+import type { IDBPDatabase } from 'idb';
 import { OxbowError } from '../../protocol/index.js';
 import { holdName } from './held-name.js';
-import { errorName, IndexedDbConnection } from './indexeddb-connection.js';
+import { IndexedDbConnection } from './indexeddb-connection.js';
+import { deleteDatabase, errorName } from './open-database.js';
 import { fromBytes, toBytes } from './page-bytes.js';
 import { QueuedStore, type Pair } from './queued-store.js';
 import type {
@@ -124,7 +125,7 @@ class IndexedDbStorage implements Storage {
   async #delete(): Promise<void> {
     const name = this.#name;
     for (const one of [name, keysDatabaseOf(name), this.chunks, primaryDatabaseOf(name)]) {
-      await deleteDB(one);
+      await deleteDatabase(one);
     }
   }
 

@@ -3,9 +3,8 @@
  * open the replica's store. Pieces are `ArrayBuffer`s: Safari's private windows refuse `Blob`s.
  */
 import type { IDBPObjectStore } from 'idb';
-import {
-  errorName, IndexedDbConnection, type Attempt,
-} from '../../../drivers/storage/indexeddb-connection.js';
+import { IndexedDbConnection, type Attempt } from '../../../drivers/storage/indexeddb-connection.js';
+import { errorName } from '../../../drivers/storage/open-database.js';
 import type { ChunkStore, Done } from '../../../drivers/storage/storage.js';
 import { OxbowError } from '../../../protocol/index.js';
 

@@ -2,7 +2,8 @@
  * Keys in IndexedDB, which can store them although no program can read them. They have a database
  * of their own: the replica's store takes only text, and older builds would not know them.
  */
-import { openDB, type IDBPDatabase } from 'idb';
+import type { IDBPDatabase } from 'idb';
+import { openDatabase } from '../../../drivers/storage/open-database.js';
 import { keysDatabaseOf } from '../../../drivers/storage/storage-indexeddb.js';
 import type { KeyStore, ReplicaKey } from './replica-keys.js';
 
@@ -12,8 +13,8 @@ const KEYS = 'keys';
 export function indexedDbKeys(name: string): KeyStore {
   // An open database could not be deleted with the store, so it is closed after each use.
   const use = async <T>(task: (database: IDBPDatabase) => Promise<T>): Promise<T> => {
-    const database = await openDB(keysDatabaseOf(name), 1, {
-      upgrade: (created) => { created.createObjectStore(KEYS, { keyPath: 'replica' }); },
+    const database = await openDatabase(keysDatabaseOf(name), 1, (request) => {
+      request.onupgradeneeded = () => request.result.createObjectStore(KEYS, { keyPath: 'replica' });
     });
     try {
       return await task(database);
