@@ -16,7 +16,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { withdrawOnDeletion } from './host/withdrawal.js';
-import { loaded } from './host/on-demand.js';
+import { loaded, whenLoaded } from './host/on-demand.js';
 import { PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
@@ -150,15 +150,19 @@ export async function openReplica<A extends AppDefinition>(
     return () => undefined;
   }, { signal });
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
-  // Load these parts in advance. If that fails, the page is offline, which needs no report: a call
-  // that needs a part reports the error, and the next page that has a network makes the check.
-  const stopChecks = offlinePart('the checks').then((part) => {
+  const stopChecks = whenLoaded(() => offlinePart('the checks'), clock, (part) => {
     part.reportStalls(page, clock, { onReport, dev, app });
-    return page.ask((host) => {
+    // Without `tabs()`, a page that gave up its store might never get it back.
+    const stopSleeping = tabs && page.sleepWhileFrozen();
+    const stopTending = page.ask((host) => {
       new part.SlicedLinks(host.machine);
       return part.tendStoredSpaces(host);
     });
-  }, () => undefined);
+    return () => {
+      stopSleeping?.();
+      stopTending();
+    };
+  });
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);
   const stopHints = onNetworkHint(() => page.present.hurry());
@@ -166,7 +170,7 @@ export async function openReplica<A extends AppDefinition>(
     stopHints();
     stopFiles?.();
     stopGroup?.();
-    void stopChecks.then((stop) => stop?.());
+    stopChecks();
     peers?.close();
   };
   const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });

@@ -7,6 +7,7 @@
  * the same modules, and so it would cut the first page into many small files. To prevent that, each
  * entry reaches the whole core, with an empty export from replica-host.ts.
  */
+import type { Clock } from '../drivers/clock.js';
 import { OxbowError } from '../protocol/index.js';
 
 /**
@@ -22,4 +23,26 @@ export async function loaded<T>(what: string, load: Promise<T>): Promise<T> {
       { cause },
     );
   }
+}
+
+const RETRY_MS = 10_000;
+
+/**
+ * Loads a part in the background, and keeps trying until it has arrived. A failure needs no report,
+ * because a call that needs the part gets the error. The result stops what `start` has started.
+ */
+export function whenLoaded<T>(
+  load: () => Promise<T>, clock: Clock, start: (part: T) => () => void,
+): () => void {
+  let isStopped = false;
+  let stop: (() => void) | undefined;
+  const attempt = (): void => void load().then(
+    (part) => { if (!isStopped) stop = start(part); },
+    () => { if (!isStopped) stop = clock.after(RETRY_MS, attempt); },
+  );
+  attempt();
+  return () => {
+    isStopped = true;
+    stop?.();
+  };
 }

@@ -599,6 +599,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   /** Uses this store from now on. */
   protected watch(store: Store): void {
     this.store = store;
+    // A tab that has led from memory may get the real store at its next turn.
+    if (!(store instanceof MemoryStore)) this.#loss = undefined;
     this.deletion = store.deletion;
     store.onLost = (error) => { if (this.store === store) this.#storeLost(error); };
     if (store.vanished !== undefined) this.#noteEvicted(store.vanished);

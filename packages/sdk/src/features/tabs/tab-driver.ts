@@ -34,6 +34,11 @@ export interface TabDriver {
   lock(name: string, how: LockHow, events: LockEvents): () => void;
   /** Joins the channel with this name, and calls `received` for each message from another tab. */
   channel(name: string, received: (message: unknown) => void): TabChannel;
+  /**
+   * Tells whether the user can see this tab, now and at each change, until the returned function is
+   * called. A visible tab replaces a silent leader tab sooner.
+   */
+  watchVisibility?(changed: (isVisible: boolean) => void): () => void;
 }
 
 /**
@@ -50,7 +55,15 @@ export const lockName = (sharedName: string, what: string): string =>
  */
 export function webTabs(): TabDriver | undefined {
   if (pageLocks() === undefined || typeof BroadcastChannel === 'undefined') return undefined;
-  return { lock, channel };
+  return typeof document === 'undefined' ? { lock, channel } : { lock, channel, watchVisibility };
+}
+
+function watchVisibility(changed: (isVisible: boolean) => void): () => void {
+  const end = new AbortController();
+  const tell = (): void => changed(document.visibilityState === 'visible');
+  document.addEventListener('visibilitychange', tell, end);
+  tell();
+  return () => end.abort();
 }
 
 function lock(name: string, how: LockHow, events: LockEvents): () => void {

@@ -26,6 +26,7 @@ import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { LinkId, PersistOp, Token } from '../../replica/primitives/outputs.js';
+import type { Stall } from '../../replica/primitives/stall.js';
 import { Election } from './machine/election.js';
 import { readSpace, type SpaceReading } from '../../replica/disk/layout-reading.js';
 import type { SpaceFacts } from '../../replica/health.js';
@@ -53,6 +54,10 @@ const noLocks = (): OxbowError => new OxbowError(
 const seatTaken = (): OxbowError => new OxbowError(
   'store-in-use', 'Another tab has taken the place of this one. Reload the page.',
 );
+const NOT_SAVED: Stall = {
+  code: 'leader-tab-silent',
+  message: 'No tab is saving the changes of this one. Keep it open, and close the other tabs.',
+};
 const NOTHING: StoredRecords = { meta: [], updates: [], entries: [], pages: [] };
 
 type SharedStorage = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
@@ -89,8 +94,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
    * over the store keeps this number until it has counted them itself.
    */
   #toldUnsynced = 0;
-  /** The error code that was reported when this tab could not take over the store. */
-  #riseFailure: string | undefined;
+  /** What was reported when this tab could not take over the store. */
+  #riseFailure: Stall | undefined;
   #closing: ((error: OxbowError | undefined) => void) | undefined;
   /** The callback of `close` while this tab has the disk and saves the last changes. */
   #ending: ((error: OxbowError | undefined) => void) | undefined;
@@ -131,6 +136,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
               this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
             }
             this.#election.seatHeld();
+            this.#queueForFront(name('front'));
           },
           taken: () => this.#election.seatTaken(),
           lost: () => (this.#election.hasSeat ? this.#seatLost() : this.#startAlone()),
@@ -146,10 +152,33 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       fall: () => this.#fall(),
       seek: () => this.#wire.seek(),
       failed: (error) => this.#startedWith(failed(error)),
-      tickIn: (ms) => this.config.clock.after(ms, () => {
-        if (this.phase !== 'closed') this.#election.tick();
+      tickIn: (ms) => this.config.clock.after(ms, () => this.#tick()),
+      frontTickIn: (ms) => this.config.clock.after(ms, () => this.#election.frontTick()),
+      tryStore: () => this.#storage.share((opened) => {
+        if (opened.ok) opened.value.close(() => this.#election.storeOpens());
       }),
     });
+  }
+
+  #tick(): void {
+    if (this.phase === 'closed') return;
+    const { isOverdue } = this.#election;
+    this.#election.tick(this.#tabs?.awaitedWork ?? ['the start']);
+    if (this.#tabs !== undefined && isOverdue !== this.#election.isOverdue) this.machine.onHealth();
+  }
+
+  #queueForFront(name: string): void {
+    let release: (() => void) | undefined;
+    const leave = (): void => {
+      release?.();
+      this.#election.setInFront(false);
+    };
+    const held = (): void => this.#election.setInFront(true);
+    const stop = this.#driver.watchVisibility?.((isVisible) => {
+      leave();
+      if (isVisible) release = this.#driver.lock(name, 'queue', { held, taken: leave, lost: leave });
+    });
+    if (stop !== undefined) this.#letGo.push(stop, leave);
   }
 
   #askForLead(name: string, how: 'queue' | 'steal'): void {
@@ -221,8 +250,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     this.#pursueClose();
   }
 
-  #heard(profile: Profile | undefined, unsynced = 0): void {
-    this.#election.heard();
+  #heard(tab: string, profile: Profile | undefined, unsynced = 0): void {
+    this.#election.heard(tab);
     if (profile === undefined || !this.#election.hasSeat || this.#isLeading) return;
     if (this.phase === 'starting' && this.#election.phase === 'tab') {
       const refusal = refusalOf(profile, this.config);
@@ -262,8 +291,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       this.#leave();
       return this.#startedWith(failed(error));
     }
-    if (error.code !== this.#riseFailure) this.config.onReport?.(error);
-    this.#riseFailure = error.code;
+    if (error.code !== this.#riseFailure?.code) this.config.onReport?.(error);
+    this.#riseFailure = { code: error.code, message: error.message };
     this.#election.notRisen();
   }
 
@@ -482,7 +511,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         }),
       events: {
         sought: () => this.#announce(),
-        heard: (profile, unsynced) => this.#heard(profile, unsynced),
+        heard: (tab, profile, unsynced) => this.#heard(tab, profile, unsynced),
         deleted: () => this.#deleted(),
         connected: (seat, far) => this.#connected(seat, far),
         word: (word) => this.#wordFromLeaderTab(word),
@@ -594,8 +623,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   protected override send(link: LinkId, frame: string): void {
     const end = this.#ends.get(link);
-    if (end === undefined) super.send(link, frame);
-    else end.send(frame);
+    if (end !== undefined) return end.send(frame);
+    super.send(link, frame);
+    if (this.#isLeading) return;
+    if (this.waiting.size > 0 || this.#tabs?.isKept === false) this.#election.expectAnswer();
   }
 
   protected override cut(link: LinkId, reason: string): void {
@@ -608,6 +639,17 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   // ---- what the app and the inspector see
 
   override get storage(): ReplicaHost<A>['storage'] {
+    const storage = this.#leadersStorage;
+    return { ...storage, failing: storage.failing ?? this.#whyUnsaved };
+  }
+
+  /** Set if updates of this tab have waited too long for a leader tab to save them. */
+  get #whyUnsaved(): Stall | undefined {
+    if (!this.#election.isOverdue || this.#tabs?.isKept !== false) return undefined;
+    return this.#riseFailure ?? NOT_SAVED;
+  }
+
+  get #leadersStorage(): ReplicaHost<A>['storage'] {
     const told = this.#tabs?.status?.storage;
     if (told === undefined || this.#isLeading || this.phase === 'asleep') return super.storage;
     const { kind, failing, loss, evicted, ...condition } = told;
@@ -629,7 +671,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   override facts(space: SpaceId): SpaceFacts | undefined {
     const own = super.facts(space);
-    return own && this.#tabs?.facts(own, space);
+    return own && this.#tabs?.facts({ ...own, stalled: this.#whyUnsaved ?? own.stalled }, space);
   }
 
   override goOffline(): void {

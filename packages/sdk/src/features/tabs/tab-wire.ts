@@ -45,7 +45,7 @@ export interface WireEvents {
    * The tab that has the disk, or is about to take it over, has sent something. `profile` is
    * undefined if the message does not name it.
    */
-  heard(profile: Profile | undefined, unsynced?: number): void;
+  heard(tab: string, profile?: Profile, unsynced?: number): void;
   /** The store will be deleted now, on purpose. */
   deleted(): void;
   /**
@@ -155,7 +155,7 @@ export class TabWire {
       case 'seek':
         return this.#events.sought();
       case 'rising':
-        return this.#events.heard(undefined);
+        return this.#events.heard(message.from);
       case 'deleted':
         return this.#events.deleted();
       case 'lead':
@@ -176,7 +176,7 @@ export class TabWire {
       this.#opened = undefined;
       former.events.closed('another tab leads');
     }
-    this.#events.heard(profile, unsynced);
+    this.#events.heard(from, profile, unsynced);
   }
 
   #onConnect({ from, link, seat }: Extract<Envelope, { readonly kind: 'connect' }>): void {
@@ -199,7 +199,7 @@ export class TabWire {
     const { from, link } = message;
     const opened = this.#opened;
     if (opened !== undefined && opened.to === from && opened.link === link) {
-      this.#events.heard(undefined);
+      this.#events.heard(from);
       return this.#onOpened(opened, message);
     }
     const near = this.#accepted.get(`${from}/${link}`);

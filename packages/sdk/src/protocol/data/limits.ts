@@ -288,6 +288,13 @@ export const guestSilentMs = 150_000;
 export const tabTickMs = 1_000;
 /** If the leader tab leaves questions unanswered for this many checks, another takes its place. */
 export const tabSilentTicks = 6;
+/** The tab that the user looks at waits only for this many short ticks. */
+export const frontSilentTicks = 4;
+export const frontTickMs = 250;
+/** After this many ticks in which the leader tab has saved none of our updates, `health` says so. */
+export const tabOverdueTicks = 5;
+/** If the leader tab answers but completes no work for this many ticks, another takes its place. */
+export const tabIdleTicks = 8;
 /**
  * After how many ticks (`tabTickMs`) a tab tries again to open a store that it could not open. The
  * number doubles each time, up to the second limit.

@@ -8,6 +8,10 @@
  * loses nothing but its role: the store accepts no more writes from it
  * (drivers/storage/fenced-store.ts).
  *
+ * A leader tab that answers but gets nothing done is replaced, too (leader-progress.ts). And since
+ * iOS suspends every hidden tab, the tab *in front* waits only a second for an answer. That is one
+ * of the visible tabs, chosen by a lock, so that two busy windows don't keep displacing each other.
+ *
  * Silence is counted in ticks of this tab, never in elapsed time. A tab that was frozen itself has
  * heard nothing for long, and must listen first.
  *
@@ -16,6 +20,7 @@
  */
 import { OxbowError } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
+import { LeaderProgress } from './leader-progress.js';
 
 export interface ElectionOutputs {
   /**
@@ -50,6 +55,10 @@ export interface ElectionOutputs {
   failed(error: OxbowError): void;
   /** Call `tick` once, after this many ms. */
   tickIn(ms: number): void;
+  /** Call `frontTick` once, after this many ms. */
+  frontTickIn(ms: number): void;
+  /** See whether this tab can open the store. If it can, the host calls `storeOpens`. */
+  tryStore(): void;
 }
 
 type Phase = 'new' | 'seating' | 'tab' | 'rising' | 'leading' | 'left';
@@ -67,6 +76,15 @@ export class Election {
   #rest = 0;
   #nextRest = limits.tabRestTicksMin;
   #isTicking = false;
+  #progress = new LeaderProgress();
+  /** The id of the tab that was heard last. */
+  #leader: string | undefined;
+  /** True while this tab tries the store, in order to replace that leader tab. */
+  #isChallenging = false;
+  #isInFront = false;
+  /** For how many short ticks the tab in front has expected an answer, if it expects one. */
+  #frontTicks: number | undefined;
+  #isFrontTicking = false;
 
   constructor(out: ElectionOutputs) {
     this.#out = out;
@@ -82,6 +100,11 @@ export class Election {
 
   get phase(): Phase {
     return this.#phase;
+  }
+
+  /** True if this tab's work has waited so long that the user should know. */
+  get isOverdue(): boolean {
+    return this.#progress.isOverdue;
   }
 
   start(): void {
@@ -123,6 +146,7 @@ export class Election {
   risen(): void {
     if (this.#phase !== 'rising') return;
     this.#phase = 'leading';
+    this.#progress = new LeaderProgress();
     this.#nextRest = limits.tabRestTicksMin;
   }
 
@@ -139,24 +163,75 @@ export class Election {
   }
 
   /** The leader tab, or the tab that is about to become it, has answered. */
-  heard(): void {
+  heard(tab: string): void {
     this.#silentTicks = 0;
+    this.#frontTicks = undefined;
+    if (tab === this.#leader) return;
+    this.#leader = tab;
+    this.#isChallenging = false;
+    this.#progress.leaderChanged();
   }
 
-  tick(): void {
+  /** `awaited`: what this tab needs from the leader tab, as `LeaderProgress` takes it. */
+  tick(awaited: readonly string[]): void {
     this.#isTicking = false;
-    if (this.#phase !== 'tab') return;
+    if (this.#phase !== 'tab' && this.#phase !== 'rising') return;
+    this.#progress.tick(awaited);
+    if (this.#phase === 'tab') this.#watchLeader();
+    this.#tickOn();
+  }
+
+  #watchLeader(): void {
     this.#silentTicks += 1;
-    if (this.#silentTicks > 1) this.#out.seek();
+    if (this.#silentTicks > 1) {
+      this.#out.seek();
+      this.expectAnswer();
+    }
     if (this.#rest > 0 && --this.#rest === 0) this.#out.queueForLead();
+    if (this.#rest > 0) return;
     // Each tab waits for a different time, so that not all of them take over at the same tick. The
     // first one that does is then heard by the others.
-    const patience = limits.tabSilentTicks + (this.#seat % 4);
-    if (this.#rest === 0 && this.#silentTicks >= patience) {
-      this.#silentTicks = 0;
-      this.#out.stealLead();
+    const extraTicks = this.#seat % 4;
+    if (this.#silentTicks >= limits.tabSilentTicks + extraTicks) {
+      this.#steal();
+    } else if (this.#progress.takeChallenge(extraTicks)) {
+      this.#isChallenging = true;
+      this.#out.tryStore();
     }
-    this.#tickOn();
+  }
+
+  storeOpens(): void {
+    if (this.#isChallenging && this.isOverdue) this.#steal();
+  }
+
+  setInFront(isInFront: boolean): void {
+    this.#isInFront = isInFront;
+    this.#frontTicks = undefined;
+    this.expectAnswer();
+  }
+
+  /** If this tab is in front, it takes over unless it hears of the leader tab very soon. */
+  expectAnswer(): void {
+    if (!this.#isInFront || this.#phase !== 'tab') return;
+    this.#frontTicks ??= 0;
+    if (!this.#isFrontTicking) this.#out.frontTickIn(limits.frontTickMs);
+    this.#isFrontTicking = true;
+  }
+
+  frontTick(): void {
+    this.#isFrontTicking = false;
+    if (this.#frontTicks === undefined || this.#phase !== 'tab') return;
+    this.#frontTicks += 1;
+    if (this.#frontTicks >= limits.frontSilentTicks) return this.#steal();
+    if (this.#frontTicks === 1) this.#out.seek();
+    this.expectAnswer();
+  }
+
+  #steal(): void {
+    this.#silentTicks = 0;
+    this.#frontTicks = undefined;
+    this.#isChallenging = false;
+    if (this.#phase === 'tab' && this.#rest === 0) this.#out.stealLead();
   }
 
   leave(): void {
@@ -168,7 +243,10 @@ export class Election {
     this.#phase = 'tab';
     this.#silentTicks = 0;
     if (this.#rest === 0) this.#out.queueForLead();
+    this.#isChallenging = false;
+    this.#frontTicks = undefined;
     this.#out.seek();
+    this.expectAnswer();
     this.#tickOn();
   }
 

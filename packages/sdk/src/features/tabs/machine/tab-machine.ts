@@ -36,9 +36,9 @@ import type { LinkHealth } from '../../../replica/links/session.js';
 import { ServedTab, servedView, type ServedOutputs } from './served-tab.js';
 import type { OpenSpace, Place } from '../../../replica/space/open-space.js';
 import {
-  becomeFollower, becomeLeaderTab, followRename, forgetConflict, forgetIssuedAnew, forgetUnkept,
-  holdsAll, holdsRenamed, isSeatKept, issuedAnew, rename, replaceConflicts, takeSeat, takeUndos,
-  toldApplied, toldKept,
+  becomeFollower, becomeLeaderTab, firstUnkept, followRename, forgetConflict, forgetIssuedAnew,
+  forgetUnkept, holdsAll, holdsRenamed, isSeatKept, issuedAnew, rename, replaceConflicts, takeSeat,
+  takeUndos, toldApplied, toldKept,
 } from './tab-side.js';
 import { bringShown } from '../../../replica/space/unsynced.js';
 import type { LeaderTabFacts, LeaderTabStatus, TabWord } from './tab-word.js';
@@ -187,6 +187,18 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   get isKept(): boolean {
     return [...this.#machine.spaces.values()].every(({ replica, acknowledged }) =>
       acknowledged.size === 0 && isSeatKept(replica));
+  }
+
+  /** What this tab needs from the leader tab, as `LeaderProgress` takes it. */
+  get awaitedWork(): readonly string[] {
+    const { failing, loss } = this.status?.storage ?? {};
+    // The disk is just as full for any other tab.
+    if (failing === 'store-full') return [];
+    if (failing !== undefined || loss === 'store-unavailable') return ['a working store'];
+    return [...this.#machine.spaces.values()].flatMap(({ space, replica, staging }) => {
+      if (!this.isReady(space)) return `open ${space} ${replica.csn} ${staging.rows}`;
+      return isSeatKept(replica) ? [] : `save ${space} ${firstUnkept(replica)}`;
+    });
   }
 
   // ---- refusing and closing spaces

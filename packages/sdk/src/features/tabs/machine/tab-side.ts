@@ -99,6 +99,14 @@ export function isSeatKept<A extends AppDefinition>({ insides: { state } }: Spac
   return log.get({ replica, seq: log.lastSeq(replica) ?? 0 })?.stage !== 'local';
 }
 
+/** The number of the oldest update that was written in this tab and is not on disk. */
+export function firstUnkept<A extends AppDefinition>({ insides: { state } }: Space<A>): number {
+  const { ground: { log }, ids: { replica } } = state;
+  let seq = log.lastSeq(replica) ?? 0;
+  while (log.get({ replica, seq })?.stage === 'local') seq -= 1;
+  return seq + 1;
+}
+
 /** The leader tab has told how far the updates of this browser have come. */
 export function toldKept<A extends AppDefinition>(
   { insides: { state }, stages }: Pick<SpaceReplica<A>, 'insides' | 'stages'>,
