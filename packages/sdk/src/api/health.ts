@@ -143,6 +143,14 @@ export class ReplicaHealth {
       (state === 'live' || state === 'resuming') && !leaderless);
   }
 
+  /**
+   * True if the user must log in again before anything can sync, because your token route has
+   * answered with the status 401. Their changes wait on the device. All tabs have the same value.
+   */
+  get loginRequired(): boolean {
+    return this.links.some(({ code }) => code === 'login-required');
+  }
+
   /** Calls `fn` when any of these values may have changed. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void {
     return this.#source.onChange(fn);

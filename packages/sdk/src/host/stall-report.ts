@@ -48,6 +48,8 @@ export function reportStalls<A extends AppDefinition>(
     isLookDue = false;
     const host = page.present;
     const { links, spaceIds } = host.machine;
+    // The next session can expire as well.
+    if (links.every(({ state }) => state === 'live')) told.delete('login-required');
     for (const { state, code, reason = '', appVersion = 0 } of links) {
       if (state === 'refused' && code !== undefined) tell({ code, message: reason });
       if (appVersion > app.version) tell(outdated(appVersion, app.version));

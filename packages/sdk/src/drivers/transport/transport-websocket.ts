@@ -211,12 +211,16 @@ function askToken(token: NonNullable<ServerOptions['token']>, done: TokenDone): 
     throw new TypeError(`it returned ${text.length} chars, but a token can have at most ${limits.tokenCharsMax}; `
       + 'name fewer spaces, or several at once, as in cal/*');
   })();
-  asked.then(
-    (text) => done(text),
-    (cause: unknown) => done(undefined, new OxbowError(
-      'token-unavailable',
-      `The token function failed (${errorMessage(cause)}). That is normal while offline. It is called again later.`,
-      { cause },
-    )),
+  asked.then((text) => done(text), (cause: unknown) => done(undefined, tokenError(cause)));
+}
+
+function tokenError(cause: unknown): OxbowError {
+  if (Object(cause).status === 401) {
+    return new OxbowError('login-required', 'The session has ended. Log in again to sync your changes.', { cause });
+  }
+  return new OxbowError(
+    'token-unavailable',
+    `The token function failed (${errorMessage(cause)}). That is normal while offline. It is called again later.`,
+    { cause },
   );
 }

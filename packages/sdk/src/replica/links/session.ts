@@ -395,6 +395,7 @@ export class Session {
   tokenFor(ask: Token, token: string | undefined, now: number): void {
     if (this.#ask !== ask) return;
     this.#tokenFailure = undefined;
+    if (this.#refusal?.code === 'login-required') this.#refusal = undefined;
     const renewal = this.#renewal;
     this.#renewal = undefined;
     if (renewal === undefined) this.#greetWith(token, now);
@@ -403,6 +404,11 @@ export class Session {
 
   tokenFailed(ask: Token, error: OxbowError, now: number): void {
     if (this.#ask !== ask) return;
+    if (error.code === 'login-required' && !this.isLive) {
+      this.#refusal = { code: error.code, reason: error.message };
+      // Only the token function can tell that the user has logged in again, so keep asking it.
+      return this.#become({ kind: 'refused', deadlineMs: now + this.#backoff.nextMs() });
+    }
     // A client that is offline all day fails at every attempt. Report that once.
     if (error.message !== this.#tokenFailure) this.#config.out.report(error);
     this.#tokenFailure = error.message;
