@@ -18,7 +18,7 @@ import { NEVER, NOTHING, unlessClosed, untilWithdrawn, type Store } from './stor
 export interface UseQueryOptions<V> extends OpenQueryOptions {
   /**
    * The value that is rendered on a server and at hydration. It stays on the screen until the
-   * spaces have answered. If no server can answer, it gives way to the rows of the open spaces.
+   * spaces have answered. If no server answers soon, it gives way to the rows of the open spaces.
    */
   readonly server?: V | undefined;
 }

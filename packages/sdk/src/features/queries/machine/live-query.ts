@@ -39,7 +39,7 @@ export interface LiveQueryCall {
   /**
    * True if the page shows a value that it got from the server in another way. The rows of an open
    * space may be older than that, so they count only once they have reached the first answer, or
-   * if no server can answer.
+   * if no server answers soon.
    */
   readonly startsAtServer?: boolean;
 }

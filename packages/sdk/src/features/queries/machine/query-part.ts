@@ -37,6 +37,8 @@ interface Result {
 const ROUTINE: ReadonlySet<string> = new Set(['not-connected', 'not-leader', 'token-expired']);
 /** Even the largest result arrives over fewer links, unless they are hardly usable. */
 const MISSED_LINKS_MAX = 8;
+/** How long the value from a page's HTML may hide the device's rows while no answer arrives. */
+const FIRST_ANSWER_MS = 2_000;
 const NO_PROGRESS = {
   code: 'no-progress',
   message: 'Connections keep breaking before the result has arrived. Try a steadier network, or let the query return less.',
@@ -65,6 +67,8 @@ export class QueryPart implements PartFacts {
   /** The newest commit that a result has included. */
   #seen = { history: '', csn: 0 };
   #hadResult = false;
+  /** Set while the device has rows, but waits for the server's first answer. */
+  #patientUntilMs: number | undefined;
 
   constructor(space: SpaceId, owner: PartOwner) {
     this.space = space;
@@ -90,7 +94,7 @@ export class QueryPart implements PartFacts {
   }
 
   get dueMs(): number {
-    return this.#line?.dueMs ?? Infinity;
+    return Math.min(this.#line?.dueMs ?? Infinity, this.#patientUntilMs ?? Infinity);
   }
 
   /** Chooses the source. Only at the end of a turn, when `turn` is given, is the server asked. */
@@ -108,11 +112,14 @@ export class QueryPart implements PartFacts {
     if (device !== undefined && (device.replica !== replica || device.user !== machine.user)) {
       this.#leaveDevice();
     }
-    if (this.#device === undefined && replica !== undefined && this.#mayTakeOver(replica)) {
+    const isOverdue = machine.now >= (this.#patientUntilMs ?? Infinity);
+    if (!this.#device && replica && this.#mayTakeOver(replica, isOverdue)) {
       this.#line?.end();
       this.#line = undefined;
       this.#device = this.#newSource(replica, machine.user);
     }
+    if (this.#device || !replica || this.#hadResult) this.#patientUntilMs = undefined;
+    else if (turn) this.#patientUntilMs ??= machine.now + FIRST_ANSWER_MS;
     this.#lookAtPreview(isHere ? undefined : open?.replica, machine.user);
     if (this.#device !== undefined) return this.#readDevice(this.#device);
     if (turn === undefined) return;
@@ -161,11 +168,12 @@ export class QueryPart implements PartFacts {
     this.#owner.changed();
   }
 
-  #mayTakeOver(replica: SpaceReplica): boolean {
+  #mayTakeOver(replica: SpaceReplica, isOverdue: boolean): boolean {
     const { history, csn } = this.#seen;
     if (this.#owner.startsAtServer && !this.#hadResult) {
       // Without a server, the page may have come from a cache, and be much older than the rows.
-      return hasOwnWrites(replica) || !this.#owner.mayAnswer || this.stall !== undefined;
+      const isHopeless = isOverdue || !this.#owner.mayAnswer || this.stall !== undefined;
+      return isHopeless || hasOwnWrites(replica);
     }
     if (this.#result === undefined || csn === 0) return true;
     const own = replica.summary();
@@ -253,6 +261,7 @@ export class QueryPart implements PartFacts {
 
   /** Gives up both sources. The result stays for the next `look`. */
   rest(): void {
+    this.#patientUntilMs = undefined;
     this.#endPreview();
     if (this.#device !== undefined) this.#leaveDevice();
     this.#line?.end();
