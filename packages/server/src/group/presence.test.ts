@@ -69,7 +69,18 @@ describe('presence at the leader', () => {
     expect([listOf(ann), toldTo(eve)]).toEqual([{ ann: 'a1', bob: 'b1' }, []]);
   });
 
-  it('ends seeing and being seen when the token expires', () => {
+  it('keeps a client listed while it renews its token', () => {
+    const { server, ann } = two();
+    show(server.client('r3', 'eve', { expiresAtMs: server.now + 1_000 }).open('a'), 'e1');
+    server.pass(500);
+    const told = toldTo(ann).length;
+    server.pass(1_000);
+    show(server.client('r3', 'eve').open('a'), 'e1');
+    server.pass(2 * presenceLimits.graceMs);
+    expect([listOf(ann).eve, toldTo(ann).length]).toEqual(['e1', told]);
+  });
+
+  it('ends seeing when the token expires, and being seen a moment later', () => {
     const { server, ann } = two();
     const eve = server.client('r3', 'eve', { expiresAtMs: server.now + 1_000 }).open('a');
     show(eve, 'e1');
@@ -77,7 +88,7 @@ describe('presence at the leader', () => {
     expect(listOf(ann)).toHaveProperty('eve');
     server.pass(1_000);
     show(ann, 'a2');
-    server.pass(batchMs);
+    server.pass(presenceLimits.graceMs);
     expect([listOf(ann), listOf(eve).ann]).toEqual([{ ann: 'a2', bob: 'b1' }, 'a1']);
   });
 

@@ -14,7 +14,7 @@ const { entryCostChars, framesMax, graceMs, linkCharsMax, repeatMs } = presenceL
 /** More orphans than these leave their lists at once. */
 const ORPHANS_MAX = 1_024;
 
-/** The entry of a tab whose leading tab has gone. It usually comes back on a link of its own. */
+/** The entry of a tab that has lost its link, and usually comes back on another one. */
 interface Orphan {
   readonly space: SpaceId;
   readonly entry: TabEntry;
@@ -154,12 +154,16 @@ export class ClientPresence {
     this.#spaces.delete(space);
   }
 
-  /** The tabs behind the leading one stay listed while one of them takes over. */
-  end(): void {
+  /**
+   * The tabs behind the leading one stay listed while one of them takes over. If the token has
+   * expired, all tabs stay listed while the client fetches a new one.
+   */
+  end(isTokenExpired: boolean): void {
     const { tables, budgets, user } = this.#parts;
     for (const [space, own] of this.#spaces) {
-      const gone = own.entries.filter((entry) =>
-        own.seat === undefined || entry[1] === own.seat || !tables.addOrphan(space, entry));
+      const mayReturn = ([, seat]: TabEntry): boolean =>
+        isTokenExpired || (own.seat !== undefined && seat !== own.seat);
+      const gone = own.entries.filter((one) => !mayReturn(one) || !tables.addOrphan(space, one));
       budgets.presence.add(user, charsOf(gone) - charsOf(own.entries));
       own.entries = gone;
       this.leave(space);

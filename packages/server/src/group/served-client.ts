@@ -806,7 +806,8 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#owner.waitingChanged(this, -this.#waiting.clear());
     this.#awaited.letGo();
     this.#certified?.end();
-    this.#presence?.end();
+    // The node that ends a forwarded connection may have a clock that is a little ahead of ours.
+    this.#presence?.end(isExpired(this.#claims, this.#node.turn.now + 1_000));
     this.#tasks?.end();
     this.#queries?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
