@@ -9,6 +9,7 @@ import type { Replica } from './api/replica.js';
 import { reportOnConsole } from './drivers/console-report.js';
 import { indexedDb } from './drivers/storage/storage-indexeddb.js';
 import type { Storage } from './drivers/storage/storage.js';
+import { StoreWitness } from './drivers/storage/store-witness.js';
 import { fetchToken } from './drivers/transport/token-route.js';
 import {
   isNothing, untilCounted, untilSent, workOn, type UnsentWork,
@@ -16,6 +17,7 @@ import {
 import { destroyStorage } from './features/tabs/destroy-storage.js';
 import { canShare, tabs } from './features/tabs/tabs.js';
 import { replicaClosed } from './host/closing.js';
+import { caught } from './host/stored-profile.js';
 import { noteSignOut } from './host/withdrawal.js';
 import { mustBeApp, sameValue, type AppDefinition } from './model/index.js';
 import { openReplica, type OpenOptions } from './open-replica.js';
@@ -107,6 +109,7 @@ export class Client<A extends AppDefinition> {
   #lastStep: Promise<unknown> = Promise.resolve();
   /** The user who has signed out, while components that showed their data are still mounted. */
   #signedOut: string | undefined;
+  #hasUsedStorage = false;
   readonly #followers = new Set<Follower>();
   readonly #listeners = newListeners();
 
@@ -210,6 +213,7 @@ export class Client<A extends AppDefinition> {
     if (replica?.health.online === false) replica.wake();
     const follower = { user, failed };
     this.#followers.add(follower);
+    if (this.#hasMissedSignOut(user)) this.#end(user);
     const open = (): void => this.#openFor(user, (error) => {
       if (this.#followers.has(follower)) failed(error);
     });
@@ -234,6 +238,16 @@ export class Client<A extends AppDefinition> {
       this.#report(error);
       for (const follower of this.#followers) if (follower.user === user) follower.failed(error);
     });
+  }
+
+  /** True if another tab has signed out between the request for this page's HTML and its start. */
+  #hasMissedSignOut(user: string): boolean {
+    if (this.#hasUsedStorage || !('document' in globalThis)) return false;
+    const name = caught(() => this.#storageOf(user).sharedName);
+    // If there is no such store, `open` says why.
+    if (!name.ok || name.value === undefined) return false;
+    const deletedAt = Number(new StoreWitness(name.value).deletion);
+    return deletedAt > performance.timeOrigin && deletedAt <= Date.now();
   }
 
   /** It is no failure if another user is opened in the meantime, or another tab signs out. */
@@ -297,6 +311,7 @@ export class Client<A extends AppDefinition> {
     if (typeof user !== 'string' || user === '') {
       throw new OxbowError('bad-argument', "Pass the user's ID as a string, as it is in their token.");
     }
+    this.#hasUsedStorage = true;
     const { app, name = app.name, storage } = this.#options;
     if (storage !== undefined) return storage(user);
     if ('indexedDB' in globalThis || 'document' in globalThis) return indexedDb(`${name}-${user}`);

@@ -65,7 +65,7 @@ export class StoreWitness {
     this.#with((place) => place.setItem(this.#deletionKey, String(Date.now())));
   }
 
-  /** A text that changes each time the store is deleted on purpose. */
+  /** When the store was last deleted on purpose, in ms since 1970. Empty if it never was. */
   get deletion(): string {
     return this.#with((place) => place.getItem(this.#deletionKey)) ?? '';
   }
