@@ -10,7 +10,7 @@ import type { Space } from './session.ts';
 const Description = lazy(() => import('./Description.tsx').catch(() => ({ default: NoEditor })));
 
 function NoEditor(_props: { team: Space; id: string }) {
-  return <p role="alert">The editor could not be loaded. Reload the page when you are online.</p>;
+  return <p role="alert">The editor could not be loaded. Reload once your changes have synced.</p>;
 }
 
 interface JobProps {

@@ -12,7 +12,7 @@ import { Workspaces } from './workspaces/Workspaces.tsx';
 export function Page({ session }: { session: Session | null }) {
   return (
     <>
-      <NewVersion />
+      <NewVersion session={session} />
       <MailLinkResult />
       <Screen session={session} />
     </>

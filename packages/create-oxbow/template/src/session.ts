@@ -2,12 +2,12 @@
  * The signed-in user and their replica, which is this device's copy of the data. The user is
  * remembered in localStorage so that the app can start offline.
  */
-import { defineClient } from '@oxbow/sdk';
+import { defineClient, warnBeforeUnload } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { callAuth, UnverifiedError } from './account/auth.ts';
-import { setSessionEnd } from './account/session-end.ts';
+import { setAccountDeleted } from './account/deleted.ts';
 import app from './app.ts';
-import { restart } from './frame/hash.ts';
+import { navigate, restart } from './frame/hash.ts';
 import { confirmLoss } from './frame/unsent.ts';
 
 export interface User {
@@ -32,7 +32,7 @@ export function rememberedUser(): User | null {
 }
 
 function remember(user: User | null): void {
-  setSessionEnd(null);
+  setAccountDeleted(false);
   localStorage.setItem(USER_KEY, JSON.stringify(user));
   restart();
 }
@@ -44,6 +44,7 @@ addEventListener('storage', ({ key }) => {
 
 export async function openSession(user: User) {
   const replica = await client.open(user.id);
+  warnBeforeUnload(replica);
   const home = await replica.open(homeSpace(user.id));
   return { user, replica, home };
 }
@@ -51,11 +52,10 @@ export async function openSession(user: User) {
 /** The replica calls this for each connection. If it fails, changes stay pending. */
 async function fetchToken(id: string): Promise<string> {
   const response = await fetch(`/api/auth/token?user=${id}`);
-  if (response.status === 401) setSessionEnd('expired');
-  if (response.status === 410) setSessionEnd('account-deleted');
-  if (!response.ok)
-    throw new Error(`The server did not return a token (status ${response.status}).`);
-  setSessionEnd(null);
+  const { ok, status } = response;
+  if (ok || status === 410) setAccountDeleted(!ok);
+  // The status 401 turns on `health.loginRequired`.
+  if (!ok) throw Object.assign(new Error(`The token route answered with ${status}.`), { status });
   const { token } = await response.json();
   return token;
 }
@@ -80,6 +80,12 @@ export async function signIn(form: FormData): Promise<void> {
     localStorage.setItem(SIGN_OUT_KEY, previous.id);
     remember(null);
     return;
+  }
+  const replica = client.replicaOf(user.id);
+  if (replica?.health.cannotSave) {
+    // Restarting the page would lose the changes that are only in its memory.
+    replica.wake();
+    return navigate({ screen: null });
   }
   remember({ id: user.id, name: user.name, email: user.email });
 }

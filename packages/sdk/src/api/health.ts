@@ -98,6 +98,14 @@ export class ReplicaHealth {
     return this.atRisk(this.#source.unshared());
   }
 
+  /**
+   * True if some updates are `unsaved` because the storage doesn't work, and not just for the
+   * moment that a write takes. Tell the user to keep the page open, and don't offer a reload.
+   */
+  get cannotSave(): boolean {
+    return this.unsaved > 0 && this.storage.status !== 'ok';
+  }
+
   /** @hidden */
   protected atRisk({ unsynced, unsaved }: Unshared): number {
     // Updates that are saved only in memory are lost with the page.

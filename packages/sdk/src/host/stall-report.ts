@@ -79,7 +79,7 @@ export function reportStalls<A extends AppDefinition>(
 const outdated = (theirs: number, ours: number): Stall => ({
   code: 'app-outdated',
   message: `The server runs version ${theirs} of the app, this is version ${ours}. ` +
-    'Your updates are safe. Reload the page.',
+    'Reload the page once its changes are saved.',
 });
 
 /** This is true in workers, too. Node's `navigator` has no `onLine`. */

@@ -1,7 +1,7 @@
 /** The layout around every screen of a signed-in user: the top bar and the notices. */
 import { useHealth, useReplica } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
-import { useSessionEnd } from '../account/session-end.ts';
+import { useAccountDeleted } from '../account/deleted.ts';
 import { client, signOut, type Session } from '../session.ts';
 import { Card, Form } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
@@ -11,7 +11,7 @@ import { unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
   const replica = useReplica(client, session.user.id);
-  const { isAccountDeleted } = useSessionEnd();
+  const isAccountDeleted = useAccountDeleted();
   const askAndSignOut = () => signOut(session.user);
 
   if (replica === undefined) return <Card title="Signing out…" />;
@@ -25,6 +25,7 @@ export function Frame({ session, children }: { session: Session; children: React
   return (
     <>
       <TopBar session={session} onSignOut={askAndSignOut} />
+      <UnsavedChanges session={session} />
       <ExpiredSession session={session} />
       <UnfinishedWork replica={replica} />
       {children}
@@ -58,8 +59,17 @@ function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => voi
   );
 }
 
+function UnsavedChanges({ session }: { session: Session }) {
+  if (!useHealth(session.replica, (health) => health.cannotSave)) return null;
+  return (
+    <p role="alert">
+      Your latest changes are not saved on this device. Keep this page open until they have synced.
+    </p>
+  );
+}
+
 function ExpiredSession({ session }: { session: Session }) {
-  const { isExpired } = useSessionEnd();
+  const isExpired = useHealth(session.replica, (health) => health.loginRequired);
   const unsent = useHealth(session.replica, unsentOf);
   const isSigningIn = useHash('screen') === 'sign-in';
   if (!isExpired || isSigningIn) return null;

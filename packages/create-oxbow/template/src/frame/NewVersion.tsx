@@ -1,5 +1,7 @@
 /** Registers the service worker, and tells the user when it has fetched a new version. */
+import { useHealth } from '@oxbow/sdk/react';
 import { useRegisterSW } from 'virtual:pwa-register/react';
+import type { Session } from '../session.ts';
 import { Notice } from './Notice.tsx';
 
 const CHECK_EVERY_MS = 5 * 60_000;
@@ -16,12 +18,13 @@ function keepChecking(registration: ServiceWorkerRegistration | undefined): void
   document.addEventListener('visibilitychange', check);
 }
 
-export function NewVersion() {
+export function NewVersion({ session }: { session: Session | null }) {
+  const cannotSave = useHealth(session?.replica, (health) => health.cannotSave);
   const { needRefresh, updateServiceWorker } = useRegisterSW({
     onRegisteredSW: (_url, registration) => keepChecking(registration),
   });
   const [isAvailable] = needRefresh;
-  if (!isAvailable) return null;
+  if (!isAvailable || cannotSave) return null;
   return (
     <Notice button="Reload" onClick={updateServiceWorker}>
       There is a new version of this app. Reloading keeps your changes.

@@ -217,7 +217,7 @@ function storeError(name: string, cause: unknown): OxbowError {
   return new OxbowError(
     'store-failed',
     `IndexedDB '${name}' keeps failing (${errorText(cause)}). ` +
-      'Reload the page; if it stays, the profile is damaged.',
+      'Keep the page open until its changes have synced, and then restart the browser.',
     { cause },
   );
 }
@@ -228,14 +228,14 @@ function openError(name: string, cause: unknown): OxbowError {
     return new OxbowError(
       'store-newer',
       `Newer code wrote IndexedDB '${name}': this one knows version ${DATABASE_VERSION}. ` +
-        'Reload the page.',
+        'Reload the page once its changes have synced.',
       { cause },
     );
   }
   return new OxbowError(
     'store-unavailable',
     `Cannot open IndexedDB '${name}' (${errorText(cause)}). ` +
-      'Reload the page, allow storage for this site, free disk space, or use memory().',
+      'Allow storage for this site or free disk space. Keep the page open until it has synced.',
     { cause },
   );
 }

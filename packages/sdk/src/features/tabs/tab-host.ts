@@ -52,7 +52,7 @@ const noLocks = (): OxbowError => new OxbowError(
   'store-unavailable', 'This page is not allowed to use Web Locks. Allow storage for this site.',
 );
 const seatTaken = (): OxbowError => new OxbowError(
-  'store-in-use', 'Another tab has taken the place of this one. Reload the page.',
+  'store-in-use', 'Another tab has taken the place of this one. Reload it once it has synced.',
 );
 const NOT_SAVED: Stall = {
   code: 'leader-tab-silent',

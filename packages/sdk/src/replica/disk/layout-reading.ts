@@ -424,5 +424,5 @@ const newer = (space: string, layout: number): OxbowError =>
   new OxbowError(
     'store-newer',
     `Newer code wrote space '${space}': found layout ${layout}, this one knows ` +
-      `${LAYOUT_VERSION}. Reload the page, or update @oxbow/sdk.`,
+      `${LAYOUT_VERSION}. Update @oxbow/sdk, or reload the page once its changes are saved.`,
   );

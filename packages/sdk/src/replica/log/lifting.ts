@@ -123,7 +123,7 @@ export class Lifting {
     this.#report(new OxbowError(
       'app-outdated',
       `The data is of version ${form.version} of the app, this is version ${this.#app.version}. ` +
-        'Your updates are safe. Reload the page.',
+        'Reload the page once its changes are saved.',
     ));
   }
 }

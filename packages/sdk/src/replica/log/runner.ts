@@ -74,7 +74,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   lift({ name, version, args }: Pick<Update, 'name' | 'version' | 'args'>): Value {
     const definition = this.app.definitions.get(name);
     if (definition === undefined || version > (definition.version ?? 1)) {
-      throw new OxbowError('mutation-unknown', `A newer version of the app wrote '${name}'. Reload the page.`);
+      throw new OxbowError('mutation-unknown', `A newer version of the app wrote '${name}'. Reload the page once its changes are saved.`);
     }
     const lifted = liftArgs(definition, version, args);
     if (lifted.version === (definition.version ?? 1)) return lifted.args;

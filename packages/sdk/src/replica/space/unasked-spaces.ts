@@ -22,7 +22,7 @@ export interface UnaskedConfig<A extends AppDefinition> {
   /** True if the space has work left besides the updates that this replica must bring. */
   isNeeded(open: OpenSpace<A>): boolean;
   isSaved(open: OpenSpace<A>): boolean;
-  readonly mayCheckpoint: () => boolean;
+  mayCheckpoint(): boolean;
   attach(open: OpenSpace<A>): void;
   detach(open: OpenSpace<A>): void;
   drop(open: OpenSpace<A>): void;

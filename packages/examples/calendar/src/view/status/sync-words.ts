@@ -54,10 +54,10 @@ export function warningOf(
     return 'This browser does not let the calendar store anything. Keep this page open until your changes are sent, or they will be lost.';
   }
   if (storage.status === 'failing' && storage.code === 'store-full') {
-    return 'This device’s storage is full (store-full). Free up some space, or your new changes will be lost when you close this page.';
+    return 'This device’s storage is full (store-full). Your new changes are not saved on this device, so free up some space before you close this page.';
   }
   if (storage.status === 'failing') {
-    return `The calendar cannot save anything on this device (${storage.code ?? 'unknown'}). Keep this page open.`;
+    return `Your new changes are not saved on this device (${storage.code ?? 'unknown'}). Keep this page open.`;
   }
   if (stalled !== undefined && REFUSALS.has(stalled.code)) {
     return `You aren’t allowed to change this calendar (${stalled.code}). Your changes haven’t been sent.`;
