@@ -46,6 +46,7 @@ const CASES = [
   ['named queries, with what openReplica loads anyway', from('*', '/queries')],
   ['what an app with queries gives its page to define them', from('{ query }', '/queries')],
   ['an undo stack', from('*', '/undo')],
+  ['offline pages', from('*', '/pages')],
   ['shared text, without an editor', from('*', '/text')],
   ['its binding for CodeMirror', from('*', '/text/codemirror')],
   ['its binding for ProseMirror', from('*', '/text/prosemirror')],

@@ -80,7 +80,7 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
     const problems: string[] = [];
     page.on('pageerror', ({ message }) => problems.push(message));
     page.on('console', (message) => {
-      const isOfNetwork = /Failed to load resource|WebSocket connection/.test(message.text());
+      const isOfNetwork = /Failed to load resource|Failed to fetch RSC payload|WebSocket connection/.test(message.text());
       if ((message.type() === 'error' && !isOfNetwork) || /hydrat/i.test(message.text())) problems.push(message.text());
     });
     onTestFailed(() => void process.stderr.write(`${problems.join('\n')}\n`));
@@ -113,7 +113,7 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
     expect(problems).toEqual([]);
   }, TEST_MS);
 
-  test('in production renders rows, reloads offline, and shows the next user nothing of the last', async () => {
+  test('in production renders rows, opens every route offline, and shows the next user nothing of the last', async () => {
     const [build = '', serve = '', site = ''] = commandsOf(example, 'Deploy');
     await project.run(build);
     const [stopSync, stopSite] = await Promise.all([project.start(serve), project.start(site)]);
@@ -142,6 +142,15 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
     await page.reload();
     await mustList(page, ['Anns milk', 'Anns tea']);
     await add(page, 'Anns jam');
+    // Neither this route nor this address was visited online, and the server has never seen the row.
+    await page.getByRole('link', { name: 'Anns jam' }).click();
+    await page.getByRole('heading', { name: 'Anns jam' }).waitFor();
+    await page.reload();
+    await page.getByRole('heading', { name: 'Anns jam' }).waitFor();
+    await page.getByRole('link', { name: 'All todos' }).click();
+    await mustList(page, ['Anns milk', 'Anns tea', 'Anns jam']);
+    await page.goto(`${project.origin}/todos?utm_source=pwa`);
+    await mustList(page, ['Anns milk', 'Anns tea', 'Anns jam']);
     const asked = page.waitForEvent('dialog').then((dialog) => dialog.dismiss().then(() => dialog.message()));
     await press(page, 'Log out');
     expect(await asked).toContain('You may lose changes');

@@ -1,5 +1,5 @@
+import { loadPage } from '@oxbow/sdk/pages';
 import { NavigationRoute, Serwist } from 'serwist';
-import { loadPage } from './pages';
 
 const serwist = new Serwist({
   precacheEntries: self.__SW_MANIFEST,

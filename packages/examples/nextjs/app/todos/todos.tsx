@@ -1,6 +1,7 @@
 'use client';
 import { useQuery } from '@oxbow/sdk/queries/react';
 import { useReplica, useSpace } from '@oxbow/sdk/react';
+import Link from 'next/link';
 import type { Todo } from '@/lib/app';
 import { client } from '@/lib/client';
 
@@ -22,7 +23,8 @@ export function Todos({ user, server }: { user: string; server?: Todo[] }) {
             checked={done}
             onChange={() => mutate?.tick({ id, done: !done })}
           />
-          {title} <button onClick={() => mutate?.remove(id)}>Remove</button>
+          <Link href={`/todos/${id}`}>{title}</Link>{' '}
+          <button onClick={() => mutate?.remove(id)}>Remove</button>
         </p>
       ))}
     </fieldset>

@@ -1,7 +1,7 @@
+import { loadPage } from '@oxbow/sdk/pages';
 import { version } from '$app/env';
 import { assets, immutable } from '$app/manifest';
 import { self } from '$app/service-worker';
-import { loadPage } from '../lib/pages';
 
 const CACHE = `files-${version}`;
 const files = [...immutable, ...assets].map(
@@ -29,6 +29,8 @@ self.addEventListener('activate', (event) => event.waitUntil(activate()));
 self.addEventListener('fetch', (event) => {
   const { request } = event;
   if (request.method !== 'GET') return;
-  if (request.mode === 'navigate') event.respondWith(loadPage(request));
+  const isData = request.url.includes('/__data.json');
+  const isPage = isData || request.mode === 'navigate';
+  if (isPage) event.respondWith(loadPage(request));
   else if (files.includes(request.url)) event.respondWith(loadFile(request));
 });

@@ -32,7 +32,8 @@
         checked={done}
         onchange={() => mutate?.tick({ id, done: !done })}
       />
-      {title} <button onclick={() => mutate?.remove(id)}>Remove</button>
+      <a href="/todos/{id}">{title}</a>
+      <button onclick={() => mutate?.remove(id)}>Remove</button>
     </p>
   {/each}
 </fieldset>

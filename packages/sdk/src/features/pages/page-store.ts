@@ -1,0 +1,98 @@
+/**
+ * Keeps the HTML of an app's routes for a service worker. A server-rendered page contains a user's
+ * rows, so each user has a cache of their own, which the usual caching recipes don't give them.
+ */
+import { OxbowError } from '../../protocol/data/error.js';
+
+const PREFIX = 'pages-';
+/** How long the network may take before a cached page is shown instead. */
+const NETWORK_WAIT_MS = 5_000;
+
+/**
+ * Downloads a page for each route, so that {@link loadPage} can open it offline, and deletes all
+ * other cached pages. Call it whenever your app starts. See docs/offline-pages.md.
+ *
+ * A route is a path in which `:name` stands for one segment, and a final `*` for one or more. Both
+ * are fetched as `_`, and that one page is then used for every address that matches.
+ *
+ * Errors: `page-unavailable`, after the other routes were cached. The route keeps its last page.
+ *
+ * @example
+ * ```ts
+ * await keepPages(user, ['/todos', '/todos/:id']);
+ * ```
+ */
+export async function keepPages(user: string, routes: readonly string[]): Promise<void> {
+  if (typeof caches === 'undefined') return;
+  for (const name of await cacheNames()) if (name !== PREFIX + user) await caches.delete(name);
+  // If the user logs out during the downloads, they go into a cache that is already deleted.
+  const cache = await caches.open(PREFIX + user);
+  if (!navigator.onLine) return;
+  const urls = routes.map((route) => new URL(route, location.origin));
+  const downloads = await Promise.allSettled(urls.map((url) => download(cache, url)));
+  for (const result of downloads) if (result.status === 'rejected') throw result.reason;
+  for (const { url } of await cache.keys()) {
+    if (!urls.some(({ href }) => href === url)) await cache.delete(url);
+  }
+}
+
+async function download(cache: Cache, route: URL): Promise<void> {
+  const path = route.pathname.split('/').map((part) => (isVariable(part) ? '_' : part)).join('/');
+  try {
+    const response = await fetch(path, { cache: 'no-store', headers: { accept: 'text/html, */*' } });
+    // A redirect usually leads to the login page, which must not replace the app.
+    if (response.redirected) throw new Error(`It redirects to ${response.url}`);
+    if (!response.ok) throw new Error(`Its status is ${response.status}`);
+    await cache.put(route, response);
+  } catch (cause) {
+    const message = `Cannot keep ${path} for offline use (${String(cause)}). It must answer with 200.`;
+    throw new OxbowError('page-unavailable', message, { cause });
+  }
+}
+
+/**
+ * Answers a request for a page in your service worker. It uses the network, and falls back to the
+ * page that {@link keepPages} has cached if the request fails, takes more than five seconds, or
+ * gets a status from 502 up. The query string doesn't affect which page that is.
+ */
+export async function loadPage(request: Request): Promise<Response> {
+  const fresh = fetch(request);
+  if (request.method !== 'GET') return fresh;
+  const late = new Promise<undefined>((resolve) => { setTimeout(resolve, NETWORK_WAIT_MS); });
+  const response = await Promise.race([fresh.catch(() => undefined), late]);
+  if (response !== undefined && response.status < 502) return response;
+  return await cachedPageFor(request.url) ?? fresh;
+}
+
+async function cachedPageFor(address: string): Promise<Response | undefined> {
+  const [name] = await cacheNames();
+  if (name === undefined) return undefined;
+  const cache = await caches.open(name);
+  const [best] = (await cache.keys())
+    .map(({ url }) => ({ url, route: segmentsOf(url) }))
+    .filter(({ route }) => matches(route, segmentsOf(address)))
+    .sort((a, b) => rankOf(a.route).localeCompare(rankOf(b.route)));
+  return best && cache.match(best.url, { ignoreVary: true });
+}
+
+/** Deletes the cached pages of all users. */
+export async function forgetPages(): Promise<void> {
+  if (typeof caches === 'undefined') return;
+  for (const name of await cacheNames()) await caches.delete(name);
+}
+
+const cacheNames = async (): Promise<string[]> =>
+  (await caches.keys()).filter((name) => name.startsWith(PREFIX));
+
+const segmentsOf = (url: string): string[] => new URL(url).pathname.split('/').filter(Boolean);
+
+const isVariable = (segment: string): boolean => segment === '*' || segment.startsWith(':');
+
+function matches(route: readonly string[], path: readonly string[]): boolean {
+  const fits = route.at(-1) === '*' ? path.length >= route.length : path.length === route.length;
+  return fits && route.every((segment, at) => isVariable(segment) || segment === path[at]);
+}
+
+/** As in the routers of frameworks, a fixed segment wins over `:name`, and that over `*`. */
+const rankOf = (route: readonly string[]): string =>
+  route.map((segment) => (segment === '*' ? 2 : Number(isVariable(segment)))).join('');
