@@ -16,7 +16,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { withdrawOnDeletion } from './host/withdrawal.js';
-import { loaded, whenLoaded } from './host/on-demand.js';
+import { loaded, loadedPart, whenLoaded } from './host/on-demand.js';
 import { PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
@@ -178,11 +178,11 @@ export async function openReplica<A extends AppDefinition>(
   return replica;
 }
 
-const offlinePart = (what: string) => loaded(what, import('./parts/offline.js'));
-const onlinePart = (what: string) => loaded(what, import('./parts/online.js'));
+const offlinePart = (what: string) => loadedPart(what, 'offline', import('./parts/offline.js'));
+const onlinePart = (what: string) => loadedPart(what, 'online', import('./parts/online.js'));
 
 export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({
-  across: () => loaded('queries over many spaces', import('./parts/across.js')),
+  across: () => loadedPart('queries over many spaces', 'across', import('./parts/across.js')),
   acrossSpaces: () => onlinePart('several spaces'),
   listing: () => onlinePart('the list of spaces'),
   storedSpaces: () => offlinePart('the stored spaces'),

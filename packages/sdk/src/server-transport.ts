@@ -50,7 +50,7 @@ export function server(
 function readerOnDemand(): ReadBinary {
   let reader: Promise<ReadBinary> | undefined;
   return async (frame) => {
-    reader ??= import('./parts/offline.js').then(({ streamReader }) => streamReader());
+    reader ??= import('./parts/offline.js').then(({ part }) => part.streamReader());
     return (await reader)(frame);
   };
 }

@@ -8,7 +8,7 @@
  * entry reaches the whole core, with an empty export from replica-host.ts.
  */
 import type { Clock } from '../drivers/clock.js';
-import { OxbowError } from '../protocol/index.js';
+import { errorMessage, OxbowError } from '../protocol/index.js';
 
 /**
  * Waits for a part of the SDK. `what` names it in the error message. Errors: `part-unavailable`.
@@ -23,6 +23,40 @@ export async function loaded<T>(what: string, load: Promise<T>): Promise<T> {
       { cause },
     );
   }
+}
+
+const arrived = new Map<string, unknown>();
+let retries = 0;
+
+/** A part calls this as it runs, so that `loadedPart` finds it under whichever address it came. */
+export function provide<T>(name: string, part: T): T {
+  arrived.set(name, part);
+  return part;
+}
+
+/**
+ * Like `loaded`, for the parts that a page needs while it may have unsaved work. Firefox remembers
+ * a failed `import()` until the page is reloaded, so this requests the file under a new address.
+ */
+export function loadedPart<T>(what: string, name: string, load: Promise<{ part: T }>): Promise<T> {
+  return loaded(what, load.then(({ part }) => part, async (cause: unknown) => {
+    const url = /imported module: (\S+)$/.exec(errorMessage(cause))?.[1];
+    if (!arrived.has(name) && url !== undefined) await runAgain(url);
+    if (!arrived.has(name)) throw cause;
+    // reason: the part of this name has provided what it also exports.
+    return arrived.get(name) as T;
+  }));
+}
+
+/** An `import()` of a variable would trouble bundlers, which also rename a file's exports. */
+async function runAgain(url: string): Promise<void> {
+  if (typeof document === 'undefined') return;
+  const script = document.createElement('script');
+  script.type = 'module';
+  script.src = `${url}${url.includes('?') ? '&' : '?'}retry=${++retries}`;
+  document.head.append(script);
+  await new Promise((resolve) => { script.onload = script.onerror = resolve; });
+  script.remove();
 }
 
 const RETRY_MS = 10_000;

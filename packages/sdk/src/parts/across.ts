@@ -1,4 +1,7 @@
 /** What `replica.across` loads at its first call. */
-export { listedSpaces } from '../features/across/listed-spaces.js';
+import { listedSpaces } from '../features/across/listed-spaces.js';
+import { provide } from '../host/on-demand.js';
 // See host/on-demand.ts.
 export {} from '../host/replica-host.js';
+
+export const part = provide('across', { listedSpaces });
