@@ -27,7 +27,7 @@ export const LONG_IN_GATE: readonly string[] = [
   'test/{set-back/set-back,cluster/upgrade}.long.test.ts',
   'packages/server/src/engine/postgres/backup/moving.postgres.long.test.ts',
   // Tabs, full disks and uploaded scripts in real browsers.
-  'test/e2e/{tabs.browser,durability,served-files.browser}.long.test.ts',
+  'test/e2e/{tabs.browser,phone.browser,durability,served-files.browser}.long.test.ts',
   // The calendar's main path in a browser, and one installation of the packages.
   'test/e2e/calendar.long.test.ts',
   'test/install/creating.postgres.long.test.ts',

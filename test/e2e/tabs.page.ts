@@ -11,6 +11,10 @@ let replica: Replica<typeof tabsApp> | undefined;
 let space: Space<typeof tabsApp> | undefined;
 const receipts = new Map<string, ReturnType<Space<typeof tabsApp>['mutate']['add']>>();
 
+// A frozen page cannot be asked, so other tabs read this.
+document.addEventListener('freeze', () => localStorage.setItem(`frozen ${location.search}`, 'yes'));
+document.addEventListener('resume', () => localStorage.removeItem(`frozen ${location.search}`));
+
 function mustSpace(): Space<typeof tabsApp> {
   if (space === undefined) throw new Error('open first');
   return space;

@@ -70,6 +70,30 @@ describe('a client', () => {
     await expect.poll(() => replica.health.online).toBe(true);
   });
 
+  test.each([401, 303])('says that the user must log in again after the status %i, and then sends their work', async (expired) => {
+    const { stage } = await newDevice();
+    let status = 503;
+    const web = createServer(({ url }, response) =>
+      (url === '/login' ? response.end('<!doctype html>') : response.writeHead(status, { location: '/login' }).end('ann')));
+    await once(web.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void web.close());
+    const tokenUrl = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
+    const reports: string[] = [];
+    const replica = await defineClient({ app, name: `expired ${expired}`, url: stage.url, tokenUrl, onReport: ({ code }) => reports.push(code) }).open('ann');
+    onTestFinished(() => replica.close());
+    const { health, mutate } = await replica.open('home');
+    const receipt = mutate.add('milk');
+    await expect.poll(() => reports).toContain('token-unavailable');
+    expect(health.loginRequired).toBe(false);
+
+    status = expired;
+    await expect.poll(() => reports).toContain('login-required');
+    expect([replica.health.loginRequired, health.stalled?.code, health.online]).toEqual([true, 'login-required', false]);
+    status = 200;
+    expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
+    expect(health.loginRequired).toBe(false);
+  });
+
   test('explains a missing URL, a missing user, and a token for all users', async () => {
     const { newTab } = await newDevice();
     await expect(newTab({ url: undefined }).open('ann')).rejects.toMatchObject({ code: 'bad-server-url' });

@@ -214,6 +214,33 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     expect(inspect(tab).queries()).toEqual([]);
   });
 
+  test("the server's value gives way to the device's rows while the first connection still hangs", async () => {
+    const { newTab, replica, home } = await annsHome();
+    await home.mutate.add('later').until('committed');
+    await replica.close();
+    let attempts = 0;
+    const tab = await newTab({ token: () => new Promise(() => { attempts += 1; }) }).open('ann');
+    await tab.open('home');
+    const page = show(null, ({ useQuery }) => {
+      const state = useQuery(() => tab, 'list', () => ({ spaces: ['home'], server: ['in HTML'] }));
+      return () => state().value;
+    });
+    await page.mustShow(['later']);
+    expect([attempts, tab.health.links[0]?.state]).toEqual([1, 'connecting']);
+  });
+
+  test('a tab whose scripts arrive after a sign-out drops the rows of its HTML', async () => {
+    vi.stubGlobal('localStorage', document.defaultView?.localStorage);
+    vi.stubGlobal('location', document.location);
+    const { client, newTab } = await annsHome();
+    await client.signOut('ann');
+    const late = newTab({ token: () => new Promise(() => undefined) });
+    await show(null, ({ useReplica, useQuery }) => {
+      const state = useQuery(useReplica(late, () => 'ann'), 'list', () => ({ spaces: ['home'], server: ['in HTML'] }));
+      return () => state().value;
+    }).mustShow(null);
+  });
+
   test("the server's value stays in a second tab until the server has answered", async () => {
     const { newTab, home, addElsewhere } = await annsHome();
     await home.mutate.add('a').until('committed');

@@ -28,12 +28,19 @@ function appOf({ defineApp, mutation, table, unchecked }: typeof today, sortedBy
 
 /** Remembers its writes, so that a test can go back to the moment after any of them. */
 class Disk implements Storage {
+  hasRoomForPages = true;
+  refusals = 0;
+
   constructor(readonly writes: (readonly StoreOp[])[] = []) {}
 
   open: Storage['open'] = (done) => {
     const store = new MemoryStore();
     const write = store.write.bind(store);
     store.write = (ops, written) => {
+      if (!this.hasRoomForPages && ops.some(({ kind, collection }) => kind === 'put' && collection === 'pages')) {
+        this.refusals += 1;
+        return queueMicrotask(() => written({ ok: false, error: new today.OxbowError('store-full', 'No room.') }));
+      }
       this.writes.push(ops);
       write(ops, written);
     };
@@ -98,6 +105,22 @@ describe('a large table', () => {
     await stage.deleteSpace('notes');
     await stage.device('ann', { storage });
     await expect.poll(() => storage.notePages.length, PATIENT).toBe(0);
+  });
+
+  test('saves edits although the disk has no room to rewrite its pages for a new index', async () => {
+    const { stage, visit } = await withNotes();
+    const storage = new Disk();
+    await visit(today, storage, true);
+    storage.hasRoomForPages = false;
+    const replica = await stage.device('ann', { storage, app: appOf(today, 'id'), offline: true });
+    const space = await replica.open('notes');
+    await expect.poll(() => storage.refusals, PATIENT).toBeGreaterThan(0);
+    const edit = space.mutate.fill(ROWS);
+    await expect.poll(() => [edit.stage, space.health.storage.status], PATIENT).toEqual(['saved', 'ok']);
+    replica.goOnline();
+    await edit.until('committed');
+    await replica.close();
+    for (const sdk of [today, await releasedSdk('1de86d7b')]) expect(await visit(sdk, new Disk([...storage.writes]))).toBe(ROWS + 49);
   });
 
   test('gets its orders after a released build has stored it, and again after an index has changed', async () => {

@@ -26,6 +26,7 @@
  * turns. --world long-turns-postgres: the same on a database.
  * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
  * a database in which other programs lock rows and fill the disk.
+ * --world phone: leader tabs are suspended, frozen, or lose their storage (clients/phone.ts).
  * --world short-logs: the replicas keep only a few commits (clients/log-trims.ts).
  * --world many-commits: the same in a busy space, so that the commits also leave the disk.
  * --world small-pages: tables count as large (clients/small-pages.ts). --pageRows 3: the same in

@@ -344,6 +344,8 @@ export interface BrowserSwarm {
   readonly crashEveryMs: number;
   readonly openEveryMs: number;
   readonly closeEveryMs: number;
+  /** If true, the tabs also meet the faults of clients/phone.ts. */
+  readonly isPhone?: boolean;
   readonly freezeEveryMs: number;
   /** The mean time that a tab stays frozen. */
   readonly frozenMs: number;

@@ -19,12 +19,26 @@ export const SMALL_PAGES: Scene = {
   faults: { firstLoadChars: 1, keptEntries: 4, programs: { crashEveryMs: 1_500 } },
 };
 
+/** The tabs have only a phone's faults, so that the time until an update is saved has a bound. */
+export const PHONE: Scene = {
+  servers: 1, programs: 0, browsers: 1, tabs: 3, idle: 0,
+  faults: {
+    turmoilMs: 100_000, mutateEveryMs: 1_000, burst: 1, restore: undefined, app: { upgradeAtMs: Infinity },
+    browsers: {
+      isPhone: true, alone: 0, openEveryMs: 1_000,
+      closeEveryMs: 0, crashEveryMs: 0, quitEveryMs: 0, freezeEveryMs: 0, leaveEveryMs: 0,
+      disk: { meanMs: 5, slow: 0, tears: false }, store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
+    },
+  },
+};
+
 const LOOKING_BACK = { ...NO_MONEY, gifts: 0.5, appends: 0.5, countEveryMs: 300 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
   node: { servers: 1, browsers: 0, reads: 1 },
   tabs: { servers: 1, programs: 0, reads: 1 },
+  phone: PHONE,
   mesh: { servers: 1, browsers: 0, peers: 1, reads: 1 },
   healing: HEALING,
   combined: { combined: 1, reads: 1 },

@@ -2,7 +2,7 @@
  * Controls MiniBrowser, the small browser of WebKitGTK, through classic WebDriver. MiniBrowser
  * needs a window, so each browser gets a display that exists only in memory.
  */
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import type { Browsers } from '../../../scripts/browsers.mjs';
 import { freePort } from '../processes.js';
 import { OwnProcess } from './own-process.js';
@@ -176,4 +176,12 @@ async function ask(method: string, url: string, body?: object): Promise<unknown>
   const { value } = await response.json() as { value: { error?: string; message?: string } | null };
   if (!response.ok) throw new Error(`${method} ${url}: ${value?.error}: ${value?.message}`);
   return value;
+}
+
+/** Kills the process with the network and IndexedDB, as iOS does, in the browsers that we started. */
+export function endNetworkProcesses(pid = String(process.pid)): number {
+  const read = (file: string): string => (existsSync(`/proc/${pid}/${file}`) ? readFileSync(`/proc/${pid}/${file}`, 'utf8') : '');
+  if (read('comm').startsWith('WebKitNetwork')) return Number(process.kill(Number(pid), 'SIGKILL'));
+  const children = readdirSync(`/proc/${pid}/task`).flatMap((task) => read(`task/${task}/children`).split(' '));
+  return children.filter(Boolean).reduce((count, child) => count + endNetworkProcesses(child), 0);
 }

@@ -19,6 +19,7 @@ import { OFFLINE_BUGS } from './offline.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
 import { PARTITION_BUGS } from './partitions.js';
 import { PAXOS_BUGS } from './paxos.js';
+import { PHONE_BUGS } from './phone.js';
 import type { PlantedBug } from './planted-bug.js';
 import { POSTGRES_BUGS } from './postgres.js';
 import { PRESENCE_BUGS } from './presence.js';
@@ -44,6 +45,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS, ...SET_BACK_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
   ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS, ...RECOVERY_BUGS,
+  ...PHONE_BUGS,
 ];
 
 /**

@@ -13,6 +13,7 @@ import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
+import { liveOnPhone } from './phone.js';
 import { ProfileDisk } from './profile-disk.js';
 import { askedIn, everAskedIn, firstIdIn, madeIn, SimTab, tooOldIn, type Profile } from './sim-tab.js';
 
@@ -203,6 +204,7 @@ export class Browsers implements Part {
       if (tab !== undefined && profile.disk.isRewritten) this.#crash(tab);
     });
     turmoil.every(swarm.quitEveryMs, () => this.#endBrowser(profile));
+    if (swarm.isPhone) liveOnPhone(this.#setting.world, turmoil, this.#random, () => this.#open(profile));
     turmoil.every(swarm.freezeEveryMs, () => this.#freeze(profile));
     turmoil.every(swarm.store.fullEveryMs, () => this.#fill(profile));
     turmoil.every(swarm.offlineEveryMs, () => {

@@ -58,6 +58,8 @@ export class ProfileDisk {
    */
   #holder: { readonly tab: Process; readonly store: Store } | undefined;
   #lastDoneAt = 0;
+  /** A tab that can neither open the store nor write to it. */
+  cutOff: Process | undefined;
 
   constructor(name: string, world: World, options: { random: Random; faults: Faults }) {
     this.#name = name;
@@ -70,7 +72,7 @@ export class ProfileDisk {
   /** The store for a tab that uses `tabs()`. */
   storageFor(tab: Process): SharedStorage {
     const share = (done: Done<Store>): void =>
-      this.#later(tab, () => done({ ok: true, value: this.#store(tab) }));
+      this.#later(tab, () => done(tab === this.cutOff ? { ok: false, error: unavailable() } : { ok: true, value: this.#store(tab) }));
     return { sharedName: this.#name, open: share, share };
   }
 
@@ -202,6 +204,7 @@ export class ProfileDisk {
         let error: OxbowError | undefined;
         this.#transaction(tab, () => {
           if (isLost()) error = lost();
+          else if (tab === this.cutOff) error = unavailable();
           else if (unless !== undefined && this.#table('meta').has(unless)) error = taken();
           else error = this.#failure();
           // If the connection breaks, nobody knows whether the transaction was completed.
@@ -297,4 +300,5 @@ export class ProfileDisk {
 const aliveness = (tab: Process) => (): boolean => tab.isAlive;
 
 const lost = (): OxbowError => new OxbowError('store-lost', 'It was deleted while it was open.');
+const unavailable = (): OxbowError => new OxbowError('store-unavailable', 'simulated');
 const taken = (): OxbowError => new OxbowError('store-key-taken', 'simulated');

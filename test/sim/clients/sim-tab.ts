@@ -109,6 +109,8 @@ export class SimTab implements Viewer, Customer {
   #next: ReplicaHost<typeof app> | undefined;
   /** True from when the user leaves the page until the user comes back. */
   isLeft = false;
+  /** True if the tab handles the messages of other tabs although nothing else of it runs. */
+  answersWhilePaused = false;
   /**
    * True from when the user leaves the page until the page works again, with everything that it had
    * before.
@@ -308,6 +310,16 @@ export class SimTab implements Viewer, Customer {
     for (const space of rest) this.#open(space);
   }
 
+  setVisible(isVisible: boolean): void {
+    this.#driver.setVisible?.(isVisible);
+  }
+
+  /** For how long the oldest unsaved update of this tab has waited. */
+  get unsavedMs(): number {
+    const oldest = [...this.#written].find(({ stage }) => stage === 'local');
+    return oldest === undefined ? 0 : this.process.clock.now() - oldest.at;
+  }
+
   get isClosing(): boolean {
     return this.#isClosing;
   }
@@ -484,7 +496,8 @@ export class SimTab implements Viewer, Customer {
   #deliver(task: () => void): void {
     const { setting: { world }, random } = this.#parts;
     this.#lastAt = Math.max(this.#lastAt + 0.001, world.now + random.exponential(0.5));
-    world.after(this.#lastAt - world.now, this.process.bound(task));
+    const run = this.process.bound(task);
+    world.after(this.#lastAt - world.now, () => (this.answersWhilePaused ? this.process.runDespitePause(run) : run()));
   }
 
   #open(name: string): void {

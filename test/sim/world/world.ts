@@ -235,14 +235,19 @@ export class Process {
         this.#held = undefined;
         return;
       }
-      this.#isCatchingUp = true;
-      task();
-      this.#world.soon(() => this.#world.soon(() => {
-        this.#isCatchingUp = false;
-      }));
+      this.runDespitePause(task);
       this.#world.after(0, next);
     };
     this.#world.after(0, next);
+  }
+
+  /** Runs one task and its microtasks, while all other tasks go on waiting. */
+  runDespitePause(task: () => void): void {
+    this.#isCatchingUp = true;
+    task();
+    this.#world.soon(() => this.#world.soon(() => {
+      this.#isCatchingUp = false;
+    }));
   }
 
   /** Somebody changes the time of the machine's clock. Timers and `monotonic` are not affected. */

@@ -52,6 +52,15 @@ export function takeOver(storage: Required<Pick<Storage, 'share'>>, done: Done<S
   });
 }
 
+/** Calls `works` if this tab could write to the store. It neither changes nor takes it over. */
+export function tryWriting(storage: Required<Pick<Storage, 'share'>>, works: () => void): void {
+  storage.share((opened) => {
+    if (!opened.ok) return;
+    // The condition makes the empty write a real transaction. No takeover has the number 0.
+    opened.value.write([], ({ ok }) => opened.value.close(() => { if (ok) works(); }), keyOf(0));
+  });
+}
+
 function claim(store: Store, done: Done<Store>, claimsLeft: number): void {
   const giveUp = (error: OxbowError): void => store.close(() => done(failed(error)));
   store.read('meta', { from: PREFIX, to: `${PREFIX}\uffff` }, (read) => {

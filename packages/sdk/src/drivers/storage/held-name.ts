@@ -5,7 +5,7 @@
  * open database replaces them (held-database.ts).
  */
 import { holdDatabase, type NameEvents } from './held-database.js';
-import { errorName } from './indexeddb-connection.js';
+import { errorName } from './open-database.js';
 import { holdLock, pageLocks } from '../page/page-locks.js';
 
 /**

@@ -92,6 +92,8 @@ export class MemoryTabs {
 export class MemoryTab implements TabDriver {
   readonly #tabs: MemoryTabs;
   readonly deliver: (task: () => void) => void;
+  /** A tab is hidden until a test calls this. */
+  setVisible: ((isVisible: boolean) => void) | undefined;
 
   constructor(tabs: MemoryTabs, deliver: (task: () => void) => void) {
     this.#tabs = tabs;
@@ -116,6 +118,11 @@ export class MemoryTab implements TabDriver {
         stop();
       },
     };
+  }
+
+  watchVisibility(changed: (isVisible: boolean) => void): () => void {
+    this.setVisible = changed;
+    return () => { this.setVisible = undefined; };
   }
 
   loseLocks(): void {

@@ -104,7 +104,7 @@ function profile(of: {
       await settle();
     }
   };
-  const start = async (user?: string): Promise<Tab> => {
+  const start = async (user?: string, ownStorage = storage): Promise<Tab> => {
     const own = new FreezableClock(clock);
     // Like in a page, the present turn ends before the next message arrives.
     const driver = tabs.tab((task) => { own.after(0, task); });
@@ -113,7 +113,7 @@ function profile(of: {
       app, clock: own, entropy: seededEntropy(++seed), dev: true, storage, user,
       transports: [memoryTransport({ clock: own, accept: server.accept })],
       onReport: (error) => reports.push(error.code),
-    }, driver, storage);
+    }, driver, ownStorage);
     host.start((result) => { if (!result.ok) throw result.error; });
     await settle();
     const open = async (name = 'room'): Promise<SpaceReplica<App>> => {
@@ -1229,5 +1229,39 @@ describe('large commits', () => {
     const restored = await (await start()).open();
     await pass(1_000);
     expect(restored.conflicts().filter(({ outcome }) => outcome.kind === 'rolled-back')).toHaveLength(80);
+  });
+});
+
+describe('a tab that cannot open the store', () => {
+  const deadFor = ({ sharedName }: Shared): Shared => {
+    const open: Shared['open'] = (done) => queueMicrotask(() => done(failed(new OxbowError('store-unavailable', 'dead'))));
+    return { sharedName, open, share: open };
+  };
+
+  test.each(['from its start', 'after the leader tab has gone'])('and leads %s hands its work to a tab that can', async (when) => {
+    const { storage, start, pass } = profile();
+    const earlier = [await start(), await start()];
+    earlier[0]?.host.goOffline();
+    for (const [at, tab] of earlier.entries()) (await tab.open()).mutate('put', put(`disk${at}`), 1);
+    await pass(1_000);
+    await earlier[1]?.crash();
+    if (when === 'from its start') await earlier[0]?.crash();
+    const broken = await start(undefined, deadFor(storage));
+    await earlier[0]?.crash();
+    broken.host.goOffline();
+    const inMemory = await broken.open();
+    inMemory.mutate('put', put('memory'), 2);
+    await pass(1_000);
+    expect(broken.host.storage.loss?.code).toBe('store-unavailable');
+
+    const sound = await start();
+    await pass(20_000);
+    expect([sound.host.isLeaderTab, broken.host.storage.loss]).toEqual([true, undefined]);
+    expect(inMemory.stages.unshared.unsaved).toBe(0);
+    await broken.crash();
+    await sound.crash();
+    const last = await (await start()).open();
+    await pass(10_000);
+    expect([items(last), last.pending().length]).toEqual([['disk0@a', 'disk1@a', 'memory@a'], 0]);
   });
 });

@@ -17,7 +17,7 @@
  * 4. `#startedWith`: `openReplica` goes on. Spaces come from the disk or from the leader tab
  *    (`bring`).
  */
-import { takeOver } from '../../drivers/storage/fenced-store.js';
+import { takeOver, tryWriting } from '../../drivers/storage/fenced-store.js';
 import { failed, storeDeleted, succeeded } from '../../drivers/storage/store-queue.js';
 import { lockName, type TabChannel, type TabDriver } from './tab-driver.js';
 import type { Done, Storage, Store } from '../../drivers/storage/storage.js';
@@ -154,9 +154,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       failed: (error) => this.#startedWith(failed(error)),
       tickIn: (ms) => this.config.clock.after(ms, () => this.#tick()),
       frontTickIn: (ms) => this.config.clock.after(ms, () => this.#election.frontTick()),
-      tryStore: () => this.#storage.share((opened) => {
-        if (opened.ok) opened.value.close(() => this.#election.storeOpens());
-      }),
+      tryStore: () => tryWriting(this.#storage, () => this.#election.storeWorks()),
     });
   }
 

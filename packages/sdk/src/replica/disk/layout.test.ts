@@ -249,6 +249,15 @@ class Rig {
     this.verify();
   }
 
+  /** The disk has no room for a checkpoint, which the layout hears only after `meanwhile`. */
+  failCheckpoint(budgetChars: number, meanwhile: () => void): void {
+    this.flush();
+    const ops = this.layout.maybeCheckpoint(this.model, budgetChars);
+    meanwhile();
+    this.disk.write(this.layout.postpone(ops));
+    this.verify();
+  }
+
   crash(): void {
     this.model = this.saved.copy();
     this.layout = this.restore().layout;
@@ -357,6 +366,11 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Step>((rig) => rig.reissue()) },
   { weight: 3, arbitrary: fc.constant<Step>((rig) => rig.flush()) },
   { weight: 4, arbitrary: fc.constantFrom(1, 300, 100_000).map((chars): Step => (rig) => rig.checkpoint(chars)) },
+  {
+    weight: 3,
+    arbitrary: fc.tuple(fc.constantFrom(1, 100_000), nat)
+      .map(([chars, n]): Step => (rig) => rig.failCheckpoint(chars, () => rig.trim(n))),
+  },
   { weight: 2, arbitrary: fc.constant<Step>((rig) => rig.crash()) },
   {
     weight: 1,

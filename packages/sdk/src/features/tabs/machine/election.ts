@@ -57,7 +57,7 @@ export interface ElectionOutputs {
   tickIn(ms: number): void;
   /** Call `frontTick` once, after this many ms. */
   frontTickIn(ms: number): void;
-  /** See whether this tab can open the store. If it can, the host calls `storeOpens`. */
+  /** See whether this tab can write to the store. If it can, the host calls `storeWorks`. */
   tryStore(): void;
 }
 
@@ -200,7 +200,7 @@ export class Election {
     }
   }
 
-  storeOpens(): void {
+  storeWorks(): void {
     if (this.#isChallenging && this.isOverdue) this.#steal();
   }
 
