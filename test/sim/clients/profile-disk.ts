@@ -209,7 +209,7 @@ export class ProfileDisk {
           else error = this.#failure();
           // If the connection breaks, nobody knows whether the transaction was completed.
           const isDone = error?.code === 'store-failed' ? this.#random.chance(0.5) : error === undefined;
-          if (!isDone) return;
+          if (!isDone || ops.length === 0) return;
           // A tab takes over the store by writing the record `unless`. This transaction fails if
           // another tab has written that record before.
           if (ops.some(({ key }) => key === unless)) this.#leaderTab = store;
