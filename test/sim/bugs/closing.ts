@@ -35,7 +35,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = inScene(CLOSING, [
     what: 'a closed space leaves the memory before the disk has what the app saw in it',
     breaks: 'a closed space stays until it is saved and its updates are settled',
     file: `${replica}/space/unasked-spaces.ts`,
-    find: 'if (isSaved(open) && !open.needsCheckpoint) drop(open);',
+    find: 'if (isSaved(open) && !(open.needsCheckpoint && mayCheckpoint())) drop(open);',
     put: 'drop(open);',
   },
   {

@@ -600,7 +600,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   protected watch(store: Store): void {
     this.store = store;
     // A tab that has led from memory may get the real store at its next turn.
-    if (!(store instanceof MemoryStore)) this.#loss = undefined;
+    if (store.kind !== 'memory') this.#loss = undefined;
     this.deletion = store.deletion;
     store.onLost = (error) => { if (this.store === store) this.#storeLost(error); };
     if (store.vanished !== undefined) this.#noteEvicted(store.vanished);

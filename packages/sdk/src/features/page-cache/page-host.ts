@@ -71,7 +71,8 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   sleepWhileFrozen(): () => void {
     let isFrozen = false;
     return onFreezing(() => {
-      isFrozen = !this.#isAway;
+      // The next host could not read back a store in memory.
+      isFrozen = !this.#isAway && this.#present.storage.kind !== 'memory';
       if (isFrozen) this.#leave(false);
     }, () => {
       if (isFrozen) this.#comeBack();

@@ -202,6 +202,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       }
       // The store may still open later. Ignore it then.
       const next = ++this.#turn;
+      this.#tabs?.giveUpStore();
       this.goOnInMemory(error, (store) => this.#useTaken(store, next));
     };
     const stop = patience(this.config.clock, limits.storeReadTicks, () =>

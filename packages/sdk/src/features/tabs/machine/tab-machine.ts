@@ -273,6 +273,18 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     });
   }
 
+  /**
+   * This tab is about to lead from memory. The store may have updates in the spaces that it hasn't
+   * loaded, whose numbers must not be used again, so those spaces get a new replica id.
+   */
+  giveUpStore(): void {
+    const { identity, spaces } = this.#machine;
+    identity.startOver();
+    for (const { space, replica } of spaces.values()) {
+      if (!this.isReady(space)) rename(replica, identity.replica);
+    }
+  }
+
   /** Another tab is the leader tab now. What is not on disk yet goes there through that tab. */
   becomeFollower(now: number): void {
     this.#machine.turn(now, () => {
