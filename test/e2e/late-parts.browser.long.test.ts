@@ -35,6 +35,7 @@ for (const engine of ENGINES) test.runIf(engine.isHere)(`${engine.name} loads a 
   });
 
   const tab = await profile.open(`http://${host}/`);
+  await tab.until(() => typeof tabsPage === 'object');
   await tab.evaluate((url) => tabsPage.open(url, 'parts'), `ws://${host}/sync`);
   await tab.evaluate(() => tabsPage.add('milk'));
   const exported = () => tab.evaluate(() => tabsPage.exported().catch(({ code }) => code));

@@ -15,7 +15,9 @@ import { searchFor } from './bugs/search.js';
 afterAll(endHunts);
 
 describe('the simulation catches a program in which', () => {
-  test.each(isAtLength ? QUICK_BUGS : QUICK_BUGS.slice(0, 1))('$what ($name)', (bug) => mustCatch(bug));
+  test.each(isAtLength ? QUICK_BUGS : QUICK_BUGS.slice(0, 1))('$what ($name)', async (bug) => {
+    await mustCatch(bug);
+  });
 });
 
 describe.each(PAXOS_BUGS.filter(({ name }) => name === 'promise-not-synced'))('the search for a planted bug', (bug) => {
