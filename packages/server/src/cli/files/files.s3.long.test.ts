@@ -1,7 +1,8 @@
 /** Files in a real S3 store. All its tests are in one file, because it takes seconds to start. */
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { LinkProxy } from '../../../../../test/cluster/link-proxy.js';
+import { copyData } from '../../../../../test/stage/copy-data.js';
 import { inParallel } from '../../backup/in-parallel.js';
 import { S3Bucket } from '../../drivers/files/s3-bucket.js';
 import { resolveS3, type S3Options } from '../../drivers/files/s3-options.js';
@@ -136,7 +137,7 @@ describe('a server on copied data', () => {
 
   test('deletes nothing in the bucket until it adopts it, even if it starts first', async () => {
     const { path, place, start, photo } = await stoppedOriginal();
-    for (const name of ['copy', 'stopped']) cpSync(path('data'), path(name), { recursive: true });
+    for (const name of ['copy', 'stopped']) copyData(path('data'), path(name));
     const copy = await start('copy');
     expect(await ends(2, 'space', 'delete', 'team', '--yes', ...copy.door)).toContain(COPIED);
     expect(await ends(1, 'cluster', 'doctor', ...copy.door)).toContain('(files-data-copied)');
