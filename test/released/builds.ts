@@ -10,5 +10,7 @@ export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
 export const isBefore05 = (build: string): boolean =>
   ['a0870e5', '4166b556', 'c37881b0', '1311e094'].includes(build);
 
+export const isBefore06 = (build: string): boolean => isBefore05(build) || build === 'b80b8e0f';
+
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;

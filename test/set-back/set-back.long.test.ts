@@ -7,7 +7,7 @@ import * as sdk from '@oxbow/sdk/node';
 import { fetchQuery } from '@oxbow/sdk/queries';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { app as releasedApp } from '../released/app.js';
-import { builds, isInThisRun } from '../released/builds.js';
+import { builds, isBefore06, isInThisRun } from '../released/builds.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { add, app, lostIn, notesIn, untilStalled } from './app.js';
 
@@ -118,7 +118,10 @@ describe('on an old copy', () => {
       await untilStalled(team);
     }
     await stage.accept('--recover');
-    await expect.poll(() => team.conflicts.map(({ outcome }) => outcome.kind), PATIENT).toEqual(['rolled-back']);
+    // Only clients from 0.6 on send their lost commits again.
+    const { health } = await (await stage.device('bob')).open('team');
+    await expect.poll(() => [health.csn, team.conflicts.map(({ outcome }) => outcome.kind)], PATIENT)
+      .toEqual(isBefore06(build) ? [0, ['rolled-back']] : [1, []]);
   });
 });
 
