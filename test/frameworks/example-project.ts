@@ -8,8 +8,9 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
+import { findNode24 } from '../../scripts/node-24.mjs';
 import { freePorts } from '../bench/free-ports.js';
 import { printed } from '../e2e/processes.js';
 import { commandsOf, type Example } from './guide.js';
@@ -23,6 +24,8 @@ export async function exampleProject(example: Example) {
   const [webPort, syncPort] = await freePorts(2);
   const env: NodeJS.ProcessEnv = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_THIS_RUN.test(name))),
+    // SvelteKit 3 cannot build on Node 20.
+    PATH: dirname(findNode24() ?? process.execPath) + delimiter + process.env['PATH'],
     PORT: String(webPort), HOST: 'localhost', OXBOW_PORT: String(syncPort), NEXT_TELEMETRY_DISABLED: '1', NO_COLOR: '1',
     npm_config_audit: 'false', npm_config_update_notifier: 'false', npm_config_ignore_scripts: 'true', npm_config_prefer_offline: 'true',
   };
