@@ -86,7 +86,7 @@ describe.runIf(Chromium)('in a Chromium that shows one tab at a time', () => {
     await mustHaveAllOnce(tabs);
   });
 
-  test('a frozen tab holds no lock, so the user can sign out in another one', async () => {
+  test('the user can sign out beside a frozen tab', async () => {
     const { open, save } = await newPhone(500);
     await save(await open('a'));
     const shown = await open('b');

@@ -152,16 +152,10 @@ export async function openReplica<A extends AppDefinition>(
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
   const stopChecks = whenLoaded(() => offlinePart('the checks'), clock, (part) => {
     part.reportStalls(page, clock, { onReport, dev, app });
-    // Without `tabs()`, a page that gave up its store might never get it back.
-    const stopSleeping = tabs && page.sleepWhileFrozen();
-    const stopTending = page.ask((host) => {
+    return page.ask((host) => {
       new part.SlicedLinks(host.machine);
       return part.tendStoredSpaces(host);
     });
-    return () => {
-      stopSleeping?.();
-      stopTending();
-    };
   });
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);

@@ -1,6 +1,6 @@
 /**
- * What phones do to a leader tab without telling it, one fault at a time. Each lasts longer than
- * the other tabs may wait, so they cannot pass the checks by sitting it out.
+ * What phones do to a leader tab, one fault at a time. Each lasts longer than the other tabs may
+ * wait, so they cannot pass the checks by sitting it out.
  */
 import { Violation } from '../checks/checkers.js';
 import type { Random } from '../world/random.js';
@@ -8,11 +8,11 @@ import type { Turmoil } from '../world/turmoil.js';
 import type { World } from '../world/world.js';
 import type { SimTab } from './sim-tab.js';
 
-const FAULTS = ['is suspended', 'is frozen, but still answers', 'can never save again'] as const;
+const FAULTS = ['is suspended', 'is told that it is frozen', 'is frozen, but still answers', 'can never save again'] as const;
 const FAULT_MS = 25_000;
 const CALM_MS = 5_000;
 const LOOK_MS = 250;
-/** An update is saved within this time, or within the shorter one beside a suspended tab. */
+/** An update is saved within this time, or within the shorter one if the fault is easy to see. */
 const SAVED_MS = 16_000;
 const SAVED_SOON_MS = 2_000;
 /** After this time, `health` must say why an update is not saved. */
@@ -26,20 +26,22 @@ export function liveOnPhone(world: World, turmoil: Turmoil, random: Random, tabs
     const fault = random.pick(FAULTS);
     const isStopped = fault !== 'can never save again';
     const shown = random.pick(tabs.filter((tab) => tab !== leader || !isStopped));
-    for (const tab of tabs) tab.setVisible(tab === shown);
+    for (const tab of tabs) tab.setState(tab === shown ? 'visible' : 'hidden');
 
     world.trace(`${leader.name} ${fault}`);
     leader.write();
-    leader.answersWhilePaused = fault === 'is frozen, but still answers';
+    if (fault === 'is told that it is frozen') leader.setState('frozen');
+    leader.answersWhilePaused = isStopped && fault !== 'is suspended';
     if (isStopped) leader.process.pause();
     else leader.disk.cutOff = leader.process;
 
-    const boundMs = fault === 'is suspended' ? SAVED_SOON_MS : SAVED_MS;
+    const boundMs = fault === 'is suspended' || fault === 'is told that it is frozen' ? SAVED_SOON_MS : SAVED_MS;
     for (let ms = LOOK_MS; ms < FAULT_MS; ms += LOOK_MS) turmoil.at(ms, () => checkSaving(shown, boundMs));
     world.after(FAULT_MS, () => {
       leader.answersWhilePaused = false;
       leader.disk.cutOff = undefined;
       leader.process.resume();
+      if (isStopped) leader.setState('hidden');
       next();
     });
   });

@@ -310,8 +310,8 @@ export class SimTab implements Viewer, Customer {
     for (const space of rest) this.#open(space);
   }
 
-  setVisible(isVisible: boolean): void {
-    this.#driver.setVisible?.(isVisible);
+  setState(state: 'visible' | 'hidden' | 'frozen'): void {
+    this.#driver.setState?.(state);
   }
 
   /** For how long the oldest unsaved update of this tab has waited. */

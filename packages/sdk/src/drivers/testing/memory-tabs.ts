@@ -93,7 +93,7 @@ export class MemoryTab implements TabDriver {
   readonly #tabs: MemoryTabs;
   readonly deliver: (task: () => void) => void;
   /** A tab is hidden until a test calls this. */
-  setVisible: ((isVisible: boolean) => void) | undefined;
+  setState: ((state: 'visible' | 'hidden' | 'frozen') => void) | undefined;
 
   constructor(tabs: MemoryTabs, deliver: (task: () => void) => void) {
     this.#tabs = tabs;
@@ -120,9 +120,9 @@ export class MemoryTab implements TabDriver {
     };
   }
 
-  watchVisibility(changed: (isVisible: boolean) => void): () => void {
-    this.setVisible = changed;
-    return () => { this.setVisible = undefined; };
+  watchState(changed: (state: 'visible' | 'hidden' | 'frozen') => void): () => void {
+    this.setState = changed;
+    return () => { this.setState = undefined; };
   }
 
   loseLocks(): void {

@@ -32,19 +32,3 @@ export function onPageCache(left: (isOver: boolean) => void, back: () => void): 
   }, end);
   return () => end.abort();
 }
-
-/**
- * Chromium freezes tabs in the background, which then get no timers and no events of IndexedDB or
- * sockets, but still answer other tabs. `frozen` is called after the app's own listeners, which may
- * save the user's input. Both events also fire for a page in the back/forward cache.
- */
-export function onFreezing(frozen: () => void, resumed: () => void): () => void {
-  if (typeof addEventListener !== 'function' || typeof document === 'undefined') return () => undefined;
-  const end = new AbortController();
-  const { signal } = end;
-  // The window captures the event before the document gets it, so this listener is the last there.
-  const listenLast = (): void => document.addEventListener('freeze', frozen, { once: true, signal });
-  addEventListener('freeze', listenLast, { capture: true, signal });
-  document.addEventListener('resume', resumed, { signal });
-  return () => end.abort();
-}

@@ -1,8 +1,8 @@
 /**
- * Puts the host to sleep when the page enters the back/forward cache or is frozen, and replaces it
- * when the page returns (page-return.ts).
+ * Puts the host to sleep when the page enters the back/forward cache, and replaces it when the page
+ * returns (page-return.ts).
  */
-import { onFreezing, onPageCache } from './page-cache.js';
+import { onPageCache } from './page-cache.js';
 import type { Done } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { OxbowError, SpaceId } from '../../protocol/index.js';
@@ -27,7 +27,6 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
    * outdated, and its results are ignored.
    */
   #departures = 0;
-  #isAway = false;
   #awaitsStart: Done<void> | undefined;
   readonly #moved = newListeners();
   /** How often each space is held open. */
@@ -61,22 +60,6 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
       if (departure !== this.#departures) return;
       this.#awaitsStart = undefined;
       done(started);
-    });
-  }
-
-  /**
-   * Leaves the store to other tabs while the browser has frozen this one, until the returned
-   * function is called. Call this only once the code that resumes the page has been loaded.
-   */
-  sleepWhileFrozen(): () => void {
-    let isFrozen = false;
-    return onFreezing(() => {
-      // The next host could not read back a store in memory.
-      isFrozen = !this.#isAway && this.#present.storage.kind !== 'memory';
-      if (isFrozen) this.#leave(false);
-    }, () => {
-      if (isFrozen) this.#comeBack();
-      isFrozen = false;
     });
   }
 
@@ -121,7 +104,6 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   }
 
   #leave(isOver: boolean): void {
-    this.#isAway = true;
     this.#departures += 1;
     this.#present.sleep(isOver);
     this.#next?.sleep(isOver);
@@ -129,7 +111,6 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   }
 
   #comeBack(): void {
-    this.#isAway = false;
     if (this.#awaitsStart !== undefined) {
       this.#present = this.#newHost(this.#config);
       return this.start(this.#awaitsStart);

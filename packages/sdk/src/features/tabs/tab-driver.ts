@@ -35,10 +35,10 @@ export interface TabDriver {
   /** Joins the channel with this name, and calls `received` for each message from another tab. */
   channel(name: string, received: (message: unknown) => void): TabChannel;
   /**
-   * Tells whether the user can see this tab, now and at each change, until the returned function is
-   * called. A visible tab replaces a silent leader tab sooner.
+   * Reports the state of this tab, now and at each change, until the returned function is called.
+   * A visible tab replaces a silent leader tab sooner, and a frozen one makes way for the others.
    */
-  watchVisibility?(changed: (isVisible: boolean) => void): () => void;
+  watchState?(changed: (state: 'visible' | 'hidden' | 'frozen') => void): () => void;
 }
 
 /**
@@ -55,13 +55,15 @@ export const lockName = (sharedName: string, what: string): string =>
  */
 export function webTabs(): TabDriver | undefined {
   if (pageLocks() === undefined || typeof BroadcastChannel === 'undefined') return undefined;
-  return typeof document === 'undefined' ? { lock, channel } : { lock, channel, watchVisibility };
+  return typeof document === 'undefined' ? { lock, channel } : { lock, channel, watchState };
 }
 
-function watchVisibility(changed: (isVisible: boolean) => void): () => void {
+function watchState(changed: (state: DocumentVisibilityState | 'frozen') => void): () => void {
   const end = new AbortController();
-  const tell = (): void => changed(document.visibilityState === 'visible');
+  const tell = (): void => changed(document.visibilityState);
   document.addEventListener('visibilitychange', tell, end);
+  document.addEventListener('freeze', () => changed('frozen'), end);
+  document.addEventListener('resume', tell, end);
   tell();
   return () => end.abort();
 }

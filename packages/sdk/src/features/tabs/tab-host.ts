@@ -136,7 +136,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
               this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
             }
             this.#election.seatHeld();
-            this.#queueForFront(name('front'));
+            this.#watchState(name('front'));
           },
           taken: () => this.#election.seatTaken(),
           lost: () => (this.#election.hasSeat ? this.#seatLost() : this.#startAlone()),
@@ -165,16 +165,18 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (this.#tabs !== undefined && isOverdue !== this.#election.isOverdue) this.machine.onHealth();
   }
 
-  #queueForFront(name: string): void {
+  #watchState(frontLock: string): void {
     let release: (() => void) | undefined;
     const leave = (): void => {
       release?.();
       this.#election.setInFront(false);
     };
     const held = (): void => this.#election.setInFront(true);
-    const stop = this.#driver.watchVisibility?.((isVisible) => {
+    const stop = this.#driver.watchState?.((state) => {
       leave();
-      if (isVisible) release = this.#driver.lock(name, 'queue', { held, taken: leave, lost: leave });
+      this.#election.setFrozen(state === 'frozen');
+      if (state !== 'visible') return;
+      release = this.#driver.lock(frontLock, 'queue', { held, taken: leave, lost: leave });
     });
     if (stop !== undefined) this.#letGo.push(stop, leave);
   }
@@ -509,7 +511,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
           if (this.phase !== 'closed') received(message);
         }),
       events: {
-        sought: () => this.#announce(),
+        sought: () => {
+          this.#election.needed();
+          this.#announce();
+        },
         heard: (tab, profile, unsynced) => this.#heard(tab, profile, unsynced),
         deleted: () => this.#deleted(),
         connected: (seat, far) => this.#connected(seat, far),
@@ -546,7 +551,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     this.#ends.set(link, far);
     if (this.#watchesTabs) this.#watchSeat(link, seat);
     return {
-      received: (text) => this.machine.frame(link, text, this.now),
+      received: (text) => {
+        this.#election.needed();
+        if (this.#isLeading) this.machine.frame(link, text, this.now);
+      },
       word: (word) => {
         if (word.kind === 'look') this.#look(far, word.isPinging);
         else if (word.kind === 'forget') this.#forgetForOther(far, word);

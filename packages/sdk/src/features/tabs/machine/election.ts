@@ -82,6 +82,7 @@ export class Election {
   /** True while this tab tries the store, in order to replace that leader tab. */
   #isChallenging = false;
   #isInFront = false;
+  #isFrozen = false;
   /** For how many short ticks the tab in front has expected an answer, if it expects one. */
   #frontTicks: number | undefined;
   #isFrontTicking = false;
@@ -204,6 +205,23 @@ export class Election {
     if (this.#isChallenging && this.isOverdue) this.#steal();
   }
 
+  /** Chromium has frozen this tab, which then still handles messages but cannot use the store. */
+  setFrozen(isFrozen: boolean): void {
+    if (isFrozen === this.#isFrozen) return;
+    this.#isFrozen = isFrozen;
+    if (this.#phase !== 'tab') return;
+    if (isFrozen) this.#out.leaveLead();
+    else this.#becomeTab();
+  }
+
+  /**
+   * Another tab wants something from this one. A frozen leader tab makes way only now, because that
+   * ends its connections to peers, which may not find it again without a server.
+   */
+  needed(): void {
+    if (this.#isFrozen) this.leadLost();
+  }
+
   setInFront(isInFront: boolean): void {
     this.#isInFront = isInFront;
     this.#frontTicks = undefined;
@@ -242,7 +260,7 @@ export class Election {
   #becomeTab(): void {
     this.#phase = 'tab';
     this.#silentTicks = 0;
-    if (this.#rest === 0) this.#out.queueForLead();
+    if (this.#rest === 0 && !this.#isFrozen) this.#out.queueForLead();
     this.#isChallenging = false;
     this.#frontTicks = undefined;
     this.#out.seek();
