@@ -6,12 +6,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { bundleForPage, chromiumFor, launchBrowser } from './browser.js';
 
 const chromium = chromiumFor('cached pages');
+const STALLS = 0;
 
 test.runIf(chromium)('the closest cached route stands in for a failing server, but never for another user', async () => {
   const script = await bundleForPage(new URL('../../packages/sdk/src/pages.ts', import.meta.url));
   let status = 200;
   const web = createServer(({ url }, response) => {
     if (url === '/pages.js') response.setHeader('content-type', 'text/javascript').end(script);
+    else if (status === STALLS) response.setHeader('content-type', 'text/html').write('half of a page');
     else response.writeHead(url === '/login' ? 200 : status, { location: '/login' }).end(`${status} ${url}`);
   });
   await once(web.listen(0, '127.0.0.1'), 'listening');
@@ -24,6 +26,8 @@ test.runIf(chromium)('the closest cached route stands in for a failing server, b
   const keep = (user: string) => run(`keepPages('${user}', ['/*', '/todos/:id', '/todos/new', '/'])`);
 
   expect([await keep('ann'), await load('/todos/7')]).toEqual([undefined, '200 /todos/7']);
+  status = STALLS;
+  expect(await load('/todos/7')).toBe('200 /todos/_');
   status = 303;
   expect([await keep('ann'), await load('/todos/7')]).toEqual(['page-unavailable', '303 /login']);
   status = 502;

@@ -56,12 +56,22 @@ async function download(cache: Cache, route: URL): Promise<void> {
  * gets a status from 502 up. The query string doesn't affect which page that is.
  */
 export async function loadPage(request: Request): Promise<Response> {
-  const fresh = fetch(request);
-  if (request.method !== 'GET') return fresh;
-  const late = new Promise<undefined>((resolve) => { setTimeout(resolve, NETWORK_WAIT_MS); });
-  const response = await Promise.race([fresh.catch(() => undefined), late]);
-  if (response !== undefined && response.status < 502) return response;
-  return await cachedPageFor(request.url) ?? fresh;
+  // A browser that refuses access to its caches must still get the page from the network.
+  const cached = request.method === 'GET' && await cachedPageFor(request.url).catch(() => undefined);
+  if (!cached) return fetch(request);
+  // A request that was left hanging would make Chromium hold back later ones for the same address.
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), NETWORK_WAIT_MS);
+  try {
+    const response = await fetch(request, { signal: late.signal });
+    // A page can also stall halfway, and then it would be too late to use the cached one.
+    if (/html|json/.test(response.headers.get('content-type') ?? '')) await response.clone().blob();
+    return response.status < 502 ? response : cached;
+  } catch {
+    return cached;
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 async function cachedPageFor(address: string): Promise<Response | undefined> {
@@ -84,7 +94,8 @@ export async function forgetPages(): Promise<void> {
 const cacheNames = async (): Promise<string[]> =>
   (await caches.keys()).filter((name) => name.startsWith(PREFIX));
 
-const segmentsOf = (url: string): string[] => new URL(url).pathname.split('/').filter(Boolean);
+const segmentsOf = (url: string): string[] =>
+  new URL(url).pathname.replace(/%../g, (escape) => escape.toUpperCase()).split('/').filter(Boolean);
 
 const isVariable = (segment: string): boolean => segment === '*' || segment.startsWith(':');
 
