@@ -17,6 +17,7 @@ function tree(title: unknown) {
 
 const RESULTS = {
   'links to parents': tree,
+  'a property on a list': (title: unknown) => Object.assign([1], { title }),
   'a getter that throws': (title: unknown) => ({ get broken() { throw new Error('broken'); }, title }),
   'a chain deeper than the stack': (title: unknown) =>
     ({ chain: Array.from({ length: 50_000 }).reduce((next) => ({ next }), {}), title }),

@@ -47,9 +47,17 @@ function compare(a: Value, b: Value, walk: Walk | undefined): boolean {
   if (partners?.has(b) === true) return true;
   walk.met?.set(a, (partners ?? new Set<object>()).add(b));
   walk.depth += 1;
-  const isEqual = sameContents(a, b, walk);
+  const isEqual = sameContents(a, b, walk) && sameItems(extrasOf(a), extrasOf(b), walk);
   walk.depth -= 1;
   return isEqual;
+}
+
+/** The keys and values that only a query's result can have, such as `total` on a list. */
+function extrasOf(value: object): readonly unknown[] {
+  const keys: PropertyKey[] = Object.getOwnPropertySymbols(value);
+  const hasNamed = Array.isArray(value) && Object.values(value).length > value.length;
+  if (hasNamed) keys.push(...Object.keys(value).slice(value.length));
+  return keys.length === 0 ? keys : keys.flatMap((key) => [key, Reflect.get(value, key)]);
 }
 
 function sameContents(a: object, b: object, walk: Walk | undefined): boolean {
