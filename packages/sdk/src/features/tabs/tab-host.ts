@@ -300,11 +300,15 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   // ---- another tab becomes the leader tab, or this one
 
   /** This tab has taken over the disk, which has these records of the open spaces. */
-  #tellExtensions(found: ReadonlyMap<SpaceId, StoredRecords>): void {
+  #useRecords(found: ReadonlyMap<SpaceId, StoredRecords>): void {
     const { machine } = this;
     const others = machine.extensions.filter((extension) => extension !== this.#tabs);
     machine.turn(this.now, () => {
-      for (const [space, stored] of found) for (const one of others) one.onOpened?.(space, stored);
+      for (const [space, stored] of found) {
+        const open = machine.spaces.get(space);
+        open?.right.takeOver(stored.meta, open.replica.insides.state.isDropped);
+        for (const one of others) one.onOpened?.(space, stored);
+      }
     });
   }
 
@@ -316,7 +320,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       const space = this.machine.spaceIds.find((open) => !readings.has(open));
       if (space === undefined) {
         this.#takeOver(store, profile, readings);
-        return this.#tellExtensions(found);
+        return this.#useRecords(found);
       }
       readStoredSpace(store, space, this.inTime((read) => {
         if (turn !== this.#turn || this.phase === 'closed') return store.close(() => undefined);

@@ -26,6 +26,13 @@ export class KnownRight {
     this.value = this.stored;
   }
 
+  /** This tab has taken over the disk, and may have slept through a change of the right. */
+  takeOver(meta: Records, areRowsDropped: boolean): void {
+    const told = this.value;
+    this.read(meta);
+    this.value = areRowsDropped ? undefined : this.stored ?? told;
+  }
+
   /** True if the disk has a right that the user no longer has. */
   get isOutdated(): boolean {
     return this.stored !== undefined && this.stored !== this.value;

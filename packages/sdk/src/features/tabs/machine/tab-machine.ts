@@ -537,8 +537,6 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
     state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));
     open.keepIn(reading.layout, fresh);
-    // The former leader tab has stored the right that it has told, if the space has any records.
-    open.right.stored = reading.stored && open.right.value;
     becomeLeaderTab(memory);
     const { log } = state.ground;
     log.withdraw(fresh.flatMap(({ id }) => log.get(id) ?? []).filter(({ own }) => own));
