@@ -94,6 +94,21 @@ describe.runIf(Chromium)('in a Chromium that shows one tab at a time', () => {
     expect(await shown.evaluate(() => tabsPage.signOut('phone'))).toBe('done');
   });
 
+  test('a tab that was suspended does not bring back a right that the user has lost', async () => {
+    const { stage, open, save } = await newPhone(3_600_000);
+    const [one, two] = [await open('a'), await open('b')];
+    await one.until(() => tabsPage.right() === 'rw');
+    await one.suspend();
+    await stage.restart({ auth: { authorize: (user = '') => ({ user, spaces: { team: 'r' } }) } });
+    await two.until(() => tabsPage.right() === 'r');
+    await save(two);
+    await stage.stop();
+    await two.crash();
+    await one.show();
+    await save(one);
+    expect(await one.evaluate(() => tabsPage.right())).toBe('r');
+  });
+
   test('each of two tabs saves while the other one is suspended', async () => {
     const { open, save, mustHaveAllOnce } = await newPhone(3_600_000);
     const [one, two] = [await open('a'), await open('b')];

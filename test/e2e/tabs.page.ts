@@ -62,6 +62,7 @@ const tabsPage = {
   offline: (): void => replica?.goOffline(),
   online: (): void => replica?.goOnline(),
   isOffline: (): boolean => replica?.offline ?? true,
+  right: (): string | undefined => mustSpace().right,
   isOpen: (): boolean => space !== undefined,
   close: async (): Promise<void> => replica?.close(),
   /** Closes the replica and deletes its store. Returns `done`, or the code of the error. */

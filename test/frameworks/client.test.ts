@@ -6,6 +6,7 @@ import { defineApp, defineClient, openReplica, type Client } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
+import { fillable } from '../../packages/sdk/src/drivers/testing/fillable.js';
 import { newDevice } from './device.js';
 import { app, ids, newApp, type Todos } from './todo-app.js';
 
@@ -92,6 +93,21 @@ describe('a client', () => {
     status = 200;
     expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
     expect(health.loginRequired).toBe(false);
+  });
+
+  test('does not call the work counted while another tab cannot save', async () => {
+    const { newTab, storage } = await newDevice();
+    const disk = fillable(storage('ann'));
+    const { health, mutate } = await home(newTab({ storage: () => disk, offline: true }), 'ann');
+    const other = newTab();
+    await other.open('ann');
+    disk.isFull = true;
+    mutate.add('milk');
+    await expect.poll(() => health.cannotSave).toBe(true);
+    expect(await other.signOut('ann')).toMatchObject({ kind: 'refused', isCounted: false });
+    disk.isFull = false;
+    await expect.poll(() => other.unsentWork('ann')).toMatchObject({ updates: 1, isCounted: true });
+    expect(health.cannotSave).toBe(false);
   });
 
   test('explains a missing URL, a missing user, and a token for all users', async () => {

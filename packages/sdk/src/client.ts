@@ -16,6 +16,7 @@ import {
 } from './features/stored-spaces/unsent-work.js';
 import { destroyStorage } from './features/tabs/destroy-storage.js';
 import { canShare, tabs } from './features/tabs/tabs.js';
+import { hasUnsavedTab } from './features/tabs/unsaved-mark.js';
 import { replicaClosed } from './host/closing.js';
 import { caught } from './host/stored-profile.js';
 import { noteSignOut } from './host/withdrawal.js';
@@ -168,7 +169,7 @@ export class Client<A extends AppDefinition> {
         replica = await this.#counted(user, storage);
         if (replica !== undefined) await untilSent(replica);
         // Nothing may be awaited between this count and closing, or a write could slip in.
-        const work = workOn(replica);
+        const work = workOn(replica, await hasUnsavedTab(storage));
         if (!isNothing(work)) {
           if (replica !== login?.replica) await replica?.close();
           return { kind: 'refused', ...work };
@@ -186,8 +187,9 @@ export class Client<A extends AppDefinition> {
   unsentWork(user: string): Promise<UnsentWork> {
     return this.#inTurn(async () => {
       const own = this.replicaOf(user);
-      const replica = await this.#counted(user, this.#storageOf(user));
-      const work = workOn(replica);
+      const storage = this.#storageOf(user);
+      const replica = await this.#counted(user, storage);
+      const work = workOn(replica, await hasUnsavedTab(storage));
       if (replica !== own) await replica?.close();
       return work;
     });

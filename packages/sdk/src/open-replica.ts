@@ -162,12 +162,14 @@ export async function openReplica<A extends AppDefinition>(
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();
+    stopMark?.();
     stopFiles?.();
     stopGroup?.();
     stopChecks();
     peers?.close();
   };
   const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });
+  const stopMark = tabs?.markUnsaved(storage, replica.health);
   withdrawOnDeletion(storage, replica[INSIDES].closing.withdrawal, onReport);
   return replica;
 }

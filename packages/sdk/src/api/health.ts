@@ -103,7 +103,7 @@ export class ReplicaHealth {
    * moment that a write takes. Tell the user to keep the page open, and don't offer a reload.
    */
   get cannotSave(): boolean {
-    return this.unsaved > 0 && this.storage.status !== 'ok';
+    return this.storage.status !== 'ok' && this.unsaved > 0;
   }
 
   /** @hidden */

@@ -16,7 +16,7 @@ export interface UnsentWork {
   readonly conflicts: number;
   /** In how many spaces the server has lost committed work that this device may still have. */
   readonly recovering: number;
-  /** False if the store could not be read, in which case there may be more. */
+  /** False if the store could not be read or a tab cannot save, so that there may be more. */
   readonly isCounted: boolean;
 }
 
@@ -26,7 +26,9 @@ const SEND_MS_MAX = 3_000;
 const TABS_MS = 250;
 const OF_RECOVERY: readonly unknown[] = ['history-ahead', 'recovery-waits'];
 
-export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined): UnsentWork {
+export function workOn<A extends AppDefinition>(
+  replica: Replica<A> | undefined, hasUnsavedTab: boolean,
+): UnsentWork {
   if (replica?.[INSIDES].closing.isOpen !== true) {
     return { updates: 0, files: 0, conflicts: 0, recovering: 0, isCounted: false };
   }
@@ -35,7 +37,7 @@ export function workOn<A extends AppDefinition>(replica: Replica<A> | undefined)
   const recovering = replica.unfinished?.filter((one) => OF_RECOVERY.includes(one.stalled?.code));
   return {
     updates: unsynced, files: files?.unsynced ?? 0, conflicts, recovering: recovering?.length ?? 0,
-    isCounted: hasCounts(replica) && storage.status !== 'memory',
+    isCounted: hasCounts(replica) && storage.status !== 'memory' && !hasUnsavedTab,
   };
 }
 

@@ -6,6 +6,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { TabHost } from './tab-host.js';
+import { markUnsaved } from './unsaved-mark.js';
 
 /** The options of {@link tabs}. */
 export interface TabsOptions {
@@ -20,6 +21,8 @@ export interface Tabs {
   readonly kind: 'tabs';
   /** @internal */
   host<A extends AppDefinition>(config: HostConfig<A>): ReplicaHost<A>;
+  /** @internal */
+  readonly markUnsaved: typeof markUnsaved;
 }
 
 /**
@@ -45,6 +48,7 @@ export interface Tabs {
 export function tabs(options: TabsOptions = {}): Tabs {
   return {
     kind: 'tabs',
+    markUnsaved,
     host: (config) => {
       const driver = options.driver ?? webTabs();
       const { storage } = config;
