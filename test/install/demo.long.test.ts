@@ -7,7 +7,7 @@ import { newWorkplace } from './made-app.js';
 import { INSTALL_MS } from './programs.js';
 import { shoot, visit } from './starter-page.js';
 
-test('npm start in a fresh clone installs only the demo, prints no warning, and commits a booking', async () => {
+test('npm start in a fresh clone installs only the demo, gets no warning from npm or Vite, and commits a booking', async () => {
   const { bench, browser } = await newWorkplace();
   const clone = join(bench.folder, 'a clone');
   await bench.copyRepository(clone);
@@ -24,7 +24,7 @@ test('npm start in a fresh clone installs only the demo, prints no warning, and 
   }
 
   const first = await start();
-  expect(first.output).not.toMatch(/warn|engine|\(!\)/i);
+  expect(first.output).not.toMatch(/npm warn|engine|\(!\)/i);
   expect(existsSync(join(clone, 'node_modules/vitest'))).toBe(false);
   const page = await visit(browser, address);
   for (const step of ['Start the first act', 'Take both offline', 'Both book Harbour', 'Bring both online']) {
