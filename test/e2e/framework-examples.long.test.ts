@@ -142,7 +142,7 @@ describe.runIf(chromium).each(EXAMPLES)('the %s example', (example) => {
     await page.reload();
     await mustList(page, ['Anns milk', 'Anns tea']);
     await add(page, 'Anns jam');
-    // Neither this route nor this address was visited online, and the server has never seen the row.
+    // This route was never visited online, and the server has never seen the row.
     await page.getByRole('link', { name: 'Anns jam' }).click();
     await page.getByRole('heading', { name: 'Anns jam' }).waitFor();
     await page.reload();

@@ -29,7 +29,7 @@ async function until(isTrue: () => boolean): Promise<void> {
   }
 }
 
-/** Beside its pages, Ann's store has a commit that deletes sample 0 and a pending one for sample 1. */
+/** Beside its pages, Ann's store has a committed deletion and a pending one. */
 async function writePages(folder: string): Promise<void> {
   const node = await startLab(folder);
   const bob = await openDevice(folder, node.urls, 'bob');
@@ -44,9 +44,9 @@ async function writePages(folder: string): Promise<void> {
 }
 
 /**
- * Three people write two lines each in turn, which the server then loses. The first lines of Ann and
- * Bob have come back. Their second ones wait for Cem, whose device hasn't heard of the restore and
- * has his lines only as kept commits.
+ * Three people write two lines each in turn, which the server then loses. The first lines of Ann
+ * and Bob have come back. Their second ones wait for Cem, whose device hasn't heard of the restore
+ * and has his lines only as kept commits.
  */
 async function writeRecovery(folder: string): Promise<void> {
   const [data, backup] = [join(folder, 'node'), join(folder, 'node.backup')];

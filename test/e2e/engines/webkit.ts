@@ -178,7 +178,7 @@ async function ask(method: string, url: string, body?: object): Promise<unknown>
   return value;
 }
 
-/** Kills the process with the network and IndexedDB, as iOS does, in the browsers that we started. */
+/** Kills the process with the network and IndexedDB, as iOS does, in our own browsers. */
 export function endNetworkProcesses(pid = String(process.pid)): number {
   const read = (file: string): string => (existsSync(`/proc/${pid}/${file}`) ? readFileSync(`/proc/${pid}/${file}`, 'utf8') : '');
   if (read('comm').startsWith('WebKitNetwork')) return Number(process.kill(Number(pid), 'SIGKILL'));

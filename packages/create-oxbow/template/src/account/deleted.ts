@@ -1,4 +1,4 @@
-/** Tracks whether the account was deleted. The one tab that talks to the server tells the others. */
+/** Tracks whether the account was deleted. The tab that talks to the server tells the others. */
 import { useSyncExternalStore } from 'react';
 
 const KEY = 'oxbow-app-account-deleted';

@@ -291,7 +291,7 @@ export const tabSilentTicks = 6;
 /** The tab that the user looks at waits only for this many short ticks. */
 export const frontSilentTicks = 4;
 export const frontTickMs = 250;
-/** After this many ticks in which the leader tab has saved none of our updates, `health` says so. */
+/** After this many ticks in which the leader tab has saved nothing of ours, `health` says so. */
 export const tabOverdueTicks = 5;
 /** If the leader tab answers but completes no work for this many ticks, another takes its place. */
 export const tabIdleTicks = 8;
