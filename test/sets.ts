@@ -28,9 +28,8 @@ export const LONG_IN_GATE: readonly string[] = [
   'packages/server/src/engine/postgres/backup/moving.postgres.long.test.ts',
   // Tabs, full disks and uploaded scripts in real browsers.
   'test/e2e/{tabs.browser,phone.browser,durability,served-files.browser}.long.test.ts',
-  // The calendar's main path in a browser, and one installation of the packages.
+  // The calendar's main path in a browser.
   'test/e2e/calendar.long.test.ts',
-  'test/install/creating.postgres.long.test.ts',
 ];
 
 /** `npm test` runs these briefly, except for long tests. They touch each part of the product. */
@@ -66,10 +65,10 @@ export const TOOLS: readonly string[] = [
   'test/e2e/{dev-loop,site}.long.test.ts',
 ];
 
-/** The long tests of the example apps and of the manual. */
+/** The long tests of the example apps, the starter and the manual. */
 export const EXAMPLES: readonly string[] = [
   'test/e2e/{by-hand,calendar-*,framework-examples,inspections,inspector,recipes}.long.test.ts',
-  'test/install/{demo,tutorial}.long.test.ts',
+  'test/install/{creating.postgres,demo,tutorial}.long.test.ts',
   'test/docs/*.long.test.ts',
 ];
 

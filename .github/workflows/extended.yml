@@ -11,7 +11,7 @@ permissions:
 jobs:
   extended:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     strategy:
       fail-fast: false
       matrix:
