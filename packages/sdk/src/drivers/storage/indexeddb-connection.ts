@@ -235,7 +235,7 @@ function openError(name: string, cause: unknown): OxbowError {
   return new OxbowError(
     'store-unavailable',
     `Cannot open IndexedDB '${name}' (${errorText(cause)}). ` +
-      'Allow storage for this site or free disk space. Keep the page open until it has synced.',
+      'Allow storage for this site, free disk space, or use memory(). Keep the page open until it has synced.',
     { cause },
   );
 }
