@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { file, memory, openReplica, server } from '@oxbow/sdk/node';
 import { backupData } from '../../packages/server/src/backup/backup-data.js';
-import * as version from '../../packages/server/src/host/version.js';
+import { SERVER_VERSION } from '../../packages/server/src/host/version.js';
 import { bundleForPage, findChromium, launchBrowser, servePage } from '../e2e/browser.js';
 import { app } from './app.js';
 import { Author } from './author.js';
@@ -167,7 +167,7 @@ async function writeServer(): Promise<void> {
     plugins: [{
       name: 'fixed-version',
       setup: ({ onLoad }) => onLoad({ filter: /host\/version\.ts$/ }, () => ({
-        contents: Object.entries(version).map(([name, value]) => `export const ${name} = ${JSON.stringify(value)};`).join('\n'),
+        contents: `export const SERVER_VERSION = '${SERVER_VERSION}', PACKAGE_URL = import.meta.url;`,
       })),
     }],
   });
