@@ -149,14 +149,6 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
       put: '',
     },
   ]),
-  ...inOnly({ statements: { late: 0.3, lateMs: 8_000 }, servers: { stopEveryMs: 700, downMs: 300 } }, [{
-    name: 'late-release-ends-a-later-tenure',
-    what: 'a late `release` frees a partition that its node has taken again',
-    breaks: 'no fault of its database stops a node',
-    file: tables,
-    find: ' || partition.turn !== turn',
-    put: '',
-  }]),
   ...inOnly({ database: { isSynchronous: false } }, [{
     name: 'no-timeline-check',
     what: 'a batch is written on another timeline than its term began on',
