@@ -1,5 +1,6 @@
 /** Simulates files. `npm run sim -- --world files --seeds A..B` runs more seeds. */
 import { describe, expect, test } from 'vitest';
+import { FILE_BUGS } from './bugs/files.js';
 import { ONLY_UPLOADS, PLACES } from './files/draw.js';
 import { simulate } from './bundled.js';
 import { mustHold } from './sweep.js';
@@ -7,6 +8,12 @@ import { mustHold } from './sweep.js';
 describe('a simulation of devices and servers with files', () => {
   test.each(PLACES)('keeps every guarantee with three random seeds: %s', async (place) => {
     await mustHold(1, 3, { uploads: 1, faults: { uploads: { place } } });
+  });
+
+  test('brings the file of a row that moves back and forth, or says that it is missing', async () => {
+    const scene = FILE_BUGS.find(({ name }) => name === 'file-left-behind')?.home;
+    if (typeof scene !== 'object') throw new Error('The scene with moving rows is gone.');
+    await mustHold(1, 6, scene);
   });
 
   test('stores, loses and collects files, and has the same trace again', async () => {

@@ -141,7 +141,9 @@ export class Moves {
         if (left.ids.has(id)) continue;
         const from = this.sourceOf(left.space, id);
         for (const { space, ids } of written) {
-          if (!ids.has(id) || space === from || copies.moves.has(fileName(space, id))) continue;
+          if (!ids.has(id) || copies.moves.has(fileName(space, id))) continue;
+          // A row that returns needs no copy, but the user must still learn if its file is missing.
+          if (space === from && this.#has(space, id)) continue;
           copies.note({ ...newCopy(space), move: { id, from } });
         }
       }
