@@ -112,6 +112,8 @@ export class TravellerTab {
     this.process.resume();
     this.start();
     this.setOnline(true);
+    // A frozen tab runs again only a moment later, and its app may have gone offline before.
+    if (this.process.isPaused) this.process.bound(() => this.#running?.host.goOnline())();
     for (const space of this.#spaces) this.#running?.host.closeSpace(space);
   }
 
