@@ -57,7 +57,8 @@ export default function AgendaEditor(props: AgendaEditorProps) {
     <div className="agenda-editor">
       {isUnknown && (
         <p className="because" role="alert">
-          This agenda was written with a newer version of this page. Reload the page to change it.
+          This agenda was written with a newer version of this page. Reload the page to change it,
+          once your changes are saved.
         </p>
       )}
       {mayWrite && !isUnknown && (

@@ -19,7 +19,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'store-other-user': 'This browser has the calendar under another name. Use another browser, or remove the calendar from this one.',
   'primary-full': 'The device that confirms the bookings is full, so nothing becomes final. No booking is lost. Free some space on that device.',
   'primary-lost': 'This browser has deleted the final bookings that it had confirmed. Ask the person who can step in to do so.',
-  'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet and reload the page.',
+  'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet and reload the page once your changes are saved.',
   'keys-unavailable': 'This browser cannot store a key. Use a newer browser, and avoid private windows.',
   'store-in-use': 'Another tab with this calendar isn’t responding. Close it, and try again.',
   'read-unavailable': 'No server answers at this address, or it does not let you in. Check the address.',

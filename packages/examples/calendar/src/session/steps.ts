@@ -30,7 +30,7 @@ export interface Turned {
 
 const REASONS: Readonly<Record<string, string>> = {
   'undo-unknown': 'This change is too old, or there is nothing left to undo.',
-  'mutation-unknown': 'This change was made with a newer version of this page. Reload the page first.',
+  'mutation-unknown': 'This change was made with a newer version of this page. Reload the page once your changes are saved.',
 };
 
 const reasonOf = ({ code }: OxbowError): string => REASONS[code] ?? 'This cannot be done here.';

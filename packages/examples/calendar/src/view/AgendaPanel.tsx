@@ -34,7 +34,8 @@ function Editor(props: AgendaEditorProps) {
   if (loaded !== 'failed') return <loaded.default {...props} />;
   return (
     <p className="because" role="alert">
-      The editor could not be loaded. Connect to the internet and reload the page.
+      The editor could not be loaded. Connect to the internet and reload the page once your changes
+      are saved.
     </p>
   );
 }

@@ -24,7 +24,7 @@ function useInspector({ replica, space }: Session, isOpen: boolean, onClose: () 
     }, () => {
       // Loading fails, for example, after another tab has loaded a newer version of the page,
       // because the old files are gone then.
-      place.textContent = 'The inspector cannot be loaded. Reload the page.';
+      place.textContent = 'The inspector cannot be loaded. Reload the page once your changes are saved.';
     });
     return () => {
       close?.();

@@ -342,7 +342,7 @@ function useImportFile(now: number) {
       setFailure('');
       openImportFile(chosen, now, clock).then(setFile, () => {
         setFile(undefined);
-        setFailure('This file could not be opened. Choose it again. If that does not help, reload the page.');
+        setFailure('This file could not be opened. Choose it again. If that does not help, reload the page once your changes are saved.');
       });
     },
     answer: (name: string, zone: string): void => setFile(file?.answer(name, zone)),

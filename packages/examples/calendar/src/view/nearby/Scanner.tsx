@@ -21,7 +21,7 @@ const NO_CAMERA = 'This device has no camera. Copy the link on the other device,
 const NOT_WORKING =
   'The camera isn’t working. Close other apps that use it and scan again, or paste the link.';
 const NOT_LOADED =
-  'The scanner cannot be loaded. Paste the link, or reload the page when you are online.';
+  'The scanner cannot be loaded. Paste the link, or reload the page when you are online and your changes are saved.';
 /** By the name of the error of `getUserMedia`. */
 const PROBLEMS: Readonly<Record<string, string>> = {
   NotAllowedError:
