@@ -206,7 +206,7 @@ export class SimTab implements Viewer, Customer {
     if (members !== undefined) this.#across = new AcrossView(this.name, this.#host);
     if ((members ?? features) !== undefined) checkClosedSpaces(this.#host, new Refresher(this.#host));
     const host = this.#host;
-    host.forgetForOther = (space, done) => forget(host, space, done);
+    host.machine.extend('stored-spaces', { forget: (space, done) => forget(host, space, done) });
   }
 
   #newHost(config: HostConfig<typeof app>): ReplicaHost<typeof app> {

@@ -11,7 +11,8 @@ import type { OxbowError} from '../protocol/index.js';
 import { invariant, isSpaceId, ROWS_FIRST, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../replica/primitives/outputs.js';
-import type { FilesHealth, SpaceFacts, UnfinishedSpace } from '../replica/health.js';
+import type { FilesExtension } from '../replica/extensions.js';
+import type { SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import { ReplicaMachine, type MachineConfig } from '../replica/machine.js';
 import type { Profile } from '../replica/disk/profile.js';
 import type { SpaceReplica } from '../replica/space/space.js';
@@ -36,20 +37,6 @@ export interface Evicted {
  * count towards the limit of open spaces, and stay open for a while afterwards.
  */
 export type Use = 'app' | 'call';
-
-/** What other features need of the machine for files. */
-export interface HostFiles {
-  health(space?: SpaceId): FilesHealth | undefined;
-  /** Deletes the files of an open space that the server does not have. */
-  discard(space: SpaceId): void;
-  /**
-   * Exempts the files that the committed rows of an open space name from the budget. Returns true
-   * if all of them that the server has are here. `fetches`: download the others while it is open.
-   */
-  pin(space: SpaceId, fetches: boolean): boolean;
-  readonly partsMoved?: number;
-  stop(): void;
-}
 
 /** `asleep`: the user has left the page. If the page comes back, another host replaces this one. */
 type Phase = 'new' | 'starting' | 'running' | 'asleep' | 'closing' | 'closed';
@@ -84,10 +71,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * deleted on purpose since.
    */
   deletion: Store['deletion'];
-  /** Set if the app has `files` (features/files/). */
-  files: HostFiles | undefined;
-  /** See `Replica.unfinished`. The leader tab keeps it (features/stored-spaces/unfinished.ts). */
-  unfinished: readonly UnfinishedSpace[] | undefined;
+  #unfinished: readonly UnfinishedSpace[] | undefined;
   #machine: ReplicaMachine<A> | undefined;
   #condition: StoreCondition = {};
   #loss: OxbowError | undefined;
@@ -265,14 +249,26 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     return this.store !== undefined;
   }
 
+  /** Undefined unless the app has `files` (features/files/). */
+  get files(): FilesExtension | undefined {
+    return this.#machine?.extension('files');
+  }
+
+  /** See `Replica.unfinished`. The leader tab makes it (features/stored-spaces/unfinished.ts). */
+  get unfinished(): readonly UnfinishedSpace[] | undefined {
+    return this.#unfinished;
+  }
+
+  showUnfinished(spaces: readonly UnfinishedSpace[] | undefined): void {
+    this.#unfinished = spaces;
+    this.machine.onHealth();
+  }
+
   /** With tabs: true if the space must stay open for another tab. */
   isAskedElsewhere?(space: SpaceId): boolean;
 
   /** With tabs: asks the leader tab to forget the space. The returned function ends the wait. */
   forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
-
-  /** With tabs: does what another tab's `forgetElsewhere` asks for. Loaded on demand. */
-  declare forgetForOther?: (space: SpaceId, done: Done<void>) => void;
 
   /** With tabs: a channel to the others for a feature, and the number of this tab. */
   channel?(

@@ -3,10 +3,11 @@
  * its features in any order, but some must hear of an event before others. So each is added under a
  * name (`ReplicaMachine.extend`), and the list of names in this file decides the order.
  */
-import type { Message, SpaceId, Welcome } from '../protocol/index.js';
+import type { Message, OxbowError, SpaceId, Welcome } from '../protocol/index.js';
 import type { CommitSender } from '../protocol/exchange/commit-sender.js';
 import type { FrameKind } from '../protocol/wire/frames.js';
 import type { StoredRecords } from './disk/store-keys.js';
+import type { FilesHealth } from './health.js';
 import type { MemberLinks } from './links/member-links.js';
 import type { LinkHealth, Session } from './links/session.js';
 import type { SyncLinkConfig } from './links/sync-link.js';
@@ -33,6 +34,7 @@ export interface NamedExtensions extends Record<ExtensionName, Extension> {
   peers: PeersExtension;
   files: FilesExtension;
   group: GroupExtension;
+  'stored-spaces': StoredSpacesExtension;
 }
 
 /**
@@ -117,6 +119,24 @@ export interface PeersExtension extends Extension {
 export interface FilesExtension extends Extension {
   /** True while it may have files to send to such spaces. */
   isUploading(isMeant: (space: SpaceId) => boolean): boolean;
+  health(space?: SpaceId): FilesHealth | undefined;
+  /** Deletes the files of an open space that the server does not have. */
+  discard(space: SpaceId): void;
+  /**
+   * Exempts the files that the committed rows of an open space name from the budget. Returns true
+   * if all of them that the server has are here. `fetches`: download the others while it is open.
+   */
+  pin(space: SpaceId, fetches: boolean): boolean;
+  readonly partsMoved?: number;
+  stop(): void;
+}
+
+/** The extension that looks after all spaces on the device, open or not (stored-spaces.ts). */
+export interface StoredSpacesExtension extends Extension {
+  /** Forgets a space because another tab has asked for it. */
+  forget(
+    space: SpaceId, done: (result: { ok: true } | { ok: false; error: OxbowError }) => void,
+  ): void;
 }
 
 /** The extension for a group of devices without a server (device-group-host.ts). */

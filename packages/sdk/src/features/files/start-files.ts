@@ -43,6 +43,5 @@ export function startFiles<A extends AppDefinition>(
   }, fileRules(app.files ?? {}), wishes);
   drivers.store.onLost = () => files.storeLost();
   machine.extend('files', files);
-  host.files = files;
   return files;
 }

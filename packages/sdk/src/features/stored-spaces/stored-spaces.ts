@@ -69,8 +69,8 @@ export class StoredSpaces<A extends AppDefinition> {
     });
     host.machine.extend('stored-spaces', {
       onRowsDropped: ({ space }) => { if (host.isLeaderTab) this.tell({ kind: 'dropped', space }); },
+      forget: (space, done) => forget(host, space, done),
     });
-    host.forgetForOther = (space, done) => forget(host, space, done);
     // reason: only this class uses the channel.
     const tabs = host.channel?.('store', (news) => this.#hear(news as StoreNews));
     this.#post = (news) => tabs?.post(news);

@@ -128,9 +128,7 @@ export class UnfinishedList<A extends AppDefinition> implements Extension {
       bySpace.set(space, { space, conflicts: 0, ...NOTHING_WAITS, ...bySpace.get(space), stalled });
     }
     const list = [...bySpace.values()].sort((a, b) => (a.space < b.space ? -1 : 1));
-    if (sameValue(list, host.unfinished)) return;
-    host.unfinished = list;
-    host.machine.onHealth();
+    if (!sameValue(list, host.unfinished)) host.showUnfinished(list);
   }
 
   #describe(open: OpenSpace<A>, hasFiles: boolean): UnfinishedSpace {

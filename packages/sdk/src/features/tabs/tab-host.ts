@@ -477,7 +477,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   #forgetForOther(far: FarEnd, { space, id }: Extract<TabMessage, { kind: 'forget' }>): void {
     // Until that code is loaded there is no answer, and the other tab asks again.
-    this.forgetForOther?.(space, (result) => {
+    this.machine.extension('stored-spaces')?.forget(space, (result) => {
       // If this tab is no longer the leader tab, the other tab asks the next one.
       if (!this.#isLeading || this.phase !== 'running') return;
       if (result.ok) return far.message({ kind: 'forgotten', id });
@@ -623,8 +623,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     }
     if (!this.#isLeading && message.kind === 'status') this.#toldUnsynced = message.unsynced ?? 0;
     if (!this.#isLeading && message.kind === 'unfinished') {
-      this.unfinished = message.spaces;
-      return this.machine.onHealth();
+      return this.showUnfinished(message.spaces);
     }
     this.#tabs?.messageFromLeaderTab(message, this.now);
     if (message.kind === 'status' && message.waiting !== undefined) this.openFirst(message.waiting);

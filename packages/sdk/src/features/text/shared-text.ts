@@ -307,7 +307,7 @@ export class SharedText {
   /** @internal */
   report(cause: unknown): void {
     this.#parts.report(cause instanceof OxbowError ? cause
-      : new OxbowError('listener-failed', `An editor or a subscriber of a text threw: ${errorMessage(cause)}.`, { cause }));
+      : new OxbowError('listener-failed', `An editor or a subscriber of a text threw: ${errorMessage(cause)}`, { cause }));
   }
 
   /** @internal */

@@ -41,6 +41,6 @@ function callOne(fn: () => void, report: Report): void {
   try {
     fn();
   } catch (cause) {
-    report(new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}.`, { cause }));
+    report(new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}`, { cause }));
   }
 }
