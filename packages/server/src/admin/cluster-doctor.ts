@@ -12,7 +12,7 @@ import {
 import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterDateWrong, loneDateWrong } from '../engine/embedded/system/wrong-date.js';
 import {
-  furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
+  furthestMember, isLevel, runningVotersText, toleranceText, type ClusterStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
@@ -160,7 +160,7 @@ function regroupingOf(regrouping: RegroupingStatus): Finding {
 function preferredOf({ preferred, voters }: ClusterStatus): Finding[] {
   if (preferred === undefined || preferred.nodes.length > 0 || voters === 0) return [];
   const { zone } = preferred;
-  const message = `No node of the preferred zone '${zone}' is there, so nodes in other zones lead. The leaders go back when a ` +
+  const message = `No node of the preferred zone '${zone}' is running, so nodes in other zones lead. The leaders go back when a ` +
     `member runs with --label zone=${zone} --prefer-zone ${zone}. If the zone is lost for good, remove its nodes.`;
   return [{ level: 'warning', code: 'preferred-zone-away', message }];
 }
@@ -211,7 +211,7 @@ function partitionsStopped(partitions: PartitionsStatus): Finding[] {
   const findings: Finding[] = [];
   if (stopped > 0 && worst !== undefined) {
     const message = `${stopped} of ${here} partitions can commit nothing. The worst is group ${worst.group}: ${worst.votersUp} of ` +
-      `${worst.voters} voters are there. Start the others, with their data. Until then, updates over several spaces may ` +
+      `${worst.voters} voters can be reached. Start the others, with their data. Until then, updates over several spaces may ` +
       'also hold up spaces of other partitions.';
     findings.push({ level: 'error', code: 'no-quorum', message });
   } else if (leaderless > 0) {
@@ -229,40 +229,40 @@ function partitionsStopped(partitions: PartitionsStatus): Finding[] {
 
 function tolerance(status: ClusterStatus): Finding {
   const { voters, votersUp, votersLevel, survives } = status;
-  const there = votersThere(status);
-  if (survives < 0) return standstill(status, there);
+  const running = runningVotersText(status);
+  if (survives < 0) return standstill(status, running);
   if (voters === 1) {
     const message = 'The group is one node: if it fails, the service stops until it is back.';
     return { level: 'warning', code: 'no-tolerance', message };
   }
   if (votersLevel < votersUp && survives === 0) {
-    const message = `${there}: until the nodes that are behind have caught up, the next failure stops the service. ` +
+    const message = `${running}. Until the nodes that are behind have caught up, the next failure stops the service. ` +
       'Leave all of them running.';
     return { level: 'error', code: 'no-tolerance', message };
   }
   if (votersUp === voters && survives === 0) {
-    const message = `${there}, and the next failure stops the service. Add a node: \`oxbow cluster add\`.`;
+    const message = `${running}, and the next failure stops the service. Add a node: \`oxbow cluster add\`.`;
     return { level: 'warning', code: 'no-tolerance', message };
   }
   if (survives === 0) {
-    const message = `${there}: the next failure stops the service. Bring the others back.`;
+    const message = `${running}, so the next failure stops the service. Bring the others back.`;
     return { level: 'error', code: 'no-tolerance', message };
   }
-  return { level: 'ok', code: 'tolerance', message: `${there}: the group survives ${survives} more failing.` };
+  return { level: 'ok', code: 'tolerance', message: `${running}. ${toleranceText(status)}` };
 }
 
 /**
  * The result if too few servers are up to commit anything. If too many of them run on empty disks,
  * starting more servers does not help, because their data is lost.
  */
-function standstill(status: ClusterStatus, there: string): Finding {
+function standstill(status: ClusterStatus, running: string): Finding {
   const { voters, votersLost, quorum } = status;
   if (voters - votersLost < quorum) {
     const message = `${votersLost} of ${voters} voters run on empty disks, and without their data this group never ` +
       `commits again. Start them with their old data if it still exists. Otherwise restore a backup. ${sourceOf(status)}`;
     return { level: 'error', code: 'majority-lost', message };
   }
-  const message = `${there}: nothing can be committed. Start the others, with their data. If a majority has lost its ` +
+  const message = `${running}, so nothing can be committed. Start the others, with their data. If a majority has lost its ` +
     `disks for good, restore a backup. ${sourceOf(status)}`;
   return { level: 'error', code: 'no-quorum', message };
 }

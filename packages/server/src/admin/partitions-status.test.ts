@@ -100,7 +100,7 @@ test('a partition without a leader, and one that waits for its state, are found'
 test('the doctor names the nodes without which there will be no partitions', () => {
   const status = withGroups([], { count: 0, awaited: ['c'] });
   expect(found(status)).toEqual([expect.stringMatching(/^error waiting-for-nodes: .*: c\./)]);
-  expect(statusText(status)).toContain('No partitions yet: they are made when all listed nodes are there. Missing: c.');
+  expect(statusText(status)).toContain('The partitions will be created when all listed nodes are running. Missing: c.');
 });
 
 test('the status shows moves, and what a drained node still has', () => {

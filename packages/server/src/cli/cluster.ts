@@ -6,7 +6,7 @@ import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Finding } from '../admin/finding.js';
 import {
-  votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
+  runningVotersText, toleranceText, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
 import {
   isOnDatabase, type DatabaseStatus, type ServerStatus, type StartingStatus,
@@ -108,10 +108,10 @@ export function statusText(seen: ClusterStatus): string {
   const head = cluster === undefined
     ? `'${node}' belongs to no cluster yet (${state}).`
     : `Cluster ${cluster}, configuration ${configuration ?? '?'}, as '${node}' sees it (${state}).`;
+  const leading = leader === undefined ? 'no leader is elected' : `'${leader}' is the leader`;
   const group = survives < 0
-    ? `${votersThere(seen)}: nothing can be committed.`
-    : `${votersThere(seen)}, ${leader === undefined ? 'nobody leads' : `'${leader}' leads`}; ` +
-      `the group survives ${survives} more failing.`;
+    ? `${runningVotersText(seen)}, so nothing can be committed.`
+    : `${runningVotersText(seen)}, and ${leading}. ${toleranceText(seen)}`;
   const moves = seen.partitions?.moves;
   const rows = seen.nodes.map((one) =>
     [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves)), ...versionsOf(one)]);
@@ -192,7 +192,7 @@ function partitionsText(seen: PartitionsStatus): string {
   const { count, undivided, awaited, here, leaderless, stopped, disputed, moves } = seen;
   if (count === 0) {
     const missing = awaited.length === 0 ? '' : ` Missing: ${awaited.join(', ')}.`;
-    return `No partitions yet: they are made when all listed nodes are there.${missing}`;
+    return `The partitions will be created when all listed nodes are running.${missing}`;
   }
   const troubles: string[] = [];
   if (leaderless > 0) troubles.push(`${leaderless} have no leader`);
