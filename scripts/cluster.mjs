@@ -156,7 +156,7 @@ function start(name, args) {
     createInterface({ input: stream }).on('line', (line) => {
       // While all nodes stop, each would warn that it has lost the others.
       if (isStopping && line.startsWith('{"level":"warn"')) return;
-      if (line !== '' && !line.startsWith('!!')) console.log(`[${name}] ${line}`);
+      if (line !== '' && !line.startsWith('!!')) console.log(`[${name}] ${readable(line)}`);
     });
   }
   child.on('exit', (code, signal) => {
@@ -170,6 +170,15 @@ function start(name, args) {
     console.log(`[${name}] ended (${signal ?? `code ${code}`})${restarts ? ', starts again in two seconds' : ''}`);
     if (restarts) setTimeout(() => !killed.has(name) && startNode(name), RESTART_MS);
   });
+}
+
+/** Servers log JSON for machines, but a person is reading this terminal. */
+function readable(line) {
+  if (!/^\{"level":.*\}$/.test(line)) return line;
+  const { level, event, message, ...fields } = JSON.parse(line);
+  const details = Object.entries(fields).filter(([key]) => key !== 'time')
+    .map(([key, value]) => `${key} ${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  return `${level}: ${event}${details.length > 0 ? ` (${details.join(', ')})` : ''}${message ? `. ${message}` : ''}`;
 }
 
 async function ready(name) {
