@@ -72,7 +72,7 @@ test('no ID widens the default rights, and a `spaces` claim replaces them', asyn
 
 test.each([
   ['home/{sub}', 'key set alone'], ['home/{sub}* --audience a', 'longer ID'], ['{sub}/* --audience a', 'shared space'],
-  ['home/{user} --audience a', 'only placeholder'],
+  ['home/{user} --audience a', 'only placeholder'], ['home/{sub} --require-claim token_use=access', 'identify the app'],
   ['*=all --audience a', 'bypass'], ['home/{sub}=write --audience a', 'the rights are'], ['a --require-claim azp=', 'name=value'],
 ])('--default-spaces %s is refused at the start', (flags, why) => {
   expect(() => verifierOf(`--default-spaces ${flags}`)).toThrow(why);

@@ -98,7 +98,10 @@ const ANY_AUDIENCE =
 const OPEN_TO_OTHER_APPS =
   'Cannot use --default-spaces with a key set alone, because the same keys may sign the tokens of ' +
   'other apps. Name this app with --audience, or with --require-claim (`requiredClaims`) if its ' +
-  'tokens have no `aud`.';
+  'tokens have no `aud`. The claim must identify the app, as `azp` and `client_id` do.';
+
+/** Providers tell you to check these claims, but the tokens of their other apps pass that check. */
+const SAME_IN_ALL_APPS = ['iss', 'typ', 'token_use', 'email_verified'];
 
 /** Returns the values that have replaced `secret`, if any. */
 type Replaced = () => readonly string[] | undefined;
@@ -117,7 +120,8 @@ export function createVerifier(
   const { audience, requiredClaims = {}, defaultSpaces } = options;
   const required = Object.entries(requiredClaims);
   const defaults = defaultSpaces === undefined ? undefined : defaultClaims(defaultSpaces);
-  const isForAnyApp = 'jwks' in options && !audience && required.length === 0;
+  const isForAnyApp = 'jwks' in options && !audience
+    && required.every(([name]) => SAME_IN_ALL_APPS.includes(name));
   if (isForAnyApp && defaults) throw new OxbowError('config-invalid', OPEN_TO_OTHER_APPS);
   return verifier(isForAnyApp ? [ANY_AUDIENCE] : [], async (token) => {
     if (token === undefined || token === '') return MISSING;
