@@ -147,6 +147,12 @@ describe('the members of a group', () => {
     await expect(openReplica({ app, storage: memory(), sync: [trip] })).rejects.toMatchObject({ code: 'peers-missing' });
   });
 
+  it('cannot run an app whose rules only a server knows', async () => {
+    const sync = [group('trip', { primary: () => import('@oxbow/server/in-page') }), peers({ keys: new Disks().keys })];
+    await expect(openReplica({ app: { ...app, needsServerRules: true }, storage: memory(), sync }))
+      .rejects.toMatchObject({ code: 'bad-app', message: expect.stringContaining('secret rules') });
+  });
+
   it('may bring a store from before the app used peers', async () => {
     const world = newWorld();
     const [ann] = await world.groupOf('ann');

@@ -221,7 +221,7 @@ export class Group extends GroupTransport {
 
   /**
    * Returns the app that the replica runs. `transports`: those in `sync`.
-   * Errors: `bad-argument`, `peers-missing`.
+   * Errors: `bad-app`, `bad-argument`, `peers-missing`.
    * @internal
    */
   prepare<A extends AppDefinition>(
@@ -230,6 +230,9 @@ export class Group extends GroupTransport {
     if (peers === undefined) throw new OxbowError('peers-missing', 'A group needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
     if (transports.length > 1 || this.#open !== undefined) {
       throw new OxbowError('bad-argument', 'A replica belongs to one group or one server, and a group() to one replica. Leave the other one out of `sync`.');
+    }
+    if (app.needsServerRules === true) {
+      throw new OxbowError('bad-app', `A group has no server to run the secret rules of '${app.name}'. Move them into the app's mutations, and remove \`needsServerRules\`.`);
     }
     this.#peers = peers;
     const { extend } = peers;
