@@ -156,15 +156,22 @@ describe.concurrent('the deputy of a group', () => {
     await (await cat.replica.open('early')).mutate.book({ room: 'one' }).until('committed');
     await vi.waitFor(async () => expect(await bob.replica.stored()).toContain('early'), 180_000);
     world.wires.keepApart('ann', 'bob');
-    const late = await cat.replica.open('late');
-    await late.mutate.book({ room: 'two' }).until('committed');
+    // Cat can pass her own space on, but only the primary has the other one.
+    await (await cat.replica.open('passed-on')).mutate.book({ room: 'one' }).until('committed');
+    await (await ann.replica.open('late')).mutate.book({ room: 'two' }).until('committed');
     await has(bob, { lacks: ['late'] });
     await world.close(ann);
     await expect(bob.group.takeOver()).rejects.toThrow(/lacks commits of 'late'/);
 
     await bob.group.takeOver({ force: true });
-    const early = await bob.replica.open('early');
-    expect((await early.mutate.book({ room: 'one' }).until('committed')).kind).toBe('rejected');
+    for (const name of ['early', 'passed-on']) {
+      const kept = await bob.replica.open(name);
+      expect((await kept.mutate.book({ room: 'one' }).until('committed')).kind, name).toBe('rejected');
+    }
+    vi.spyOn(world.wires, 'reaches').mockReturnValue(true);
+    const returned = await world.device('ann', ann.disks);
+    const late = await returned.replica.open('late');
+    await world.link(returned, cat);
     await soon(() => expect(late.conflicts.map(({ outcome }) => outcome.kind)).toEqual(['rolled-back']));
   });
 
