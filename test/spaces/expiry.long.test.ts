@@ -1,9 +1,10 @@
 /** Old commits expire on a real server, and `oxbow compact` gives their room back. */
-import { cpSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { file, type Replica } from '@oxbow/sdk/node';
 import { expect, test } from 'vitest';
+import { copyData } from '../stage/copy-data.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 interface Item {
@@ -61,7 +62,7 @@ test.for([
   ann.space.mutate.append('a');
   ann.space.mutate.claim('seat');
   await ann.device.close();
-  cpSync(stage.path('sent'), stage.path('unaware'), { recursive: true });
+  copyData(stage.path('sent'), stage.path('unaware'));
   await (await bob.open('team')).mutate.claim('seat').until('committed');
   ann = await openAnn('sent');
   ann.device.goOnline();
