@@ -29,6 +29,10 @@ test('if a device never returns, the operator ends the waiting, and other work a
   await expect.poll(() => teams.flatMap((team) => team.pending()), PATIENT).toEqual([]);
   expect(await teams[0]?.read((tx) => tx.job.all().map(({ id }) => id))).toEqual(['job-0', 'job-1', 'job-3', 'job-4']);
   const conflicts = teams.flatMap((team) => team.conflicts);
-  expect(conflicts.map(({ name }) => name).sort()).toEqual(['attach', 'describe', 'describe', 'describe', 'describe', 'take', 'take']);
+  const namesOf = (changed?: string) => conflicts.filter((one) => one.changed === changed).map(({ name }) => name).sort();
+  expect(namesOf(undefined)).toEqual(['attach', 'describe', 'describe', 'describe', 'describe', 'take', 'take']);
+  // Without Cid's work, jobs 3 and 4 get other ranks and job 4 has no owner, which their authors are told.
+  expect(namesOf('result')).toEqual(['add', 'add', 'move', 'take']);
+  expect(conflicts).toHaveLength(11);
   expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('7 rejected');
 });
