@@ -4,7 +4,7 @@ import type { ClusterStatus } from '../../packages/server/src/cluster/status/clu
 import { partitionsStatus } from '../../packages/server/src/cluster/status/partitions-status.js';
 import { CHOSEN, seen } from '../../packages/server/src/host/testing/seen-status.js';
 import { groupSummary, partitionsSummary } from '../../packages/server/status-page/cluster-summaries.js';
-import { chosenSince, logTotals } from '../../packages/server/status-page/log-totals.js';
+import { chosenSince, logTotals } from '../../packages/server/src/cluster/status/log-totals.js';
 import { remember, samples } from '../../packages/server/status-page/samples.js';
 
 const PARTITIONS = partitionsStatus({

@@ -96,6 +96,6 @@ export function timeSummary(status: ClusterTimeStatus): Summary {
   if (isUnbound) return ['warn', `${unbound}, so timestamps may be out of order.${off}`];
   if (widthMs === undefined) return ['warn', `This node does not know the cluster’s time.${off}`];
   const delay = waitP99Ms > 0 ? `has delayed commits by up to ${formatMs(waitP99Ms)}` : 'is not delaying commits';
-  const text = `The cluster’s time is uncertain by ${formatMs(widthMs)}, which ${delay}.`;
+  const text = `On this node, the cluster’s time is uncertain by ${formatMs(widthMs)}, which ${delay}.`;
   return [off === '' ? 'good' : 'warn', text + off];
 }

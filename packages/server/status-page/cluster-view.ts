@@ -4,7 +4,7 @@ import type { ClusterStatus, NodeStatus } from '../src/cluster/status/cluster-st
 import { chart, colorAt, commitCharts, spreadChart } from './charts.js';
 import { groupSummary, partitionsSummary, timeSummary } from './cluster-summaries.js';
 import { card, find, formatCount, formatMs, lane, legend, make, showSummary } from './elements.js';
-import { logTotals, type LogTotals } from './log-totals.js';
+import { logTotals, type LogTotals } from '../src/cluster/status/log-totals.js';
 import { leaders, samples, SAMPLES_MAX } from './samples.js';
 
 export function drawCluster(status: ClusterStatus): void {

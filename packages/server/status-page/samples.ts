@@ -1,7 +1,7 @@
 /** What the page remembers of the last two minutes, because a node reports only the present. */
 import type { ClusterStatus, Spread } from '../src/cluster/status/cluster-status.js';
 import type { ServerStatus } from '../src/cluster/status/database-status.js';
-import { chosenSince, logTotals, newestSlots } from './log-totals.js';
+import { chosenSince, logTotals, newestSlots } from '../src/cluster/status/log-totals.js';
 
 export const SAMPLES_MAX = 120;
 

@@ -45,6 +45,13 @@ test('sound partitions are counted, and the doctor finds nothing', () => {
   expect(found(status)).toEqual([]);
 });
 
+test('the table shows that a node is behind in a partition, although it is level in the system group', () => {
+  const status = withGroups([group(1)]);
+  const nodes = status.nodes.map((node) =>
+    ({ ...node, logs: [{ group: 1, chosenSlot: 500, appliedSlot: node.name === 'b' ? 380 : 500 }] }));
+  expect(statusText({ ...status, nodes })).toMatch(new RegExp(`^b .* ${CHOSEN + 500} +${CHOSEN + 380} +120 `, 'm'));
+});
+
 test('a group counts as often as it has partitions', () => {
   const status = withGroups([group(1, { leader: 'a' }), group(2, { linked: new Set() })], { size: 128 });
   expect(status.partitions).toMatchObject({ groups: 2, here: 256, led: 128, stopped: 128 });

@@ -11,6 +11,7 @@ import {
 import {
   isOnDatabase, type DatabaseStatus, type ServerStatus, type StartingStatus,
 } from '../cluster/status/database-status.js';
+import { logTotals, type LogTotals } from '../cluster/status/log-totals.js';
 import { spanText } from '../engine/embedded/system/wrong-date.js';
 import {
   groupsText, regroupingText, whyStuck, type PartitionsStatus,
@@ -113,8 +114,12 @@ export function statusText(seen: ClusterStatus): string {
     ? `${runningVotersText(seen)}, so nothing can be committed.`
     : `${runningVotersText(seen)}, and ${leading}. ${toleranceText(seen)}`;
   const moves = seen.partitions?.moves;
-  const rows = seen.nodes.map((one) =>
-    [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves)), ...versionsOf(one)]);
+  const totals = logTotals(seen);
+  const rows = seen.nodes.map((one) => [
+    ...rowOf(one, totals.get(one.name)),
+    ...(moves === undefined ? [] : shareOf(one, moves)),
+    ...versionsOf(one),
+  ]);
   const text = [head, ...(cluster === undefined ? [] : [group])];
   if (seen.partitions !== undefined) text.push(partitionsText(seen.partitions));
   for (const one of seen.partitions?.regroupings ?? []) {
@@ -170,7 +175,7 @@ function timeText(
 ): string {
   const texts = [widthMs === undefined
     ? 'The time of the cluster is not known here.'
-    : `The time of the cluster is known here to ${widthMs.toFixed(1)} ms. Commits have waited up to ${waitP99Ms.toFixed(1)} ms for it.`];
+    : `The time of the cluster is known here to ${widthMs.toFixed(1)} ms. This node's commits have waited up to ${waitP99Ms.toFixed(2)} ms for it.`];
   if (civil !== undefined) texts.push(civilText(civil));
   if (clocksOff.length > 0) texts.push(`Clocks that differ: ${clocksOff.join(', ')}.`);
   if (isUnbound) {
@@ -230,12 +235,12 @@ const HEADS = [
   'node', 'id', 'role', 'link', 'chosen', 'applied', 'behind', 'sync ms', 'round trip ms', 'clock ms',
 ];
 
-function rowOf(node: NodeStatus): readonly string[] {
+function rowOf(node: NodeStatus, logs: LogTotals | undefined): readonly string[] {
   const { name, id = '-', role, isSelf, clockOffsetMs, roundTripMs } = node;
   const number = (value: number | undefined, digits = 0): string => value?.toFixed(digits) ?? '-';
   return [
     name, id, role, linkText(node),
-    number(node.chosenSlot), number(node.appliedSlot), number(node.lagSlots),
+    number(logs?.chosen), number(logs?.applied), number(logs?.behind),
     number(node.fsyncMs, 2),
     isSelf ? '-' : number(roundTripMs, 2), isSelf ? '-' : number(clockOffsetMs),
   ];

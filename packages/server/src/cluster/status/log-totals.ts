@@ -2,7 +2,7 @@
  * Adds up the logs of all groups. With partitions, the system group stores little more than their
  * map, so its log alone stands still however busy the cluster is.
  */
-import type { ClusterStatus, LogStatus, NodeStatus } from '../src/cluster/status/cluster-status.js';
+import type { ClusterStatus, LogStatus, NodeStatus } from './cluster-status.js';
 
 export interface LogTotals {
   readonly chosen: number;
