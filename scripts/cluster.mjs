@@ -21,7 +21,8 @@ const { values: flags } = parseArgs({
     // other at port + 100 to port + 102. The fourth server and the guided page take the next free
     // ports after these and after page-port.
     port: { type: 'string', default: process.env.OXBOW_PORT ?? '8787' },
-    'page-port': { type: 'string', default: process.env.OXBOW_PAGE_PORT ?? '5173' },
+    // Not the port of `npm start`, whose service worker and stored data belong to another server.
+    'page-port': { type: 'string', default: process.env.OXBOW_PAGE_PORT ?? '8771' },
     data: { type: 'string', default: process.env.OXBOW_DATA ?? join(root, '.tmp', 'cluster') },
     'log-level': { type: 'string', default: 'warn' },
     engine: { type: 'string', default: 'embedded' },

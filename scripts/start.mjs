@@ -5,12 +5,13 @@ import { existsSync, mkdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildCalendar } from './build.mjs';
-import { refusalOnLocalhost } from './ports.mjs';
+import { portNear, refusalOnLocalhost } from './ports.mjs';
 import { ensureDemoInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const syncPort = process.env.OXBOW_PORT ?? '8787';
-const pagePort = process.env.OXBOW_PAGE_PORT ?? '5173';
+// Not Vite's port, where the calendar's service worker would hide the user's own app afterwards.
+const pagePort = process.env.OXBOW_PAGE_PORT ?? '8770';
 const data = process.env.OXBOW_DATA ?? 'data';
 /** The keys with which the server lets devices connect directly. */
 const peers = join(root, '.tmp/peers.json');
@@ -91,7 +92,10 @@ async function mustBeFree(port, variable) {
     ? 'another program listens there. Stop that program, or take another port'
     : `the system refuses it (${code}), and may have reserved a whole range. Take another port`;
   console.error(`Cannot use port ${port}: ${advice}:`);
-  const setting = `${variable}=${code === 'EADDRINUSE' ? Number(port) + 1 : 20_000 + Number(port) % 10_000}`;
-  console.error(process.platform === 'win32' ? `  $env:${setting}; npm start` : `  ${setting} npm start`);
+  // The advice names both ports, because another `npm start` would be using the second one too.
+  const [from, taken] = [20_000 + Number(port) % 10_000, new Set()];
+  const settings = [`OXBOW_PORT=${await portNear(from, taken)}`, `OXBOW_PAGE_PORT=${await portNear(from, taken)}`];
+  const prefixes = process.platform === 'win32' ? settings.map((setting) => `$env:${setting};`) : settings;
+  console.error(`  ${prefixes.join(' ')} npm start`);
   process.exit(1);
 }

@@ -1,6 +1,6 @@
 /**
  * Serves the built page and syncs it, on one port: node serve-all.mjs --data FOLDER --peers FILE
- * [--port 5173] [--sync-port 8787]. Anybody may take any name, so it listens on this machine only.
+ * [--port 8770] [--sync-port 8787]. Anybody may take any name, so it listens on this machine only.
  * The sync server's own port is for other programs and for operators.
  */
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ const { values: flags } = parseArgs({
   options: {
     data: { type: 'string' },
     peers: { type: 'string' },
-    port: { type: 'string', default: '5173' },
+    port: { type: 'string', default: '8770' },
     'sync-port': { type: 'string', default: '8787' },
   },
 });

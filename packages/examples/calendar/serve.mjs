@@ -1,5 +1,5 @@
 /**
- * Serves the built page: node serve.mjs [--port 5173] [--host 127.0.0.1] [--root dist] [--server
+ * Serves the built page: node serve.mjs [--port 8770] [--host 127.0.0.1] [--root dist] [--server
  * URL …] [--quiet].
  *
  * It answers only GET and HEAD, and only with files below dist/. Browsers may keep files with a
@@ -128,7 +128,7 @@ function explain(error, port) {
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const { values } = parseArgs({
     options: {
-      port: { type: 'string', default: '5173' },
+      port: { type: 'string', default: '8770' },
       host: { type: 'string', default: '127.0.0.1' },
       server: { type: 'string', multiple: true, default: [] },
       root: { type: 'string', default: fileURLToPath(new URL('./dist', import.meta.url)) },

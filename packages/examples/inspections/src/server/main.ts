@@ -26,7 +26,7 @@ const { values: flags } = parseArgs({
     large: { type: 'boolean', default: false },
     'no-demo': { type: 'boolean', default: false },
     data: { type: 'string' },
-    port: { type: 'string', default: '5174' },
+    port: { type: 'string', default: '8775' },
     'sync-port': { type: 'string', default: '8788' },
     smtp: { type: 'string' },
     'summary-at': { type: 'string', default: '0 2 * * *' },
