@@ -276,4 +276,30 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     await expect.poll(stores, { ...PATIENCE, message: 'visits that have stores' }).toBe(1);
     expect(visitor.errors).toEqual([]);
   });
+
+  it('takes one step for a double click, even if the step is over before the second click', async () => {
+    const visitor = await arrive(await profile('light'));
+    const { page } = visitor;
+    const button = (label: string) => page.locator('[data-testid=next-step][aria-disabled=false]', { hasText: label });
+    await visitor.choose('Offline');
+    await button('Take both offline').click();
+    await button('Both book Harbour').hover();
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    expect(await button('Both book Harbour').count()).toBe(1);
+  });
+
+  it('tells the visitor to start over after the server’s data was deleted', async () => {
+    const visitor = await arrive(await profile('light'));
+    await visitor.choose('Offline');
+    await visitor.press('Take both offline');
+    await server.kill();
+    await rm(join(folder, 'data'), { recursive: true });
+    await server.start();
+    await visitor.page.reload();
+    await visitor.choose('Offline');
+    await visitor.page.getByText('The server no longer has this calendar').waitFor({ timeout: 90_000 });
+    await visitor.choose('Start over');
+    await visitor.seesTheWeek();
+  });
 });

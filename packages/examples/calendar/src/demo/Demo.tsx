@@ -1,6 +1,7 @@
 /** The page of the demo: what Oxbow is, the story with its button, and the two devices. */
 import { useEffect, useRef } from 'react';
 import { Icon } from '../view/basics/icons.js';
+import { onSingleClick } from '../view/basics/second-click.js';
 import { Mark } from '../view/pages.js';
 import { useStore } from '../view/basics/useStore.js';
 import { ACTS, type Act } from './acts.js';
@@ -68,7 +69,7 @@ function Narration(props: DemoProps) {
             className="primary next"
             aria-disabled={isBusy}
             data-testid="next-step"
-            onClick={next.go}
+            onClick={onSingleClick(next.go)}
           >
             {next.label}
             <Icon name="right" />

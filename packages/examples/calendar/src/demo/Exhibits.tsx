@@ -21,7 +21,7 @@ export function BookSource({ decisions }: { readonly decisions: readonly Decisio
   return (
     <figure className="exhibit source">
       <figcaption>
-        The rule: <code>book</code> in <code>src/app.ts:{PARTS[0]?.line}</code>
+        The rule: <code>book</code> in <code>calendar/src/app.ts:{PARTS[0]?.line}</code>
       </figcaption>
       <ol>
         {PARTS.map(({ part, code }) => (
@@ -46,7 +46,7 @@ export function AgendaSource() {
   return (
     <figure className="exhibit source">
       <figcaption>
-        The rule: <code>writeAgenda</code> in <code>src/app.ts:{AGENDA_RULE.line}</code>
+        The rule: <code>writeAgenda</code> in <code>calendar/src/app.ts:{AGENDA_RULE.line}</code>
       </figcaption>
       <ol>
         <li>
@@ -60,7 +60,7 @@ export function AgendaSource() {
 
 const NEXT_STEPS = [
   ['See the servers’ side', 'Stop this demo, then kill a cluster’s leader.', 'npm run cluster'],
-  ['Make an app of your own', 'With Vite, React, sign-in and a test.', 'npm run create ../my-app'],
+  ['Make an app of your own', 'It syncs between two windows in two minutes.', 'npm run create-minimal ../rooms'],
   ['Read the manual', 'It opens as a searchable site, with a quick start.', 'npm run site'],
   ['See the second example', 'Inspections, with roles, photos and email.', 'npm run inspections'],
 ] as const;

@@ -15,6 +15,7 @@ export interface StageState extends Partial<Record<Shown, Device>> {
 const PATIENCE_MS = 20_000;
 
 export class NoAnswer extends Error {}
+export class SampleGone extends Error {}
 
 export class Stage implements Store<StageState> {
   readonly on: Day;
@@ -72,12 +73,13 @@ export class Stage implements Store<StageState> {
 
   /**
    * Prepares an act: both are online and look at the day, and the bookings of earlier acts are
-   * gone. What the visitor has booked stays. Errors: `NoAnswer`.
+   * gone. What the visitor has booked stays. Errors: `NoAnswer`, `SampleGone`.
    */
   async reset(): Promise<void> {
     await this.inTime(this.#filled);
     await this.until(() => this.areBoth(() => true));
     await this.goOnline(...SHOWN);
+    if (!await this.becomes(() => this.areBoth((each) => each.hasSample))) throw new SampleGone();
     for (const who of SHOWN) this.device(who).tidy();
     await this.until(() => this.areBoth((each) => each.isInSync && each.bookings.length === 0));
     this.showDay();

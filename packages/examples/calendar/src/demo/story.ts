@@ -1,7 +1,7 @@
 /** Plays the acts: which one is on, what the visitor reads, and whether a step is running. */
 import type { Store } from '../stores/store.js';
 import type { Act, Scene } from './acts.js';
-import { NoAnswer, type Stage } from './stage.js';
+import { NoAnswer, SampleGone, type Stage } from './stage.js';
 
 export interface StoryState {
   /** Undefined before the first act, and after the last one. */
@@ -25,6 +25,15 @@ const CLOSING: Scene = {
 
 const NO_ANSWER = 'The server isn’t responding. Check that npm start is still running, and that the '
   + 'server switch is on.';
+
+const SAMPLE_GONE = 'The server no longer has this calendar, probably because its data was deleted. '
+  + 'Choose “Start over” to get a new one.';
+
+function explain(error: unknown): string {
+  if (error instanceof NoAnswer) return NO_ANSWER;
+  if (error instanceof SampleGone) return SAMPLE_GONE;
+  return `This step failed. ${String(error)}`;
+}
 
 export class Story implements Store<StoryState> {
   #state: StoryState =
@@ -73,8 +82,7 @@ export class Story implements Store<StoryState> {
     try {
       this.#change({ scene: (await step).value, isBusy: false });
     } catch (error) {
-      const text = error instanceof NoAnswer ? NO_ANSWER : `This step failed. ${String(error)}`;
-      this.#change({ scene: { text }, isBusy: false, hasFailed: true });
+      this.#change({ scene: { text: explain(error) }, isBusy: false, hasFailed: true });
     }
   }
 

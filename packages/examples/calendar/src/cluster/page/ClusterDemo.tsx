@@ -1,6 +1,6 @@
 /** The page of the cluster's demo: the story with its button, the nodes, and each act's figures. */
-import type { MouseEvent } from 'react';
 import { Icon } from '../../view/basics/icons.js';
+import { onSingleClick } from '../../view/basics/second-click.js';
 import { Mark } from '../../view/pages.js';
 import { ACTS, type Chapter, type Snapshot } from '../snapshot.js';
 import { Calendars, Transactions } from './Calendars.js';
@@ -18,11 +18,6 @@ interface Props {
 }
 
 const STOPPED = 'The cluster has stopped. Start it again with npm run cluster, and this page will reconnect.';
-
-/** A step can be over before the second half of a double click, which must not start the next. */
-const onSingleClick = (go: () => void) => (event: MouseEvent): void => {
-  if (event.detail <= 1) go();
-};
 
 function nextOf({ snapshot, isConnected, press }: Props) {
   const { chapter, scene, isBusy, hasFailed, calendarUrl } = snapshot;

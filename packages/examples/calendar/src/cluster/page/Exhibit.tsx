@@ -25,7 +25,7 @@ const POINTS: Record<Chapter, readonly Point[]> = {
     ['Read at a timestamp', 'The same timestamp always gives the same rows.', 'replica.read(spaces, query, { at })'],
   ],
   end: [
-    ['Make an app of your own', 'With Vite, React, sign-in and a test.', 'npm run create ../my-app'],
+    ['Make an app of your own', 'It syncs between two windows in two minutes.', 'npm run create-minimal ../rooms'],
     ['Read the manual', 'Begin with “Clusters and high availability”.', 'npm run site'],
     ['See the devices’ side', 'Stop this demo, then work offline as two people.', 'npm start'],
   ],

@@ -98,6 +98,7 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
   if (isLoading && (hasEverybody || link === 'offline')) setLoading(false);
   const device: Device = {
     isLoading,
+    hasSample: hasEverybody,
     isOffline: byChoice,
     hasServer,
     isInSync: hasServer && upToDate && waiting.length === 0,

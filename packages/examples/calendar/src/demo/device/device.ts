@@ -52,6 +52,8 @@ export interface SeenAgenda {
 export interface Device {
   /** True while the sample week is on its way. The frame is empty until then. */
   readonly isLoading: boolean;
+  /** False until the sample has arrived, and again if the server's data was deleted. */
+  readonly hasSample: boolean;
   /** True if the user has chosen to work offline. */
   readonly isOffline: boolean;
   readonly hasServer: boolean;

@@ -53,3 +53,8 @@ export function ignoreSecond(): void {
   addEventListener('keydown', stop, { capture: true });
   setTimeout(stop, TWICE_MS);
 }
+
+/** For a button whose action changes, so that a double click doesn't take two steps of a demo. */
+export const onSingleClick = (go: () => void) => (event: Pick<MouseEvent, 'detail'>): void => {
+  if (event.detail <= 1) go();
+};
