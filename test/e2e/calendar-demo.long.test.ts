@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
@@ -289,16 +289,29 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     expect(await button('Both book Harbour').count()).toBe(1);
   });
 
-  it('tells the visitor to start over after the server’s data was deleted', async () => {
+  it('stops saying “In sync” if the server’s data is deleted, and tells the visitor to start over', async () => {
     const visitor = await arrive(await profile('light'));
     await visitor.choose('Offline');
     await visitor.press('Take both offline');
     await server.kill();
     await rm(join(folder, 'data'), { recursive: true });
+    onTestFinished(() => void vi.unstubAllEnvs());
+    // In production, the server refuses devices that are ahead of it.
+    vi.stubEnv('NODE_ENV', 'production');
+    await server.start();
+    await visitor.page.reload();
+    await expect.poll(() => visitor.at('ann', 'sync-status').textContent(), PATIENCE).toContain('Not syncing');
+    await visitor.page.frameLocator('[name=ann]').getByRole('alert').getByText('The server has lost bookings').waitFor();
+
+    // Under `npm start`, it resets them.
+    await server.kill();
+    await rm(join(folder, 'data'), { recursive: true });
+    vi.stubEnv('NODE_ENV', 'development');
     await server.start();
     await visitor.page.reload();
     await visitor.choose('Offline');
-    await visitor.page.getByText('The server no longer has this calendar').waitFor({ timeout: 90_000 });
+    const failure = visitor.page.locator('[data-testid=narration][data-failed=true]');
+    expect(await failure.innerText({ timeout: 90_000 })).toContain('The server no longer has this calendar');
     await visitor.choose('Start over');
     await visitor.seesTheWeek();
   });

@@ -25,6 +25,8 @@ export interface SyncState {
    * answered.
    */
   readonly upToDate: boolean;
+  /** True if the calendar makes no progress, which can happen although the server answers. */
+  readonly isStalled: boolean;
   readonly waiting: readonly WaitingItem[];
   /**
    * Set if there is a problem worse than being offline: bookings would be lost when the page is
@@ -52,26 +54,27 @@ const OUTLOOK: Record<WaitingItem['outlook'], string> = {
   rejected: 'will probably be refused',
 };
 
-export function statusText({ link, byChoice, waiting }: SyncState): string {
+export function statusText({ link, byChoice, isStalled, waiting }: SyncState): string {
   const count = waiting.length;
   const queue = count === 0 ? '' : `, ${plural(count, 'change')} waiting`;
   if (byChoice) return `Offline${queue}`;
+  if (link === 'online' && isStalled) return `Not syncing${queue}`;
   if (link === 'online') return count === 0 ? 'In sync' : `Sending ${plural(count, 'change')}`;
   return `${link === 'connecting' ? 'Connecting' : 'No connection'}${queue}`;
 }
 
 /** The text in a narrow window. The banner explains the rest. */
-function shortText({ link, byChoice, waiting }: SyncState): string {
-  const word =
-    byChoice || link === 'offline' ? 'Offline' : link === 'connecting' ? 'Connecting' : 'In sync';
-  return waiting.length === 0
-    ? word
-    : `${link === 'online' && !byChoice ? 'Sending' : word} · ${waiting.length}`;
+function shortText({ link, byChoice, isStalled, waiting }: SyncState): string {
+  const count = waiting.length === 0 ? '' : ` · ${waiting.length}`;
+  if (byChoice || link === 'offline') return `Offline${count}`;
+  if (link === 'connecting') return `Connecting${count}`;
+  if (isStalled) return `Stuck${count}`;
+  return waiting.length === 0 ? 'In sync' : `Sending${count}`;
 }
 
-const look = ({ link, byChoice, waiting }: SyncState): string => {
+const look = ({ link, byChoice, isStalled, waiting }: SyncState): string => {
   if (byChoice || link === 'offline') return 'is-offline';
-  return link === 'connecting' || waiting.length > 0 ? 'is-busy' : 'is-synced';
+  return link === 'connecting' || isStalled || waiting.length > 0 ? 'is-busy' : 'is-synced';
 };
 
 /**
@@ -139,7 +142,7 @@ export function SyncStatus({ state, onToggle }: { readonly state: SyncState; onT
             <p className="hint">and {waiting.length - WAITING_SHOWN} more</p>
           )}
           <p className="hint">
-            {waiting.length === 0 ? 'All your changes are in the team’s calendar.' : keptText}
+            {waiting.length > 0 ? keptText : warning ?? 'All your changes are in the team’s calendar.'}
           </p>
         </div>
       </details>

@@ -158,6 +158,7 @@ export function useSync({ team, replica }: Session): SyncState {
     refused: refusalOf(now.stalled, now.links),
     waitingDays: daysOf(now.oldestPendingMs),
     upToDate: now.loaded && now.behind === 0,
+    isStalled: now.stalled !== undefined,
     isKept: now.storage.status === 'ok',
     byChoice: replica.offline,
   }));

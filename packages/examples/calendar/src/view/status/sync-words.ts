@@ -62,6 +62,9 @@ export function warningOf(
   if (stalled !== undefined && REFUSALS.has(stalled.code)) {
     return `You aren’t allowed to change this calendar (${stalled.code}). Your changes haven’t been sent.`;
   }
+  if (stalled?.code === 'history-ahead') {
+    return 'The server has lost bookings that this device still has, so nothing syncs for now. Tell whoever runs the server.';
+  }
   if (stalled?.code === 'recovery-waits') {
     return 'The server is getting lost work back. Your changes are kept here until earlier ones of your teammates have arrived.';
   }
