@@ -31,7 +31,7 @@ test('if a device never returns, the operator ends the waiting, and other work a
   const conflicts = teams.flatMap((team) => team.conflicts);
   const namesOf = (changed?: string) => conflicts.filter((one) => one.changed === changed).map(({ name }) => name).sort();
   expect(namesOf(undefined)).toEqual(['attach', 'describe', 'describe', 'describe', 'describe', 'take', 'take']);
-  // Without Cid's work, jobs 3 and 4 get other ranks and job 4 has no owner, which their authors are told.
+  // Without Cid's work, jobs 3 and 4 get other ranks, and job 4 has no owner.
   expect(namesOf('result')).toEqual(['add', 'add', 'move', 'take']);
   expect(conflicts).toHaveLength(11);
   expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('7 rejected');
