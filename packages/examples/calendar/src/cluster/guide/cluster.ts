@@ -34,7 +34,6 @@ const STATUS_TIMEOUT_MS = 2_000;
 const Status = z.object({
   nodes: z.array(z.object({
     name: z.string(),
-    isUp: z.boolean(),
     logs: z.array(z.object({ group: z.number(), chosenSlot: z.number() })).default([]),
   })).default([]),
   time: z.object({ widthMs: z.number().optional(), waitP99Ms: z.number() }).optional(),
@@ -52,6 +51,10 @@ const Status = z.object({
   }).optional(),
 });
 type Status = z.infer<typeof Status>;
+
+const OrderResult = z.object({ code: z.string(), message: z.string() });
+/** Only the leader's answer shows that a new node is ready, because its link is up before that. */
+const TOO_EARLY = ['node-unreachable', 'change-under-way'];
 
 /** Polls until `find` returns a truthy value. `what` completes the words "waiting for". */
 export async function until<T>(
@@ -92,15 +95,14 @@ export class Cluster {
 
   /** Does the same as `oxbow cluster add` or `drain`, once the node has connected. */
   async order(command: 'add' | 'drain', node: string): Promise<void> {
-    const { founders } = this.servers;
-    for (const founder of founders) {
-      await until(`node ${node} to connect`, async () =>
-        (await this.#statusOf(founder))?.nodes.some(({ name, isUp }) => name === node && isUp));
-    }
+    const [asked = node] = this.servers.founders;
     const path = `/cluster/${command}?name=${node}`;
-    const answer = await this.#fetch(founders[0] ?? node, path, { method: 'POST' });
-    const { message } = z.object({ message: z.string() }).parse(await answer.json());
-    if (!answer.ok) throw new Error(message);
+    await until(`node ${node} to connect`, async () => {
+      const answer = await this.#fetch(asked, path, { method: 'POST' });
+      const { code, message } = OrderResult.parse(await answer.json());
+      if (!answer.ok && !TOO_EARLY.includes(code)) throw new Error(message);
+      return answer.ok;
+    });
   }
 
   /** How many two-phase commits this node has had to begin again as their coordinator. */
