@@ -425,7 +425,9 @@ test("on a server, Vue renders the server's value and opens nothing", async () =
   for (const open of opens) expect(open).not.toHaveBeenCalled();
 });
 
-test.each(['createApp', 'createSSRApp'] as const)('a store of Vue opens although its first page is never mounted (%s)', async (create) => {
+// Vue 3.4.0 crashes if the first page that any Suspense of a process replaces is still pending,
+// because both pages get the ID 0. It doesn't while hydrating, so that case comes first.
+test.each(['createSSRApp', 'createApp'] as const)('a store of Vue opens although its first page is never mounted (%s)', async (create) => {
   const { client, home } = await annsHome();
   home.mutate.add('milk');
   let store: Vue.Ref<unknown> | undefined;
@@ -433,8 +435,9 @@ test.each(['createApp', 'createSSRApp'] as const)('a store of Vue opens although
   const Waiting = { setup: () => useStore() && new Promise(() => undefined) };
   const isFirst = Vue.ref(true);
   const { element, mustShow } = newScreen();
-  element.innerHTML = '<p></p>';
-  const page = Vue[create](() => Vue.h(Vue.Suspense, null, () => (isFirst.value ? Vue.h(Waiting) : Vue.h('p', JSON.stringify(useStore()?.value)))));
+  // Vue 3.4.0 also needs an element around a pending page in order to replace it.
+  element.innerHTML = '<main><p></p></main>';
+  const page = Vue[create](() => Vue.h(Vue.Suspense, null, () => (isFirst.value ? Vue.h('main', Vue.h(Waiting)) : Vue.h('p', JSON.stringify(useStore()?.value)))));
   page.mount(element);
   onTestFinished(() => page.unmount());
   if (create === 'createSSRApp') expect(store?.value).toBeUndefined();
