@@ -123,8 +123,8 @@ export interface FilesExtension extends Extension {
   /** Deletes the files of an open space that the server does not have. */
   discard(space: SpaceId): void;
   /**
-   * Exempts the files that the committed rows of an open space name from the budget. Returns true
-   * if all of them that the server has are here. `fetches`: download the others while it is open.
+   * Protects the files in an open space's committed rows from eviction, and downloads the missing
+   * ones if `fetches` is set. Returns true if this device has all of them that the server has.
    */
   pin(space: SpaceId, fetches: boolean): boolean;
   readonly partsMoved?: number;

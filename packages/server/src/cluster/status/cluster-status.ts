@@ -263,7 +263,6 @@ function brokenLinksOf({ node, links, positions }: StatusView): readonly BrokenL
   return [...broken.values()];
 }
 
-/** Begins a sentence about the voters of the group. */
 export function runningVotersText({ voters, votersUp, votersLevel }: ClusterStatus): string {
   const verbFor = (count: number): string => (count === 1 ? 'is' : 'are');
   const late = votersUp - votersLevel;

@@ -208,7 +208,6 @@ export class FileMachine implements FilesExtension {
     }
   }
 
-  /** See `FilesExtension.pin`. */
   pin(space: SpaceId, fetches: boolean): boolean {
     const open = this.#machine.spaces.get(space);
     if (open === undefined || this.#afterLoad !== undefined) return false;
