@@ -1,6 +1,7 @@
 /** The sentences at the top of the page that say whether a cluster is healthy. */
 import type { ClusterStatus, ClusterTimeStatus } from '../src/cluster/status/cluster-status.js';
 import type { PartitionsStatus } from '../src/cluster/status/partitions-status.js';
+import { runningVotersText } from '../src/cluster/status/voters-text.js';
 import { formatMs, type Summary } from './elements.js';
 
 const counted = (count: number, one: string, several: string): string =>
@@ -9,20 +10,11 @@ const counted = (count: number, one: string, several: string): string =>
 const nodesNamed = (names: readonly string[]): string =>
   `${names.length === 1 ? 'node' : 'nodes'} ${new Intl.ListFormat('en-GB').format(names)}`;
 
-function runningVoters({ voters, votersUp, votersLevel }: ClusterStatus): string {
-  const late = votersUp - votersLevel;
-  const running = late > 0 ? `running (${counted(late, 'is', 'are')} far behind)` : 'running';
-  if (votersUp === 0) return 'No voting node is running';
-  if (voters === 1) return `The only voting node is ${running}`;
-  if (votersUp === voters) return `${voters === 2 ? 'Both' : `All ${voters}`} voting nodes are ${running}`;
-  return `Only ${votersUp} of the ${voters} voting nodes ${votersUp === 1 ? 'is' : 'are'} ${running}`;
-}
-
 export function groupSummary(status: ClusterStatus): Summary {
   const { advice, voters, votersUp, survives, leader, disputed } = status;
   if (advice !== undefined && status.standing !== 'member') return ['warn', advice.message];
   if (voters === 0) return ['warn', 'This node is starting.'];
-  const running = runningVoters(status);
+  const running = runningVotersText(status);
   // Each partition has a majority of its own, which may be lost sooner or later than this one.
   const [group, leads] = status.partitions === undefined
     ? ['cluster', 'is the leader'] : ['system group', 'leads the system group'];

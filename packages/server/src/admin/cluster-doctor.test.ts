@@ -125,7 +125,7 @@ test('the status of a cluster is printed as an aligned table', () => {
   })]));
   expect(text).toBe([
     "Cluster k, configuration 3, as 'a' sees it (ready).",
-    "2 of 3 voters are running, and 'a' is the leader. The next failure will stop the group.",
+    "Only 2 of the 3 voting nodes are running, and 'a' is the leader. The next failure will stop the group.",
     '',
     'node  id          role    link  chosen  applied  behind  sync ms  round trip ms  clock ms  version  app',
     'a     a.abcdefgh  leader  self      12       10       2     0.75              -         -  1.0.0      -',

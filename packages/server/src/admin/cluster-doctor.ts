@@ -12,9 +12,10 @@ import {
 import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterDateWrong, loneDateWrong } from '../engine/embedded/system/wrong-date.js';
 import {
-  furthestMember, isLevel, runningVotersText, toleranceText, type ClusterStatus, type NodeStatus,
+  furthestMember, isLevel, toleranceText, type ClusterStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
+import { runningVotersText } from '../cluster/status/voters-text.js';
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
 import type { EngineCheckup } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';

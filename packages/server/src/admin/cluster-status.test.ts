@@ -32,7 +32,7 @@ describe('the number of servers that may still fail', () => {
 
   test('is shown together with the servers that lack many commits and those that are down', () => {
     expect(statusText(seen({ b: CHOSEN, c: 0 })))
-      .toContain("3 of 3 voters are running (1 is far behind), and 'a' is the leader. The next failure will stop the group.");
+      .toContain("All 3 voting nodes are running (1 is far behind), and 'a' is the leader. The next failure will stop the group.");
   });
 
   test('does not change if a server of another cluster with a longer log is connected', () => {

@@ -25,7 +25,7 @@ afterAll(async () => {
 test('`oxbow cluster status` prints the state of the cluster, and with --json the node\'s whole answer', async () => {
   const { code, out } = await runCommand(['cluster', 'status', ...door]);
   expect(code).toBe(0);
-  expect(out).toMatch(/The only voter is running, and 'a' is the leader/);
+  expect(out).toMatch(/The only voting node is running, and 'a' is the leader/);
   expect(out).toMatch(/^a +a\.[0-9a-f]{16} +leader +self/m);
   const json = await runCommand(['cluster', 'status', '--json', ...door]);
   expect(JSON.parse(json.out)).toMatchObject({ node: 'a', isLeading: true, voters: 1 });

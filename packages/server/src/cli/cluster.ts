@@ -6,12 +6,13 @@ import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Finding } from '../admin/finding.js';
 import {
-  runningVotersText, toleranceText, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
+  toleranceText, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
 import {
   isOnDatabase, type DatabaseStatus, type ServerStatus, type StartingStatus,
 } from '../cluster/status/database-status.js';
 import { logTotals, type LogTotals } from '../cluster/status/log-totals.js';
+import { runningVotersText } from '../cluster/status/voters-text.js';
 import { spanText } from '../engine/embedded/system/wrong-date.js';
 import {
   groupsText, regroupingText, whyStuck, type PartitionsStatus,

@@ -263,14 +263,6 @@ function brokenLinksOf({ node, links, positions }: StatusView): readonly BrokenL
   return [...broken.values()];
 }
 
-export function runningVotersText({ voters, votersUp, votersLevel }: ClusterStatus): string {
-  const verbFor = (count: number): string => (count === 1 ? 'is' : 'are');
-  const late = votersUp - votersLevel;
-  const running = late > 0 ? `running (${late} ${verbFor(late)} far behind)` : 'running';
-  if (voters === 1 && votersUp === 1) return `The only voter is ${running}`;
-  return `${votersUp} of ${voters} voters ${verbFor(votersUp)} ${running}`;
-}
-
 /** A sentence about a group that can commit at the moment. */
 export function toleranceText({ survives }: ClusterStatus): string {
   if (survives === 0) return 'The next failure will stop the group.';
