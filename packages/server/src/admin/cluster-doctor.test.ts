@@ -72,6 +72,19 @@ describe('the command `oxbow cluster doctor`', () => {
     test(`reports ${what}`, () => expect(codes(seen)).toContain(code));
   }
 
+  test('reports a node that is far behind in one partition, but not one that lags a little in many', () => {
+    const logsAt = (slots: number[]) => slots.map((slot, index) =>
+      ({ group: index + 1, chosenSlot: slot, appliedSlot: slot }));
+    const seen = status([
+      node('a', { role: 'leader', isSelf: true, logs: logsAt(Array(500).fill(60_000)) }),
+      node('b', { logs: logsAt(Array(500).fill(59_950)) }),
+      node('c', { logs: logsAt([60_000, 10_000]) }),
+    ]);
+    expect(diagnose(seen, DISK).filter(({ code }) => code === 'node-behind')).toMatchObject([
+      { message: expect.stringContaining("'c' is 50000 slots behind") },
+    ]);
+  });
+
   test('does not call any server a stranger if it runs on a server that itself waits to be added', () => {
     const nodes = ['a', 'b', 'd'].map((name) => node(name, { role: 'outside', isSelf: name === 'd' }));
     const advice = { code: 'waiting-to-be-added', message: 'x' };

@@ -15,6 +15,7 @@ import {
   furthestMember, isLevel, toleranceText, type ClusterStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
+import { lagsOf, newestSlots } from '../cluster/status/log-totals.js';
 import { runningVotersText } from '../cluster/status/voters-text.js';
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
 import type { EngineCheckup } from '../engine/prepared-engine.js';
@@ -84,7 +85,7 @@ function groupsOf(status: ClusterStatus): readonly Finding[] {
     ...status.nodes.flatMap(clockOf),
     ...timeOf(status),
     ...status.nodes.flatMap(loopOf),
-    ...status.nodes.flatMap((node) => lagOf(node)),
+    ...status.nodes.flatMap((node) => lagOf(node, status)),
   ];
 }
 
@@ -357,9 +358,12 @@ function loopOf({ name, loopLagMs = 0 }: NodeStatus): Finding[] {
   return [{ level: 'warning', code: 'loop-late', message }];
 }
 
-function lagOf(node: NodeStatus): Finding[] {
-  const { name, lagSlots, role } = node;
-  if (lagSlots === undefined || isLevel(node) || role === 'outside') return [];
+function lagOf(node: NodeStatus, status: ClusterStatus): Finding[] {
+  const { name, role } = node;
+  if (node.lagSlots === undefined || role === 'outside') return [];
+  // Every busy group lags a little, so a sum would blame a healthy node that has many groups.
+  const lagSlots = Math.max(node.lagSlots, ...lagsOf(node, newestSlots(status)));
+  if (isLevel({ ...node, lagSlots })) return [];
   const message = `'${name}' is ${lagSlots} slots behind: it is being filled, or its disk is too slow.`;
   return [{ level: 'warning', code: 'node-behind', message }];
 }

@@ -34,6 +34,10 @@ export function newestSlots({ cluster, nodes }: ClusterStatus): Slots {
 export const chosenSince = (before: Slots, now: Slots): number =>
   sum([...now].map(([group, slot]) => Math.max(0, slot - (before.get(group) ?? slot))));
 
+/** For each of the node's groups, how many committed entries the node has not applied. */
+export const lagsOf = (node: NodeStatus, newest: Slots): readonly number[] =>
+  logsOf(node).map(({ group, appliedSlot }) => Math.max(0, (newest.get(group) ?? 0) - appliedSlot));
+
 /** The totals of each node that has reported its position, by name. */
 export function logTotals(status: ClusterStatus): ReadonlyMap<string, LogTotals> {
   const newest = newestSlots(status);
@@ -44,7 +48,7 @@ export function logTotals(status: ClusterStatus): ReadonlyMap<string, LogTotals>
     totals.set(node.name, {
       chosen: sum(logs.map((log) => log.chosenSlot)),
       applied: sum(logs.map((log) => log.appliedSlot)),
-      behind: sum(logs.map((log) => Math.max(0, (newest.get(log.group) ?? 0) - log.appliedSlot))),
+      behind: sum(lagsOf(node, newest)),
     });
   }
   return totals;
