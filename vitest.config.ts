@@ -110,6 +110,9 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // Without this, each project transforms all sources again.
     experimental: { fsModuleCache: true },
+    // The dev loop bundles a test's backend with the whole SDK. On a busy machine, Vitest would
+    // need longer to transform that bundle than the dev loop waits for it.
+    server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u] } },
     setupFiles: ['test/setup.ts'],
     globalSetup: ['test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },
