@@ -186,15 +186,16 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     const page = show<Receipt | undefined>(undefined, ({ useReceipt, usePending, useUnfinished, useRight }, receipt) => {
       const [sent, pending] = [useReceipt(receipt), usePending(() => home)];
       const [unfinished, right] = [useUnfinished(() => replica), useRight(() => home)];
-      return () => [sent()?.outcome.kind, pending().length, unfinished().map(({ space }) => space), right()];
+      const work = () => unfinished().map(({ space, conflicts, stalled }) => [space, conflicts, stalled?.code]);
+      return () => [sent()?.outcome.kind, pending().length, work(), right()];
     });
     await page.mustShow([null, 0, [], 'rw']);
     replica.goOffline();
     await addElsewhere('home', 'milk');
     page.set(home.mutate.add('milk'));
-    await page.mustShow(['applied', 1, [], 'rw']);
+    await page.mustShow(['applied', 1, [['home', 0, 'offline']], 'rw']);
     replica.goOnline();
-    await page.mustShow(['rejected', 0, ['home'], 'rw']);
+    await page.mustShow(['rejected', 0, [['home', 1, null]], 'rw']);
   });
 
   test('useUndo follows its stack', async () => {
