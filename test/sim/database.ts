@@ -51,6 +51,8 @@ export interface DatabaseSwarm {
   /** How often another program locks the rows of a space, and how often the disk is full. */
   readonly lockEveryMs?: number;
   readonly fullEveryMs?: number;
+  /** About how long the disk stays full. Default: two seconds. */
+  readonly fullMs?: number;
 }
 
 /** What servers/database-outage.ts can cause. */

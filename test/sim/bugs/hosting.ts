@@ -49,12 +49,13 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
     home: onDatabase({ ...LATE, database: { fullEveryMs: 1_000 } }),
   },
   {
-    name: 'locked-batch-keeps-its-number',
-    what: 'the next batch gets the number of a locked one, of which an attempt may still arrive',
+    name: 'abandoned-batch-keeps-its-number',
+    what: 'the next batch gets the number of one that was given up, of which an attempt may still arrive',
     breaks: 'a node loads a space as it was after one commit',
     file: batches,
     find: 'this.#write({ ...flight, queued: [forget], batch: EMPTY_BATCH }, EMPTY_BATCH, []);',
     put: 'forget.then(); this.#isWriting = false; this.#maybeBegin();',
-    home: onDatabase({ ...LATE, database: { lockEveryMs: 500, fullEveryMs: 1_000 } }),
+    // The disk must fill up between two attempts of one batch, so it does that often and briefly.
+    home: onDatabase({ ...LATE, database: { fullEveryMs: 100, fullMs: 50 } }),
   },
 ];

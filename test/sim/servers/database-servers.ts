@@ -187,7 +187,7 @@ export class DatabaseServers implements Part {
 
   #fill(): void {
     this.#database.isFull = true;
-    this.#turmoil.later(2_000, () => (this.#database.isFull = false));
+    this.#turmoil.later(this.#swarm.fullMs ?? 2_000, () => (this.#database.isFull = false));
   }
 
   // Faults of nodes.
