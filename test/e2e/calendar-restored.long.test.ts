@@ -75,6 +75,8 @@ describe.runIf(chromium !== undefined)('the calendar of a restored server', () =
     await ann.lookAtTheDay();
     await ann.seesBooking('Planning', 'committed');
     expect((await ann.sees()).map(({ title }) => title)).toEqual(['Before', 'Planning']);
+    await ann.inSync();
+    expect(await ann.at('sync-status').textContent()).toContain('In sync');
     expect(ann.errors).toEqual([]);
   });
 });

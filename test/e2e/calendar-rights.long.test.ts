@@ -85,6 +85,8 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
   const warnsIn = (page: Page, text: string) =>
     expect.poll(() => page.locator('.banner.is-warning').textContent(), PATIENCE).toContain(text);
   const warns = (who: Person, text: string) => warnsIn(who.page, text);
+  const showsStatus = (who: Person, text: string) =>
+    expect.poll(() => who.at('sync-status').textContent(), PATIENCE).toContain(text);
 
   it('a person without rights is told so, and sees the calendar as soon as they get a right', async () => {
     const ann = await first();
@@ -112,6 +114,7 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     await cem.goOnline();
     await warns(cem, 'You aren’t allowed to change this calendar (forbidden)');
     await cem.waiting(1);
+    await showsStatus(cem, 'Not syncing, 1 change waiting');
     await cem.page.reload();
     await cem.lookAtTheDay();
     await warns(cem, 'You aren’t allowed to change this calendar (forbidden)');
@@ -142,6 +145,8 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     await dan.seesBooking('Ann’s', 'committed');
     await warns(dan, 'You aren’t allowed to change this calendar');
     await dan.seesBooking('Dan’s', 'tentative');
+    // The other change adds Dan to the people of the calendar.
+    await showsStatus(dan, 'Not syncing, 2 changes waiting');
     expect([...ann.errors, ...dan.errors]).toEqual([]);
   });
 });
