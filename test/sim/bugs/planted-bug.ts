@@ -27,7 +27,8 @@ export interface PlantedBug extends Patch {
    */
   readonly breaks: string;
   /**
-   * A second change, which removes code that would otherwise repair the damage of the first one.
+   * A second change, which removes code that would otherwise repair the damage of the first one,
+   * or report it before the intended check can.
    */
   readonly without?: Patch;
   /**

@@ -18,6 +18,8 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     file: `${server}/group/recovery/old-order.ts`,
     find: 'actor.recovered?.has({ history, csn: after }) !== false',
     put: 'true',
+    // The check of the order would end each run before the rows are compared.
+    without: { file: 'test/sim/checks/shown.ts', find: 'if (first) throw new Violation(FOLLOWS,', put: 'if (false) throw new Violation(FOLLOWS,' },
   },
   {
     name: 'gaps-skipped-in-any-order',
