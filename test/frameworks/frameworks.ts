@@ -4,7 +4,7 @@
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Across, Client, ConflictOf, ReadTx, Receipt, Replica, Space, SpaceHealth, ViewOptions } from '@oxbow/sdk';
+import type { Across, Client, ConflictOf, ReadTx, Receipt, Replica, Space, SpaceHealth, UnfinishedSpace, ViewOptions } from '@oxbow/sdk';
 import type { Files } from '@oxbow/sdk/files';
 import type { QueryState } from '@oxbow/sdk/queries';
 import { useQuery } from '@oxbow/sdk/queries/react';
@@ -37,7 +37,7 @@ export interface Hooks {
   usePresence(space: Maybe<Space<Todos>>, value: Maybe<string>): Get<forReact.PresenceState<Todos>>;
   useUndo(stack: Maybe<UndoStack>): Get<forReact.UndoState>;
   useRight(space: Maybe<Space<Todos>>): Maybe<string>;
-  useUnfinished(replica: Maybe<Replica<Todos>>): Get<readonly { readonly space: string }[]>;
+  useUnfinished(replica: Maybe<Replica<Todos>>): Get<readonly UnfinishedSpace[]>;
 }
 
 export type Mount = <P>(
