@@ -55,7 +55,7 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
     file: batches,
     find: 'this.#write({ ...flight, queued: [forget], batch: EMPTY_BATCH }, EMPTY_BATCH, []);',
     put: 'forget.then(); this.#isWriting = false; this.#maybeBegin();',
-    // The disk must fill up between two attempts of one batch, so it does that often and briefly.
+    // The bug shows when a retry meets a full disk, so the disk fills up often and briefly.
     home: onDatabase({ ...LATE, database: { fullEveryMs: 100, fullMs: 50 } }),
   },
 ];
