@@ -13,5 +13,6 @@ export default async function startPostgres(project: TestProject): Promise<(() =
   const server = await PostgresServer.start({ settings: { max_connections: 300 } });
   await server.admin('alter role oxbow createdb');
   project.provide('sharedPostgres', server.url);
+  project.provide('sharedSuperuser', server.superuser);
   return () => server.close();
 }

@@ -96,6 +96,12 @@ export class PostgresServer {
     return this.#urlOf('oxbow');
   }
 
+  /** How the superuser connects. */
+  get superuser(): pg.ClientConfig {
+    const host = this.#folder.path;
+    return { host, port: this.port, user: 'postgres', database: 'postgres', ssl: false };
+  }
+
   /** What the server has logged. */
   get log(): string {
     return this.#daemon?.log ?? '';
@@ -113,8 +119,7 @@ export class PostgresServer {
   /** Runs a statement as the superuser, in the database that `url` names. */
   admin(text: string, url?: string): Promise<SqlRow[]> {
     const database = url === undefined ? 'postgres' : new URL(url).pathname.slice(1);
-    const host = this.#folder.path;
-    return query({ host, port: this.port, user: 'postgres', database, ssl: false }, text);
+    return query({ ...this.superuser, database }, text);
   }
 
   /** Starts the server again after `stop` or `crash`, on the same port. */

@@ -4,6 +4,7 @@
  * a `PostgresServer` of its own instead.
  */
 import { randomUUID } from 'node:crypto';
+import type pg from 'pg';
 import { inject } from 'vitest';
 import { query } from './postgres-server.js';
 
@@ -11,6 +12,7 @@ declare module 'vitest' {
   interface ProvidedContext {
     /** The URL of a role that may create databases. */
     sharedPostgres: string;
+    sharedSuperuser: pg.ClientConfig;
   }
 }
 
@@ -40,8 +42,13 @@ export class SharedPostgres {
     return Object.assign(new URL(this.#server), { pathname: name }).href;
   }
 
-  /** Drops the databases, and ends the connections to them. */
+  /**
+   * Drops the databases, and ends the connections to them. Their owner cannot always do that,
+   * because it may not end an autovacuum worker that happens to be in one of them.
+   */
   async close(): Promise<void> {
-    for (const name of this.#names.splice(0)) await query(this.#server, `drop database ${name} with (force)`);
+    for (const name of this.#names.splice(0)) {
+      await query(inject('sharedSuperuser'), `drop database ${name} with (force)`);
+    }
   }
 }
