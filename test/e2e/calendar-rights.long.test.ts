@@ -134,6 +134,8 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     const ann = await first();
     const dan = await arrive('dan');
     await dan.lookAtTheDay();
+    await dan.inSync();
+    expect(await dan.page.locator('.banner.is-warning').count()).toBe(0);
     await dan.book({ title: 'Dan’s', room: 'Orchard', from: '10:00', to: '11:00' });
     await warns(dan, 'You aren’t allowed to change this calendar');
     // Another tab must show the same warning, although only the first tab is connected to the
@@ -145,8 +147,7 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
     await dan.seesBooking('Ann’s', 'committed');
     await warns(dan, 'You aren’t allowed to change this calendar');
     await dan.seesBooking('Dan’s', 'tentative');
-    // The other change adds Dan to the people of the calendar.
-    await showsStatus(dan, 'Not syncing, 2 changes waiting');
+    await showsStatus(dan, 'Not syncing, 1 change waiting');
     expect([...ann.errors, ...dan.errors]).toEqual([]);
   });
 });

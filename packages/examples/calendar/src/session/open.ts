@@ -76,8 +76,33 @@ export async function sessionOn(
   forgetNeedless(team);
   const steps = stepsOf(team);
   const session = sessionOf({ replica, team, own, me, decider, clock, steps });
-  if (!team.query((tx) => tx.person.has(me))) team.mutate.addPerson({ ...look, id: me });
-  return session;
+  const stopJoining = joinTeam(replica, team, { ...look, id: me });
+  return {
+    ...session,
+    close: () => {
+      stopJoining();
+      return replica.close();
+    },
+  };
+}
+
+/**
+ * Adds the user to the people of the calendar. On a first visit, that waits until the server has
+ * named their right or is out of reach. Otherwise someone who may only read would be warned of an
+ * unsent change that they never made. Returns a function that stops waiting.
+ */
+function joinTeam(replica: Replica<Calendar>, team: Team, person: Person): () => void {
+  const join = (): void => {
+    const isOutOfReach = replica.health.links
+      .some(({ state }) => state === 'offline' || state === 'waiting');
+    if (team.right === 'r' || (team.right === undefined && !isOutOfReach)) return;
+    stop();
+    if (!team.query((tx) => tx.person.has(person.id))) team.mutate.addPerson(person);
+  };
+  const subscriptions = [team.health.subscribe(join), replica.health.subscribe(join)];
+  const stop = (): void => subscriptions.forEach((unsubscribe) => unsubscribe());
+  join();
+  return stop;
 }
 
 /**
@@ -140,7 +165,7 @@ function cancelAll(opened: Opened, ids: readonly string[]): Outlook {
   return outlookOfAll(outlooks);
 }
 
-function sessionOf(opened: Opened): Session {
+function sessionOf(opened: Opened): Omit<Session, 'close'> {
   const { replica, team, own, me, decider, steps } = opened;
   const { mutate } = team;
   const withAuthor = (id: string, people: readonly string[]) =>
@@ -202,6 +227,5 @@ function sessionOf(opened: Opened): Session {
       rememberOffline(false);
       replica.goOnline();
     },
-    close: () => replica.close(),
   };
 }
