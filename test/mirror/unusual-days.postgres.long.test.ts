@@ -36,21 +36,23 @@ async function open({ onTestFinished, expect }: TestContext, options: StageOptio
     const edit = (put: Order[], remove: string[] = []) => shop.mutate.edit({ put, remove }).until('committed');
     return { device, shop, edit };
   };
+  const status = (url = postgres.url) => {
+    const pool = new pg.Pool({ connectionString: url });
+    return mirrorStatus(pool, 'shop').finally(() => pool.end());
+  };
   return {
-    postgres, stage, sql, start, shopOf, ...await shopOf('ann'),
+    postgres, stage, sql, start, status, shopOf, ...await shopOf('ann'),
     /** Waits until the team's trigger has seen exactly these writes. */
     sees: (all: string) =>
       expect.poll(() => sql("select string_agg(what, ' ' order by at) as all from seen"), PATIENT).toEqual([{ all }]),
-    fails: (codes: string[], url = postgres.url) => expect.poll(async () => {
-      const pool = new pg.Pool({ connectionString: url });
-      return (await mirrorStatus(pool, 'shop').finally(() => pool.end())).failures.map(({ code }) => code);
-    }, PATIENT).toEqual(codes),
+    fails: (codes: string[], url?: string) =>
+      expect.poll(async () => (await status(url)).failures.map(({ code }) => code), PATIENT).toEqual(codes),
   };
 }
 
 describe.concurrent('after a restore of Oxbow', () => {
   test.for(SERVER_KINDS)('on %s, new work waits for the lost work, which the team does not see again', async (kind, context) => {
-    const { stage, start, device, edit, sees, fails, shopOf } = await open(context, { kind });
+    const { stage, start, device, edit, sees, fails, shopOf, sql, status } = await open(context, { kind });
     await start({ read: {} });
     await edit([order('a'), order('b')]);
     await sees('a1 b1');
@@ -62,9 +64,14 @@ describe.concurrent('after a restore of Oxbow', () => {
     await (await shopOf('bob')).edit([order('c')]);
     await fails(['mirror-rows-kept']);
     await sees('a1 b1 a2 -b');
+    const isFeedIdle = `select from mirror_shop.state where direction = 'lag'
+      and planned > (select max(since) from mirror_shop.failure)`;
+    await context.expect.poll(() => sql(isFeedIdle), PATIENT).toHaveLength(1);
+    context.expect((await status()).oldestCommitMs).toBeGreaterThan(0);
     device.goOnline();
     await sees('a1 b1 a2 -b c1');
     await fails([]);
+    await context.expect.poll(() => status(), PATIENT).toMatchObject({ oldestCommitMs: 0 });
   });
 
   test('lost work that has cancelled itself out is not repeated', async (context) => {

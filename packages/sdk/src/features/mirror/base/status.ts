@@ -67,12 +67,16 @@ export async function mirrorStatus(pool: Pick<Pool, 'query'>, name: string): Pro
     with failure as (
       select * from ${schema}.failure where code <> '${UNCHECKED}'
       union all select 'read', '', '', '', '${code}', ${literal(message)}, '-infinity' where ${isOutdatedSql(schema)}
+    ), behind as (
+      select compared as since from ${schema}.state where direction = 'lag'
+        and (planned is null or planned < now() - ${3 * HEARTBEAT_MS} * interval '1 ms')
+      -- The feed's lag leaves out a space that has gone back, because its cursor moves on.
+      union all select since from failure where direction = 'doubt'
     )
     select json_build_object(
       'waitingNotes', count(*),
       'oldestNoteMs', ${msSince('min(at)')},
-      'oldestCommitMs', ${msSince(`(select compared from ${schema}.state where direction = 'lag'
-        and (planned is null or planned < now() - ${3 * HEARTBEAT_MS} * interval '1 ms'))`)},
+      'oldestCommitMs', ${msSince('(select min(since) from behind)')},
       'failed', (select count(*) from failure),
       'failures', (select coalesce(json_agg(f), '[]') from (
         select case direction when 'read' then 'read' else 'write' end as direction, tab as "table", space,
