@@ -1,9 +1,10 @@
 /** Devices with real stores close the app in the office, and start it again without a server. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
 import { keepOffline } from '@oxbow/sdk/offline';
+import { createPairing } from '@oxbow/sdk/pairing';
 import { peers } from '@oxbow/sdk/peers';
 import { expect, onTestFinished, test } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
@@ -51,7 +52,10 @@ async function office() {
     await Promise.all(values.map((value) => site.mutate.set({ id: 'tank', value }).until('committed')));
     await replica.close();
   };
-  return { server, start, visit };
+  const revoke = (user: string) => writeFileSync(file, JSON.stringify({
+    ...JSON.parse(readFileSync(file, 'utf8')), revoked: [{ user, at: new Date(Date.now() + 60_000).toISOString() }],
+  }));
+  return { server, start, visit, revoke };
 }
 
 type Device = sdk.Replica<ReturnType<typeof appOf>>;
@@ -126,3 +130,28 @@ test('a stored space that is still empty carries work from one device to another
   await connect(ben, cleo);
   await sees(cleo, 'site/1', { pump: 1 });
 }, 120_000);
+
+test.for(['ann', 'mallory'])('a pairing with a revoked device never says that it is connected, if %s invites', async (who) => {
+  const { server, start, visit, revoke } = await office();
+  for (const user of ['ann', 'mallory']) await visit(user, [1]);
+  const [ann, mallory] = [await start('ann'), await start('mallory')];
+  for (const device of [ann, mallory]) await device.open('site/1');
+  await connect(ann, mallory);
+  revoke('mallory');
+  await expect.poll(() => ann.peers.list, WAIT).toEqual([]);
+  await server.close();
+
+  const steps: string[] = [];
+  const pairingOn = (device: Device) => {
+    const pairing = createPairing({ peers: device.peers, page: 'https://field.example/' });
+    pairing.subscribe(() => steps.push(pairing.state.step));
+    return pairing;
+  };
+  const [inviter, other] = who === 'ann' ? [pairingOn(ann), pairingOn(mallory)] : [pairingOn(mallory), pairingOn(ann)];
+  await inviter.start();
+  await other.enter(inviter.state.link ?? '');
+  await inviter.enter(other.state.link ?? '');
+  const message = expect.stringContaining(who === 'ann' ? 'the other device' : 'this device');
+  expect(inviter.state).toMatchObject({ step: 'inviting', error: { code: 'peer-revoked', message } });
+  expect(steps).not.toContain('connected');
+});

@@ -54,6 +54,8 @@ export const REASONS: Readonly<Record<string, string>> = {
   'peer-failed':
     'The devices could not connect. Both need the same network, and guest Wi-Fi often keeps devices '
     + 'apart. Start again with a new code.',
+  'peer-revoked':
+    'One of the two devices is no longer allowed to use this calendar. Ask whoever runs the server.',
   'peers-unsupported': 'This browser cannot connect with other devices. Use another one.',
   'not-invited': 'This answer is for an older code. Show the current code to the other device.',
 };

@@ -62,6 +62,8 @@ export function createPairing(options: PairingOptions): Pairing {
 }
 
 const IDLE: PairingState = { step: 'idle', isScanning: false };
+/** After these errors, an invitation cannot be used again. */
+const USED_UP = ['peer-failed', 'peer-revoked', 'invitation-ended'];
 
 /** Peers invite with `o` and answer with `a`, while groups use `g` and `j`. */
 const isAnswer = (code: string): boolean => /^[aj]\s/.test(code);
@@ -229,7 +231,7 @@ export class Pairing {
       if (!signal.aborted) this.#show('connected');
     } catch (error) {
       if (signal.aborted) return;
-      const isUsedUp = error instanceof OxbowError && ['peer-failed', 'invitation-ended'].includes(error.code);
+      const isUsedUp = error instanceof OxbowError && USED_UP.includes(error.code);
       // Only the pairing that knows the member can renew an invitation to a group.
       if (!isUsedUp || (group !== undefined && this.#options.member === undefined)) {
         this.#set({ step });

@@ -14,7 +14,7 @@ import {
   descriptionOf, fingerprintOf, HIDDEN_ADVICE, hidesAddress, invitationOf,
 } from './machine/invitation.js';
 import type { PeerOutputs } from './machine/outputs.js';
-import { PeerMachine } from './machine/peer-machine.js';
+import { PeerMachine, REVOKED } from './machine/peer-machine.js';
 import { peerStore } from './peer-store.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { LinkId, Token } from '../../replica/primitives/outputs.js';
@@ -65,7 +65,10 @@ export class PeerLinks {
       store: peerStore(config.host, config.report),
       hasDisk: () => owner.storage.kind !== 'memory',
     });
-    machine.onHealthChange(() => this.#maybeKeep());
+    machine.onHealthChange(() => {
+      this.#noteGreeted();
+      this.#maybeKeep();
+    });
   }
 
   /** Few servers keep updates. The code for that is loaded when a certificate says so. */
@@ -133,7 +136,7 @@ export class PeerLinks {
 
   /**
    * Resolves when the two replicas have greeted each other. Errors: `invitation-invalid`,
-   * `not-invited`, `peer-failed`.
+   * `not-invited`, `peer-failed`, `peer-revoked`.
    */
   async connect(answer: string): Promise<void> {
     const description = descriptionOf(answer, 'answer');
@@ -150,6 +153,8 @@ export class PeerLinks {
     try {
       const problem = await Promise.race([ended, end.accept(description).then(() => ended)]);
       if (problem === undefined) return;
+      if (problem === REVOKED) throw revoked('the other device');
+      if (this.machine.isRevoked) throw revoked('this device');
       let advice = 'Try again with a new invitation.';
       if (isUnreachable(problem)) {
         advice = areHidden ? HIDDEN_ADVICE : `Check that both devices are on the same network, and that it lets them talk to each other, which guest Wi-Fi often doesn't. ${advice}`;
@@ -160,10 +165,9 @@ export class PeerLinks {
     }
   }
 
-  /** Call it when signatures were made or checked. */
   #noteGreeted(): void {
     for (const call of this.#connecting.values()) {
-      if (call.link !== undefined && this.machine.isProved(call.link)) call.end();
+      if (call.link !== undefined && this.machine.isEstablished(call.link)) call.end();
     }
   }
 
@@ -211,8 +215,9 @@ export class PeerLinks {
     let id: LinkId | undefined;
     const end: RtcEnd = new RtcEnd(connectionBy(newConnection), {
       opened: (link) => {
-        this.#forget(end);
         const call = this.#connecting.get(end);
+        const isByHand = call !== undefined || this.#answered.has(end);
+        this.#forget(end);
         // Somebody who has relayed the descriptions to sit in between would have a certificate of
         // their own, so the two ends would see different fingerprints.
         const [here, there] = end.descriptions.map((sdp) => fingerprintOf(sdp ?? ''));
@@ -223,7 +228,7 @@ export class PeerLinks {
         id = host.machine.nextNumber();
         if (call !== undefined) call.link = id;
         this.#links.set(id, link);
-        this.machine.linkOpened(id, { here, there }, host.now());
+        this.machine.linkOpened(id, { here, there }, host.now(), isByHand);
       },
       received: (frame) => {
         if (id !== undefined && this.#links.has(id)) host.machine.frame(id, frame, host.now());
@@ -262,13 +267,11 @@ export class PeerLinks {
       sign: (replica, texts, token) => {
         keys.sign(replica, texts).then((signatures) => {
           this.machine.signed(token, signatures, host.now());
-          this.#noteGreeted();
         }, failed);
       },
       check: (checks, token) => {
         areSigned(checks).then((results) => {
           this.machine.checked(token, results, Date.now(), host.now());
-          this.#noteGreeted();
         }, failed);
       },
       send: (link, frame) => this.#links.get(link)?.send(frame),
@@ -337,6 +340,11 @@ export class PeerLinks {
       ? end.offer() : end.answer(descriptionOf(offer, 'offer'))));
   }
 }
+
+const revoked = (device: string): OxbowError => new OxbowError(
+  'peer-revoked',
+  `Cannot connect, because the certificate of ${device} is revoked. Only the server can give it a new one.`,
+);
 
 /** Errors: `no-address`. */
 function textOf(description: RtcDescription): string {

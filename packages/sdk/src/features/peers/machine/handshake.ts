@@ -49,7 +49,7 @@ export class Handshake {
   }
 
   /** See `PeerMachine.linkOpened`. */
-  open(link: LinkId, binding: LinkBinding, now: number): void {
+  open(link: LinkId, binding: LinkBinding, now: number, isByHand: boolean): void {
     const { app, replica } = this.#machine;
     const guest = new Guest({
       link, app: app.name, now, isMutual: true,
@@ -67,6 +67,8 @@ export class Handshake {
     const send = (to: LinkId, frame: string): void => this.#out.send(to, frame);
     const end = new PeerEnd(guest, binding, now, send);
     end.self = replica;
+    // A group keeps the link to a removed member, who may be joining again.
+    end.isOnTrial = isByHand && !this.#parts.isInGroup();
     this.#ends.set(link, end);
     guest.send({
       kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
@@ -83,6 +85,17 @@ export class Handshake {
       this.#machine.onHealth();
       this.#parts.sayMembers(end);
     });
+  }
+
+  /** Call this when either side has named its spaces. See `PeerEnd.isOnTrial`. */
+  onMembers({ isOnTrial, isProved, hasNamedSpaces, guest }: PeerEnd): void {
+    if (isOnTrial && isProved && hasNamedSpaces) guest.send({ kind: 'ping' });
+  }
+
+  onPong(end: PeerEnd): void {
+    if (!end.isOnTrial || !end.hasNamedSpaces) return;
+    end.isOnTrial = false;
+    this.#machine.onHealth();
   }
 
   /** Proves the new id, if this replica has got one. */

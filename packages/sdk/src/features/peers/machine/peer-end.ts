@@ -23,6 +23,12 @@ export class PeerEnd {
   key: string | undefined;
   /** Our own proof was sent. */
   hasProved = false;
+  /**
+   * People are waiting to hear whether this link works, and a revoked certificate may still end
+   * it. Each side shows its certificates when it reads `members`, so a ping behind that message is
+   * answered only after both sides have accepted them.
+   */
+  isOnTrial = false;
   /** The id under which the other side knows us, or will know us soon. */
   self: ReplicaId | undefined;
   /** True while a signature is being checked. Later frames wait. */
@@ -113,6 +119,11 @@ export class PeerEnd {
   /** Both sides know who the other one is. */
   get isProved(): boolean {
     return this.hasProved && this.key !== undefined;
+  }
+
+  /** The app may be told of this link. */
+  get isEstablished(): boolean {
+    return this.isProved && !this.isOnTrial;
   }
 
   /** Both sides of the connection get the same text, and each connection has another one. */

@@ -224,8 +224,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   }
 
   get list(): readonly PeerStatus[] {
-    const isListed = ({ isProved, isSilent, spares }: PeerEnd): boolean =>
-      isProved && !isSilent && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
+    const isListed = ({ isEstablished, isSilent, spares }: PeerEnd): boolean =>
+      isEstablished && !isSilent && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
     return [...this.#ends.values()].filter(isListed).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
       const { request: asks, stage: handOver } = this.#handOverOf(end);
@@ -254,9 +254,14 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     return own.replica === end.self || end.knowsUsIn(space) ? own : undefined;
   }
 
-  /** True if both ends of the link know who the other one is. */
-  isProved(link: LinkId): boolean {
-    return this.#ends.get(link)?.isProved === true;
+  isEstablished(link: LinkId): boolean {
+    return this.#ends.get(link)?.isEstablished === true;
+  }
+
+  /** One of this replica's own certificates is revoked. */
+  get isRevoked(): boolean {
+    const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
+    return own.some(({ certificate }) => this.#certificates.isRevoked(certificate));
   }
 
   /** A link that has fallen silent stays `live` for a long time, but does not count here. */
@@ -281,10 +286,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   get whyAlone(): WhyAlone | undefined {
     const isWanted = this.#alone.size > 0 && this.#machine.isOnline;
     if (!isWanted || this.#answering.some(({ isMember }) => isMember)) return undefined;
-    const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
-    if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
     const isRefused = [...this.#spaces.values()].some(({ isForbidden }) => isForbidden);
-    if (isRefused && own.length === 0) return 'revoked';
+    if (this.isRevoked || (isRefused && !this.isCertified)) return 'revoked';
     if (!this.isReady) return undefined;
     const fixed = this.#fixed;
     if (fixed.length === 0) return 'no-introducer';
@@ -429,10 +432,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   /**
    * A link to another replica is open. The other end calls this, too. `link`: a new number from
    * `machine.nextNumber()`. `binding`: the two ends differ, and somebody who relays their frames
-   * cannot take the place of either.
+   * cannot take the place of either. `isByHand`: people have carried the descriptions.
    */
-  linkOpened(link: LinkId, binding: LinkBinding, now: number): void {
-    this.#machine.turn(now, () => this.#handshake.open(link, binding, now));
+  linkOpened(link: LinkId, binding: LinkBinding, now: number, isByHand = false): void {
+    this.#machine.turn(now, () => this.#handshake.open(link, binding, now, isByHand));
   }
 
   /**
@@ -656,6 +659,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   #onUsualFrame(end: PeerEnd, text: string): void {
     const { guest } = end;
     const message = this.#machine.decoded(guest, text);
+    if (message?.kind === 'pong') this.#handshake.onPong(end);
     if (message === undefined || !guest.onMessage(message, this.#machine.now)) return;
     if (UNSIGNED.has(message.kind)) throw unsigned(message.kind);
     if (message.kind === 'barrier') {
@@ -679,7 +683,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
         this.#meetGroup(end);
         this.#machine.onHealth();
         for (const space of this.#spaces.keys()) this.#maybeJoin(end, space);
-        return;
+        return this.#handshake.onMembers(end);
       case 'present':
         if (end.memberOf(message.space) === undefined) return;
         return this.#meetings.named(end.guest.link, message);
@@ -788,6 +792,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       lent: spaces.filter((space) => this.#lent.has(space)).map(tagOf),
     });
     for (const space of spaces) this.#maybeJoin(end, space);
+    this.#handshake.onMembers(end);
     this.#meetGroup(end);
   }
 
@@ -985,4 +990,4 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
 const UNSIGNED: ReadonlySet<Message['kind']> =
   new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
 
-const REVOKED = 'the certificate is revoked';
+export const REVOKED = 'the certificate is revoked';
