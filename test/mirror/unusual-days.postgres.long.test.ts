@@ -168,7 +168,8 @@ describe.concurrent('the mirror', () => {
     let stop = await start();
     await edit([order('a'), order('b')]);
     await sees('a1 b1');
-    await sql(`update orders set amount = 9 where id = 'a'; ${mirrorSql(usual)}`);
+    await sql("update orders set amount = 9 where id = 'a'");
+    await sql(mirrorSql(usual));
     await stop();
     await edit([order('b', 2)]);
     await sql('alter table orders add remark text');
