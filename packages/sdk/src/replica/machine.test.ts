@@ -270,6 +270,29 @@ describe('the state machine of a replica', () => {
     expect(machine.facts(ROOM, 0)).toMatchObject({ csn: 5, behind: 0, arriving: undefined });
   });
 
+  it('does not claim to be up to date while an emptied server is about to replace its rows', () => {
+    const all = live();
+    const { machine, out } = all;
+    openedBy(all, 5);
+    all.say({ kind: 'transfer', space: ROOM, history: 'one', csn: 5, at: 1, lamport: 1 });
+    all.say({ kind: 'transferred', space: ROOM, csn: 5, pages: 0 });
+    machine.endTurn(0);
+    expect(machine.facts(ROOM, 0)).toMatchObject({ csn: 5, behind: 0 });
+    machine.goOffline();
+    out.take();
+    machine.goOnline(0);
+    const { link } = out.takeOne('connect');
+    machine.linkOpened(link, 0);
+    const say = (message: Message): void => {
+      machine.frame(link, encodeMessage(message), 0);
+      machine.endTurn(0);
+    };
+    say({ kind: 'welcome', version: 1, replica: machine.replica, user: 'ann' });
+    const summary = { history: 'two', csn: 0, vector: {} };
+    say({ kind: 'opened', space: ROOM, round: 1, settledSeq: 0, completion: 0, summary });
+    expect(machine.facts(ROOM, 0)).toMatchObject({ csn: 5, behind: undefined });
+  });
+
   it('neither asks again nor reports a problem while a server slowly sends all committed rows', () => {
     const all = live();
     const { machine, out } = all;

@@ -4,6 +4,7 @@
  * how many commits it is ahead. A refusal concerns one space and is tried again after a while.
  * Other spaces go on.
  */
+import { isForeign } from '../../protocol/data/ids.js';
 import {
   OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Open,
   type Opened, type ReplicaId, type SpaceFail, type SpaceId, type SpaceMessage, type Summary,
@@ -442,6 +443,9 @@ export class SyncLink {
     const talk = this.#talks.get(space);
     if (talk?.theirs === undefined) return undefined;
     const ours = talk.space.replica.summary();
+    // The peer's empty space may be about to replace our rows, so 0 would wrongly say "in sync".
+    const isEmptied = talk.theirs.csn === 0 && ours.csn > 0;
+    if (isEmptied && isForeign(ours.history, talk.theirs.history)) return undefined;
     // If one side is still at the commits from before a restore of the server, all commits of the
     // peer are missing here.
     const csn = ours.history === talk.theirs.history ? ours.csn : 0;
