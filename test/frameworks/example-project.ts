@@ -29,7 +29,7 @@ export async function exampleProject(example: Example) {
     PATH: dirname(findNode24() ?? process.execPath) + delimiter + process.env['PATH'],
     PORT: String(webPort), HOST: 'localhost', OXBOW_PORT: String(syncPort), NEXT_TELEMETRY_DISABLED: '1', NO_COLOR: '1',
     NUXT_TELEMETRY_DISABLED: '1', NUXT_IGNORE_UPDATE_CHECK: '1', NO_UPDATE_NOTIFIER: '1',
-    npm_config_audit: 'false', npm_config_update_notifier: 'false', npm_config_ignore_scripts: 'true', npm_config_prefer_offline: 'true',
+    npm_config_audit: 'false', npm_config_update_notifier: 'false', npm_config_ignore_scripts: 'true',
   };
   const place = example === 'nextjs' ? '--hostname localhost' : `--port ${webPort}`;
   const withPorts = (text: string): string => text.replace('8787', String(syncPort))
