@@ -155,3 +155,20 @@ test.for(['ann', 'mallory'])('a pairing with a revoked device never says that it
   expect(inviter.state).toMatchObject({ step: 'inviting', error: { code: 'peer-revoked', message } });
   expect(steps).not.toContain('connected');
 });
+
+test.for(['today', '0.6'])('devices that are already connected can connect again, with a peer of %s', async (version) => {
+  const { server, start, visit } = await office();
+  const build = version === 'today' ? today : released;
+  await visit('ann', [1]);
+  await visit('ben', [2], build);
+  await server.close();
+  const [ann, ben] = [await start('ann'), await start('ben', build)];
+  for (const device of [ann, ben]) await device.open('site/1');
+  // Random fingerprints decide which of two links stays.
+  for (let round = 0; round < 30; round++) {
+    await connect(ann, ben);
+    expect(ann.peers.list.map(({ replica }) => replica)).toContain(ben.id);
+  }
+  await write(ann, 'site/1', 'pump');
+  await sees(ben, 'site/1', { tank: 2, pump: 1 });
+});

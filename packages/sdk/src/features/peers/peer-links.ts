@@ -165,6 +165,7 @@ export class PeerLinks {
     }
   }
 
+  /** Also call this before a link ends, which a duplicate may do within the same turn. */
   #noteGreeted(): void {
     for (const call of this.#connecting.values()) {
       if (call.link !== undefined && this.machine.isEstablished(call.link)) call.end();
@@ -235,6 +236,7 @@ export class PeerLinks {
       },
       closed: (reason) => {
         this.#forget(end);
+        this.#noteGreeted();
         this.#connecting.get(end)?.end(reason);
         if (id === undefined || !this.#links.delete(id)) return;
         host.machine.linkClosed(id, reason, host.now());
@@ -276,6 +278,7 @@ export class PeerLinks {
       },
       send: (link, frame) => this.#links.get(link)?.send(frame),
       cut: (link, reason) => {
+        this.#noteGreeted();
         for (const call of this.#connecting.values()) if (call.link === link) call.end(reason);
         const gone = this.#links.get(link);
         this.#links.delete(link);

@@ -27,6 +27,7 @@ export interface HandshakeParts extends Pick<TalkParts, 'check'> {
   readonly meetings: Meetings;
   /** Only there may a link prove a second id. */
   isInGroup(): boolean;
+  isRevoked(): boolean;
   /** The next step, once both ends have proved their keys. */
   sayMembers(end: PeerEnd): void;
   openTalk(end: PeerEnd, space: SpaceId): Talk;
@@ -88,11 +89,14 @@ export class Handshake {
   }
 
   /** Call this when either side has named its spaces. See `PeerEnd.isOnTrial`. */
-  onMembers({ isOnTrial, isProved, hasNamedSpaces, guest }: PeerEnd): void {
-    if (isOnTrial && isProved && hasNamedSpaces) guest.send({ kind: 'ping' });
+  onMembers(end: PeerEnd): void {
+    if (!end.isOnTrial || !end.isProved || !end.hasNamedSpaces) return;
+    // A second link to an accepted member may be dropped before a ping could be answered.
+    if (this.#duplicatesOf(end).length > 0 && !this.#parts.isRevoked()) this.endTrial(end);
+    else end.guest.send({ kind: 'ping' });
   }
 
-  onPong(end: PeerEnd): void {
+  endTrial(end: PeerEnd): void {
     if (!end.isOnTrial || !end.hasNamedSpaces) return;
     end.isOnTrial = false;
     this.#machine.onHealth();
@@ -154,14 +158,18 @@ export class Handshake {
    * replica. Otherwise a stranger could end the connections of others.
    */
   keepOne(end: PeerEnd): void {
-    const replica = profileOf(end.guest.replica);
-    for (const other of this.#ends.values()) {
-      if (other === end || !other.isMember || !other.isLiveAs(replica)) continue;
+    for (const other of this.#duplicatesOf(end)) {
       if (other.tag < end.tag) {
         other.spares.add(end);
         other.guest.send({ kind: 'ping' });
       } else other.guest.cut(SECOND_LINK);
     }
+  }
+
+  #duplicatesOf(end: PeerEnd): readonly PeerEnd[] {
+    const replica = profileOf(end.guest.replica);
+    return [...this.#ends.values()]
+      .filter((other) => other !== end && other.isMember && other.isLiveAs(replica));
   }
 
   /** A frame has arrived, so the link is alive. */

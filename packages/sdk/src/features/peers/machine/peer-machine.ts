@@ -192,6 +192,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       machine, out, certificates, ends: this.#ends, signatures: this.#signatures,
       meetings: this.#meetings, check: this.#talkParts.check,
       isInGroup: () => this.group !== undefined,
+      isRevoked: () => this.isRevoked,
       sayMembers: (end) => this.#sayMembers(end),
       openTalk: (end, space) => this.#openTalk(end, space),
       gone: (link) => this.#onGone(link),
@@ -659,7 +660,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   #onUsualFrame(end: PeerEnd, text: string): void {
     const { guest } = end;
     const message = this.#machine.decoded(guest, text);
-    if (message?.kind === 'pong') this.#handshake.onPong(end);
+    if (message?.kind === 'pong') this.#handshake.endTrial(end);
     if (message === undefined || !guest.onMessage(message, this.#machine.now)) return;
     if (UNSIGNED.has(message.kind)) throw unsigned(message.kind);
     if (message.kind === 'barrier') {
