@@ -60,8 +60,8 @@ export interface ConnectedPeers {
   /**
    * Accepts the answer to the latest invitation, and resolves once the other device is in `list`.
    *
-   * Errors: `invitation-invalid`, `not-invited`, `peer-revoked`, and `peer-failed` if the devices
-   * cannot reach each other, in which case they need a new invitation.
+   * Errors: `invitation-invalid`, `not-invited`, `peer-revoked`, `peer-failed`. After either of the
+   * last two, the devices need a new invitation.
    */
   connect(answer: string): Promise<void>;
   /**

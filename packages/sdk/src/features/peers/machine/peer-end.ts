@@ -24,9 +24,9 @@ export class PeerEnd {
   /** Our own proof was sent. */
   hasProved = false;
   /**
-   * People are waiting to hear whether this link works, and a revoked certificate may still end
-   * it. Each side shows its certificates when it reads `members`, so a ping behind that message is
-   * answered only after both sides have accepted them.
+   * A link made by hand is hidden from the app while a revoked certificate could still end it.
+   * Certificates are sent in reply to `members`, so the answer to a later ping proves that both
+   * sides have accepted them.
    */
   isOnTrial = false;
   /** The id under which the other side knows us, or will know us soon. */

@@ -96,7 +96,6 @@ export class PostgresServer {
     return this.#urlOf('oxbow');
   }
 
-  /** How the superuser connects. */
   get superuser(): pg.ClientConfig {
     const host = this.#folder.path;
     return { host, port: this.port, user: 'postgres', database: 'postgres', ssl: false };
