@@ -1,0 +1,69 @@
+/**
+ * Says whose update a commit is. Its ID alone cannot tell, because an update gets a new ID after a
+ * restore or an import, and a copy of this store may have used an ID for a different update.
+ */
+import type { AppDefinition } from '../../model/index.js';
+import type { CommitEntry, Update, UpdateBody, UpdateId } from '../../protocol/index.js';
+import type { LogEntry } from '../log/log.js';
+import { isEntryOf } from '../log/recent-log.js';
+import { takenOver } from './reception.js';
+import type { SpaceState } from './state.js';
+
+/** Only a commit that settles a pending own update has `own`. */
+export type CommitOrigin = {
+  /** The pending update under the commit's ID, which may be a different update. */
+  readonly held: LogEntry | undefined;
+  /** The pending updates that leave the log. */
+  readonly settles: readonly LogEntry[];
+  /** The call, as the recent log keeps it. */
+  readonly body: UpdateBody | undefined;
+  /** The first ID under which the user may have been told that the update was rolled back. */
+  readonly lostAs?: UpdateId | undefined;
+} & (
+  | { readonly kind: 'own' | 'own-under-another-id'; readonly own: LogEntry }
+  | { readonly kind: 'imported' | 'own-not-pending' | 'foreign'; readonly own?: undefined }
+);
+
+export function originOf<A extends AppDefinition>(
+  state: SpaceState<A>, entry: CommitEntry,
+): CommitOrigin {
+  const { id, user } = entry;
+  const held = state.layers.log.get(id);
+  const isHeld = held !== undefined && isEntryOf(entry, held.update, state.authorOf(held));
+  // If the server committed another update under the ID of an own one, the own update stays and
+  // gets a new ID.
+  const settles = isHeld || held?.own === false ? [held] : [];
+  const own = takenOver(state, entry);
+  const body = isHeld ? bodyToKeep(held) : receivedBody(entry, own);
+  // A lost update from a file comes back under a new ID, from its author or a second import.
+  const firstId = user === state.user ? body?.formerly : undefined;
+  const lostAs = firstId && !state.ids.wasOurs(firstId.replica) ? firstId : undefined;
+
+  if (own) return { kind: 'own-under-another-id', held, settles: [...settles, own], body, lostAs, own };
+  if (isHeld && held.own) return { kind: 'own', held, settles, body, lostAs, own: held };
+  if (lostAs) return { kind: 'imported', held, settles, body, lostAs };
+  // A peer may bring an update under its first ID, after a split has lost it under a later one.
+  if (state.ids.wasOurs(id.replica)) return { kind: 'own-not-pending', held, settles, body, lostAs: id };
+  return { kind: 'foreign', held, settles, body };
+}
+
+function receivedBody({ body }: CommitEntry, own: LogEntry | undefined): UpdateBody | undefined {
+  // The server leaves out the arguments of some updates. Ours are needed if it loses the commit.
+  const told = own && body ? { ...body, args: own.update.args } : body;
+  // An imported update cannot be repeated without them, so it must not count as ours here.
+  return told?.rescued && told.args === null ? { ...told, rescued: false } : told;
+}
+
+export function bodyToKeep({ update, parsed }: LogEntry): UpdateBody {
+  const shorten = parsed?.kind === 'ready' ? parsed.definition.argsToKeep : undefined;
+  return bodyOf(shorten === undefined ? update : { ...update, args: shorten(update.args) });
+}
+
+const bodyOf = (update: Update): UpdateBody => {
+  const { context, name, version, args, at, formerly, needs, app, rescued } = update;
+  return {
+    context, name, version, args, at,
+    ...(formerly && { formerly }), ...(needs && { needs }), ...(app && { app }),
+    ...(rescued && { rescued }),
+  };
+};
