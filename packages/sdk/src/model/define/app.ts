@@ -48,6 +48,11 @@ export function defineApp<
   readonly name: string;
   /** The version of the app, a whole number from 1. It is sent along with the name. */
   readonly version: number;
+  /**
+   * The oldest version that can read this version's rows. An older page can't write to a space once
+   * it has received the migrated rows, but its earlier work still commits. See docs/upgrades.md.
+   */
+  readonly minVersion?: number | undefined;
   /** The app's tables by name, each created with {@link table}. */
   readonly tables: T;
   /** Lets the server accept files. `bytesMax` limits the size of one file (default: 1 GiB). */
@@ -78,7 +83,10 @@ export function defineApp<
   const { name, version, tables, mutations } = options;
   mustBeName(name, 'the app');
   mustBeVersion(version, 'the app');
-  const { files } = options;
+  const { files, minVersion } = options;
+  const isInRange = minVersion === undefined
+    || (Number.isInteger(minVersion) && minVersion >= 1 && minVersion <= version);
+  must(isInRange, "minVersion must be a whole number from 1 to the app's version");
   const isFiles = files === undefined || (typeof files === 'object' && (files?.bytesMax ?? 1) > 0);
   must(isFiles, 'files must be {} or { bytesMax } with a number above 0');
   mustBeRecord(tables, 'tables', modelLimits.tablesMax);
@@ -109,7 +117,7 @@ export function defineApp<
   mustBeMadeBy('query', queries);
   return Object.freeze({
     access, presence, reports, queries,
-    name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
+    name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values()),
     files, needsServerRules: options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.

@@ -156,6 +156,8 @@ export interface AppDefinition extends Shapes {
   readonly queries?: object;
   readonly name: string;
   readonly version: number;
+  /** Pages of a lower version may not write once they have received migrated rows. */
+  readonly minVersion?: number | undefined;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;
   readonly Tx: TxClass;
   /** Undefined: the server takes no files. */
