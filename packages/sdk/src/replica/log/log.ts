@@ -511,9 +511,12 @@ export class TentativeLog {
   /** Must be called at the end of a batch of changes. Drops the entries that were removed. */
   compact(): void {
     if (this.#removals === 0) return;
+    // Commits usually remove the oldest entries, and then the others need not be looked at.
+    const left = (entries: LogEntry[]): LogEntry[] => (entries.slice(0, this.#removals).some(isLeft)
+      ? entries.filter(isLeft) : entries.slice(this.#removals));
+    this.#entries = left(this.#entries);
+    this.#outbox = left(this.#outbox);
     this.#removals = 0;
-    this.#entries = this.#entries.filter(isLeft);
-    this.#outbox = this.#outbox.filter(isLeft);
     for (const held of this.#held.values()) held.compact();
   }
 

@@ -268,3 +268,30 @@ test.each([1, -1])('each rebase of updates that read the end of a list does line
       .toEqual(ids.map((_, at) => (end + at + 1) * step));
   });
 });
+
+test('committing many moves of one row in small batches does linear work', () => {
+  const { one } = counted();
+  const moves = 1_000;
+  for (let i = 0; i < moves; i++) one.mutate('put', row('1', 'a', i));
+  one.write();
+  const looks = vi.spyOn(TentativeRow.prototype, 'below');
+  onTestFinished(() => { looks.mockRestore(); });
+  one.ownUpdates().forEach((update, i) => {
+    one.commit(committed(i + 1, update, { effects: [{ table: 'item', key: '1', row: row('1', 'a', i) }] }));
+    expect(one.space.query((tx) => tx.item.get('1')?.rank)).toBe(moves - 1);
+  });
+  expect(one.space.pending()).toEqual([]);
+  expect(looks.mock.calls.length).toBeLessThan(20 * moves);
+});
+
+test('an update that read the oldest of many versions runs again if the server refuses that one ahead of an earlier update', () => {
+  const { one } = counted();
+  one.mutate('put', row('other', 'a'));
+  const theirs = foreign(['r', 1, 1], ['put', row('1', 'a', 7)]);
+  one.space.receiveUpdates([theirs]);
+  one.mutate('copy', { id: '2', of: '1' });
+  for (let i = 0; i < 5; i++) one.mutate('put', row('1', 'a', i));
+  expect(one.space.query((tx) => tx.item.get('2')?.rank)).toBe(7);
+  one.commit(committed(1, theirs, { outcome: { kind: 'rejected', code: 'no' } }));
+  expect(one.space.query((tx) => tx.item.get('2')?.rank)).toBe(0);
+});

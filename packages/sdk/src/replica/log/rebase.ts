@@ -86,7 +86,7 @@ export class Rebase implements Batch {
     for (const entry of log.entries) {
       if (entry.removed) continue;
       const isDue = entry.stale || isRefusalNew(this.#layers, entry);
-      if (!isDue && !isMet(entry, above)) continue;
+      if (!isDue && (above.isEmpty || !isMet(entry, above))) continue;
       watch?.reruns(entry, above);
       // If neither this update nor a later one has written anything, this update sees the newest
       // version of each row. Scans of the newest versions are cheaper, as they skip older ones.

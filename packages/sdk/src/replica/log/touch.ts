@@ -192,6 +192,8 @@ export class Touches {
   #isQuiet(touch: Touch, lowest: number): boolean {
     if (this.before(touch, lowest) !== this.now(touch, lowest)) return false;
     const now = this.#overlay.written(touch.table, touch.key);
+    // Usually the oldest versions have been committed, and the others are as they were.
+    if (touch.old !== undefined && now?.hasOnlyLostBelow(lowest, touch.old)) return true;
     const isSame = ({ entry: { rank } }: Version): boolean => {
       const above = rank + 0.5;
       return above < lowest || this.before(touch, above) === this.now(touch, above);

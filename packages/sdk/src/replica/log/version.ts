@@ -25,28 +25,27 @@ export class TentativeRow {
   entry: LogEntry | undefined;
   row: Row | null;
   /** All versions but the newest, in the order of the log. */
-  older: Version[] | undefined;
+  #older: Versions | undefined;
 
   constructor(key: KeyText, entry: LogEntry | undefined, row: Row | null) {
     this.key = key;
     this.entry = entry;
     this.row = row;
-    this.older = undefined;
   }
 
   /** All versions, in the order of the log. */
   get versions(): readonly Version[] {
-    const { entry, row, older = [] } = this;
-    return entry === undefined ? [] : [...older, { entry, row }];
+    const { entry, row } = this;
+    return entry === undefined ? [] : [...this.#older?.all ?? [], { entry, row }];
   }
 
   /** The newest version that an update before position `rank` of the log has written. */
   below(rank: number): Version | undefined {
-    const { entry, older } = this;
+    const { entry } = this;
     if (entry === undefined) return undefined;
     // reason: a row with an entry has all fields of a version.
     if (rank === Infinity || entry.rank < rank) return this as Version;
-    return older?.[firstAtOrAbove(older, rank) - 1];
+    return this.#older?.below(rank);
   }
 
   /**
@@ -55,8 +54,7 @@ export class TentativeRow {
    */
   writtenBy(entry: LogEntry): Row | null | undefined {
     if (this.entry === entry) return this.row;
-    const version = this.older?.[firstAtOrAbove(this.older, entry.rank)];
-    return version?.entry === entry ? version.row : undefined;
+    return this.#older?.of(entry)?.row;
   }
 
   /** Adds the version of that update, or replaces its former one. */
@@ -64,13 +62,13 @@ export class TentativeRow {
     const newest = this.entry;
     if (newest === undefined || newest === entry || newest.rank < entry.rank) {
       if (newest !== undefined && newest !== entry) {
-        (this.older ??= []).push({ entry: newest, row: this.row });
+        (this.#older ??= new Versions()).writable.push({ entry: newest, row: this.row });
       }
       this.entry = entry;
       this.row = row;
       return;
     }
-    const older = (this.older ??= []);
+    const older = (this.#older ??= new Versions()).writable;
     const at = firstAtOrAbove(older, entry.rank);
     const there = older[at]?.entry ?? newest;
     invariant(there === entry || there.rank > entry.rank, 'a rank belongs to one update');
@@ -79,23 +77,93 @@ export class TentativeRow {
 
   /** Removes the version of that update. Returns false if there is none. */
   remove(entry: LogEntry): boolean {
-    const { older } = this;
     if (this.entry === entry) {
-      const next = older?.pop();
+      const next = this.#older?.writable.pop();
       this.entry = next?.entry;
       this.row = next?.row ?? null;
       return true;
     }
-    const at = older === undefined ? -1 : firstAtOrAbove(older, entry.rank);
-    if (older?.[at]?.entry !== entry) return false;
-    older.splice(at, 1);
-    return true;
+    return this.#older?.remove(entry) ?? false;
   }
 
   copy(): TentativeRow {
     const copy = new TentativeRow(this.key, this.entry, this.row);
-    copy.older = this.older?.slice();
+    copy.#older = this.#older?.copy();
     return copy;
+  }
+
+  /**
+   * True if nothing has happened since the `copy` was made, except that versions below `rank` have
+   * gone. This takes constant time, and may return false if the same versions were written again.
+   */
+  hasOnlyLostBelow(rank: number, copy: TentativeRow): boolean {
+    return this.entry === copy.entry && this.row === copy.row
+      && this.#older?.hasOnlyLostBelow(rank, copy.#older) === true;
+  }
+}
+
+/**
+ * Versions in the order of the log. A row that was dragged offline has thousands, and every batch
+ * of commits copies the list and removes its oldest ones. With a plain array, a reconnect would
+ * take quadratic time, so copies share their array until one of them writes to it.
+ */
+class Versions {
+  #array: Version[] = [];
+  /** The versions before this index have been removed. */
+  #start = 0;
+  #isShared = false;
+
+  get all(): Version[] {
+    return this.#array.slice(this.#start);
+  }
+
+  get writable(): Version[] {
+    if (this.#isShared || this.#start > 0) this.#detach();
+    return this.#array;
+  }
+
+  below(rank: number): Version | undefined {
+    const at = firstAtOrAbove(this.#array, rank, this.#start);
+    return at > this.#start ? this.#array[at - 1] : undefined;
+  }
+
+  of(entry: LogEntry): Version | undefined {
+    const first = this.#array[this.#start];
+    if (first?.entry === entry) return first;
+    const version = this.#array[firstAtOrAbove(this.#array, entry.rank, this.#start)];
+    return version?.entry === entry ? version : undefined;
+  }
+
+  remove(entry: LogEntry): boolean {
+    const version = this.of(entry);
+    if (version === undefined) return false;
+    if (version === this.#array[this.#start]) this.#start += 1;
+    else {
+      const { writable } = this;
+      writable.splice(firstAtOrAbove(writable, entry.rank), 1);
+    }
+    // The removed versions must not keep their updates in memory for long.
+    if (2 * this.#start > this.#array.length) this.#detach();
+    return true;
+  }
+
+  copy(): Versions {
+    const copy = new Versions();
+    copy.#array = this.#array;
+    copy.#start = this.#start;
+    copy.#isShared = this.#isShared = true;
+    return copy;
+  }
+
+  hasOnlyLostBelow(rank: number, copy: Versions | undefined): boolean {
+    if (copy === undefined || copy.#array !== this.#array) return false;
+    return copy.#start === this.#start || (this.#array[this.#start - 1]?.entry.rank ?? rank) < rank;
+  }
+
+  #detach(): void {
+    this.#array = this.all;
+    this.#start = 0;
+    this.#isShared = false;
   }
 }
 
@@ -113,8 +181,8 @@ export function steadyRow(
 }
 
 /** Index of the first version at that rank or above. */
-function firstAtOrAbove(versions: readonly Version[], rank: number): number {
-  let low = 0;
+function firstAtOrAbove(versions: readonly Version[], rank: number, start = 0): number {
+  let low = start;
   let high = versions.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
