@@ -11,7 +11,7 @@ export const LONG_IN_GATE: readonly string[] = [
   // Every seed.
   'test/sim/**/*.long.test.ts',
   // Released data, except where whole clusters of processes must start for each release.
-  'test/released/{files,group,import,office,peers,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
+  'test/released/{cafe.postgres,files,group,import,office,peers,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
   // Every kind of server.
   'test/ways/{ways,ways.s3}.long.test.ts',
   // Servers that are killed, and programs that pretend to be nodes.

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
-const NEWEST = '1de86d7b';
+const NEWEST = 'a936a331';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory()).map(({ name }) => name);
@@ -11,6 +11,8 @@ export const isBefore05 = (build: string): boolean =>
   ['a0870e5', '4166b556', 'c37881b0', '1311e094'].includes(build);
 
 export const isBefore06 = (build: string): boolean => isBefore05(build) || build === 'b80b8e0f';
+
+export const isBefore07 = (build: string): boolean => isBefore06(build) || build === '1de86d7b';
 
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;

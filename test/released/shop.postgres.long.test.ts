@@ -6,6 +6,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { isBefore07 } from './builds.js';
+import { confirmReplacement } from './dump.js';
 import { startNode } from './servers.js';
 import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
 import { SHOP_MIRROR } from './shop-app.js';
@@ -50,6 +52,7 @@ describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unr
       stop.abort();
       await running;
     });
+    if (!isBefore07(build)) await confirmReplacement(pool, SHOP_MIRROR.name);
     await expect.poll(() => copiesOf(backend, pool), WAIT).toEqual([
       'shop/north 1 long nail', 'shop/north 4 file', 'shop/south 2 saw',
       // Today's backend adopts the row as the team has left it.

@@ -10,6 +10,7 @@ import { Wires } from '../groups/wires.js';
 import { openDevice, SAMPLES, startLab } from './lab.js';
 import { packFolder } from './packed-folder.js';
 import { oxbow } from './servers.js';
+import { until } from './until.js';
 
 /** `folder` is for temporary files. */
 export async function writeLab(folder: string, into: string): Promise<void> {
@@ -18,14 +19,6 @@ export async function writeLab(folder: string, into: string): Promise<void> {
     mkdirSync(join(folder, name));
     await write(join(folder, name));
     packFolder(join(folder, name), join(into, `${name}.gz`));
-  }
-}
-
-async function until(isTrue: () => boolean): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  while (!isTrue()) {
-    if (performance.now() > deadline) throw new Error(`This has not become true: ${isTrue.toString()}`);
-    await sleep(50);
   }
 }
 

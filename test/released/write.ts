@@ -19,6 +19,7 @@ import { packFolder } from './packed-folder.js';
 import type { ReleasedPage } from './released.page.js';
 import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
+import { writeCafe } from './write-cafe.js';
 import { writeLab } from './write-lab.js';
 import { writeOffice } from './write-office.js';
 import { writeShop } from './write-shop.js';
@@ -136,7 +137,8 @@ async function writeClient(): Promise<void> {
         "export * from '@oxbow/sdk/mirror';",
         "export { office } from './office-app.ts';", "export { wiki } from './wiki-app.ts';",
         "export { shop } from './shop-app.ts';", "export { yard } from './yard-app.ts';",
-        "export { lab } from './lab-app.ts';",
+        "export { lab } from './lab-app.ts';", "export { cafe, menus } from './cafe-app.ts';",
+        "export * from '@oxbow/sdk/undo';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
@@ -183,6 +185,7 @@ try {
   await writeShop(folder, into);
   await writeYard(folder, into);
   await writeLab(folder, into);
+  await writeCafe(folder, into);
   await writeClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
