@@ -38,6 +38,8 @@ export class BadLink {
   cuts = 0;
   /** While this is true, new connections fail. */
   isDown = false;
+  /** While this is true, the server's answers wait, but the connections stay open. */
+  holdsAnswers = false;
   readonly #server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
   readonly #flows = { up: new Set<Flow>(), down: new Set<Flow>() };
   /** A packet goes out whole, so a tick can use some bandwidth of the following ones. */
@@ -115,6 +117,7 @@ export class BadLink {
   }
 
   #carry(direction: Direction, allowedBytes: number, nowMs: number): void {
+    if (direction === 'down' && this.holdsAnswers) return;
     const flows = this.#flows[direction];
     let leftBytes = allowedBytes - this.#overdrawn[direction];
     for (const flow of flows) {

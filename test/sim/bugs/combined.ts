@@ -117,8 +117,8 @@ const bugs: readonly CombinedBug[] = [
     breaks: 'the undo stack takes back the last step that stands, its newest update first',
     features: ['undo stack'],
     file: `${sdk}/features/undo/undo-stack.ts`,
-    find: '[...step.updates.keys()].reverse()',
-    put: '[...step.updates.keys()]',
+    find: '[...step.updates].reverse()',
+    put: '[...step.updates]',
   },
   {
     name: 'invitation-admits-many',

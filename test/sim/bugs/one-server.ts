@@ -378,8 +378,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'each update is applied once',
     faults: { ...DEPENDENT, turmoilMs: 10_000, app: { pins: 0.4, upgradeAtMs: 4_000, newer: 1, serverAtMs: 4_000, changed: 0.5, restarts: 2 } },
     file: `${sdk}/replica/space/taking-back.ts`,
-    find: 'space.write(record.name, space.state.runner.migrate(record), { id });',
-    put: 'space.write(record.name, record.args, { id });',
+    find: 'args: state.runner.migrate(record) };',
+    put: 'args: record.args };',
   },
   {
     name: 'undo-done-twice',

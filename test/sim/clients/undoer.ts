@@ -3,7 +3,8 @@
  * updates are rejected, get new ids or are rolled back by the faults of the run.
  *
  * Two plain arrays say which updates each key must take back. And a step that is undone at once
- * must leave the rows as they were before it, since nothing else has happened in between.
+ * must leave the rows as they were before it, since nothing else has happened in between. A step
+ * that is refused must leave them as they are.
  */
 import type { ReadTx } from '@oxbow/sdk/model';
 import { updateKey, type UpdateId } from '@oxbow/sdk/protocol';
@@ -20,6 +21,7 @@ import { drawUndoable, unlessImpossible, type Drawn } from './workload.js';
 
 const NEXT_STEP = 'the undo stack takes back the last step that stands, its newest update first';
 const SAME_ROWS = 'an undo brings back the rows from before its step';
+const WHOLE = 'a step is undone whole, or refused before anything changes';
 /** The limit is so low that runs reach it. */
 const STEPS_MAX = 4;
 
@@ -35,13 +37,20 @@ export interface UndoingClient {
 
 interface Written {
   readonly space: string;
+  readonly open: OpenSpace;
   readonly receipt: Receipt;
 }
 
 type Step = readonly Written[];
 
 const hasEffect = ({ receipt }: Written): boolean => receipt.outcome.kind !== 'rejected';
-const stands = (step: Step): boolean => step.some(hasEffect);
+/** Undefined if the update cannot be undone, and false if it has nothing to undo. */
+const checked = (one: Written): boolean | undefined =>
+  hasEffect(one) && unlessImpossible(() => one.open.replica.checkUndo(one.receipt.id));
+/** Stands for a step that has lost a part with a closed space. */
+const LOST: Step = [];
+const stands = (step: Step): boolean => step === LOST || step.some((one) => checked(one) !== false);
+const isWhole = (step: Step): boolean => step !== LOST && step.every((one) => checked(one) !== undefined);
 
 export class Undoer {
   readonly #client: UndoingClient;
@@ -71,7 +80,11 @@ export class Undoer {
 
   closed(space: string): void {
     this.#stack.closed(space);
-    this.#drop((written) => written.space === space);
+    const isThere = (written: Written): boolean => written.space === space;
+    for (const key of ['undo', 'redo'] as const) {
+      this.#steps[key] = this.#steps[key].filter((step) => step === LOST || !step.every(isThere))
+        .map((step) => (step.some(isThere) ? LOST : step));
+    }
   }
 
   /** A page tells the stack what a restored server has lost, because the receipts do not. */
@@ -97,18 +110,25 @@ export class Undoer {
     if (this.#mustLeadTo('undo', before) && random.chance(0.5)) this.#mustLeadTo('redo', after);
   }
 
-  /** Returns false if an update stays that has changed rows, as those of a newer app may. */
+  /** Returns false if the step is refused, as one on the rows of a newer app is. */
   #mustLeadTo(key: 'undo' | 'redo', rows: string): boolean {
-    if (this.#press(key)?.left.some(({ error }) => error.code !== 'undo-rejected') === true) return false;
+    if (this.#press(key) === undefined) return false;
     if (this.#rows !== rows) throw new Violation(SAME_ROWS, `${key} at ${this.#client.name}: ${this.#rows} / ${rows}`);
     return true;
   }
 
   #press(key: 'undo' | 'redo'): UndoneStep | undefined {
     const index = this.#steps[key].findLastIndex(stands);
-    const meant = (this.#steps[key][index] ?? []).map(({ receipt }) => receipt).reverse();
+    const step = this.#steps[key][index] ?? [];
+    const isRefused = !isWhole(step);
+    const meant = (isRefused ? [] : step).map(({ receipt }) => receipt).reverse();
     [this.#asked, this.#given] = [[], []];
-    const done = this.#stack[key]();
+    const needed = new Set(step.filter(checked).map(({ receipt }) => receipt));
+    const done = unlessImpossible(() => this.#stack[key]());
+    const stays = done?.left.find(({ receipt }) => needed.has(receipt));
+    if (stays !== undefined || (isRefused && done !== undefined)) {
+      throw new Violation(WHOLE, `${key} at ${this.#client.name}: ${stays?.error.code ?? 'not refused'}`);
+    }
     if (this.#asked.length !== meant.length || this.#asked.some((receipt, at) => receipt !== meant[at])) {
       const [is, must] = [this.#asked, meant].map((receipts) => receipts.map(({ id }) => updateKey(id)).join());
       throw new Violation(NEXT_STEP, `${key} at ${this.#client.name}: ${is} / ${must}`);
@@ -131,7 +151,8 @@ export class Undoer {
 
   #drop(isDropped: (written: Written) => boolean): void {
     for (const key of ['undo', 'redo'] as const) {
-      this.#steps[key] = this.#steps[key].map((step) => step.filter((one) => !isDropped(one))).filter(({ length }) => length > 0);
+      this.#steps[key] = this.#steps[key].map((step) => (step === LOST ? step : step.filter((one) => !isDropped(one))))
+        .filter((step) => step === LOST || step.length > 0);
     }
   }
 
@@ -147,8 +168,8 @@ export class Undoer {
     const parts = { undo, health: { storage: { status: 'ok' } } } as unknown as ReceiptParts;
     const receipt = this.#shown.get(held) ?? new Receipt(held, parts);
     this.#shown.set(held, receipt);
-    this.#stack.wrote(open.name, receipt, undoes, true);
-    return { space: open.name, receipt };
+    this.#stack.wrote({ id: open.name, get replica() { return open.replica; } }, receipt, undoes, true);
+    return { space: open.name, open, receipt };
   }
 
   /** What the user sees of the tables that steps write. An undo may leave other ranks. */

@@ -63,7 +63,7 @@ export function presenceStore<A>(presence: Presence<A> | undefined): Store<Prese
 
 /** The result of `useUndo`. */
 export interface UndoState<L = string> {
-  /** True if there is a step to undo. */
+  /** True if there is a step to undo, and all of it can be undone. */
   readonly canUndo: boolean;
   /** True if there is a step to redo. */
   readonly canRedo: boolean;
@@ -81,7 +81,7 @@ export function undoStore<L>(stack: UndoStack<L> | undefined): Store<UndoState<L
   const calls = { undo: () => stack?.undo(), redo: () => stack?.redo() };
   return storeOf((): UndoState<L> => {
     const [back, forth] = [stack?.nextUndo, stack?.nextRedo];
-    const [canUndo, canRedo] = [back !== undefined, forth !== undefined];
+    const [canUndo, canRedo] = [stack?.canUndo ?? false, stack?.canRedo ?? false];
     return { canUndo, canRedo, undoLabel: back?.label, redoLabel: forth?.label, ...calls };
   }, stack === undefined ? NEVER : (fn) => stack.subscribe(fn));
 }

@@ -142,11 +142,11 @@ function writtenBy(team: Team, receipts: readonly Receipt[]): readonly Booking[]
  */
 function turningOf(opened: Opened, turned: Turned | undefined): Turning | undefined {
   if (turned === undefined) return undefined;
-  const { words, refused, receipts, left } = turned;
+  const { words, refused, receipts } = turned;
   const { kind, reason } = outlookOfAll(receipts.map((receipt) => outlookOf(opened, receipt)));
   const inTheWay = kind === 'rejected' ? reason : undefined;
   const bookings = writtenBy(opened.team, receipts);
-  return { words, refused: refused ?? inTheWay, except: reason, left, bookings };
+  return { words, refused: refused ?? inTheWay, except: reason, bookings };
 }
 
 /**

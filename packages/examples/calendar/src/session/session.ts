@@ -54,8 +54,6 @@ export interface Turning {
   readonly refused: string | undefined;
   /** The reason if a part of the step will probably be refused. */
   readonly except: string | undefined;
-  /** How many changes of the step stay, because they are too old to be undone. */
-  readonly left: number;
   /** The bookings that were changed by undoing or redoing the step, as they are now. */
   readonly bookings: readonly Booking[];
 }

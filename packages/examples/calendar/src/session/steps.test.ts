@@ -28,15 +28,16 @@ it('if a step cannot be undone, the user is told so, and no earlier step is undo
   expect(ann.undo()?.words).toBe('One booked');
 });
 
-it('an update that the replica has forgotten is undone in another way, or counted', async () => {
+it('an import of more than a thousand bookings is undone as a whole', async () => {
   const { ann } = await newTeam();
+  const rooms = ann.rooms();
   ann.steps.group({ words: 'team.ics imported' }, () => {
     ann.editRoom({ id: 'room-kiln', capacity: 5 });
     for (let hour = 0; hour < 1_100; hour++) ann.book(bookingAt(`b${hour}`, hour, ann.me));
   });
   await settle(ann);
-  expect(ann.undo()).toMatchObject({ refused: undefined, left: 1 });
-  expect(idsOf(ann)).toEqual([]);
+  expect(ann.undo()).toMatchObject({ refused: undefined });
+  expect([idsOf(ann), ann.rooms()]).toEqual([[], rooms]);
 });
 
 it('a refused update is skipped, and its notice disappears with the rest of the step', async () => {
@@ -48,7 +49,7 @@ it('a refused update is skipped, and its notice disappears with the rest of the 
   ann.steps.group({ words: 'Clash booked' }, () => book('clash', 9));
   ann.steps.group({ words: 'team.ics imported' }, () => [book('one', 10), book('two', 9)]);
   await settle(ann);
-  expect(ann.undo()).toMatchObject({ words: 'team.ics imported', refused: undefined, left: 0 });
+  expect(ann.undo()).toMatchObject({ words: 'team.ics imported', refused: undefined });
   expect(ann.team.conflicts.map(({ args }) => Object(args).id)).toEqual(['clash']);
   expect(ann.undo()).toMatchObject({ words: 'Review booked', refused: undefined });
   expect([ann.undo(), idsOf(ann)]).toEqual([undefined, ['taken']]);

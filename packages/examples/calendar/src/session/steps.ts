@@ -6,7 +6,7 @@
 import { OxbowError } from '@oxbow/sdk';
 import type { Receipt } from '@oxbow/sdk';
 import { undoStack, type UndoStack } from '@oxbow/sdk/undo';
-import { withPeople, type Calendar, type Team } from './reading.js';
+import type { Calendar, Team } from './reading.js';
 
 interface Label {
   /** For example: "Planning" booked. */
@@ -22,10 +22,8 @@ export interface Turned {
   readonly words: string;
   /** The updates that undid or redid the step. */
   readonly receipts: readonly Receipt[];
-  /** The reason if no part of the step could be undone. */
+  /** The reason if the step could not be undone. */
   readonly refused: string | undefined;
-  /** How many updates could not be undone, because the replica no longer remembers them. */
-  readonly left: number;
 }
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -37,17 +35,10 @@ const reasonOf = ({ code }: OxbowError): string => REASONS[code] ?? 'This cannot
 
 export const stepsOf = (team: Team): Steps => undoStack<Calendar, Label>(team, {
   record: 'groups',
-  undo: (receipt, label) => {
+  undo: (receipt, label, error) => {
     if (label?.stuck !== undefined) throw new OxbowError('undo-unknown', label.stuck);
-    try {
-      return receipt.undo();
-    } catch (error) {
-      // The replica remembers the last thousand updates, and a large import has more. A booking
-      // that it has forgotten can still be cancelled.
-      const isForgotten = error instanceof OxbowError && error.code === 'undo-unknown';
-      if (!isForgotten || receipt.name !== 'book') throw error;
-      return team.mutate.cancel(withPeople(team, { id: String(Object(receipt.args).id) }));
-    }
+    if (error !== undefined) throw error;
+    return receipt.undo();
   },
 });
 
@@ -61,7 +52,7 @@ export function turn(team: Team, steps: Steps, by: 'undo' | 'redo'): Turned | un
     const staying = left.filter(({ error }) => error.code !== 'undo-rejected');
     if (receipts.length === 0) {
       const refused = stuck ?? (staying[0] && reasonOf(staying[0].error));
-      return refused === undefined ? turn(team, steps, by) : { words, receipts, refused, left: 0 };
+      return refused === undefined ? turn(team, steps, by) : { words, receipts, refused };
     }
     // The notice about a refused update no longer matters when the rest of its step is undone.
     for (const { receipt: { id }, error } of left) {
@@ -69,9 +60,9 @@ export function turn(team: Team, steps: Steps, by: 'undo' | 'redo'): Turned | un
       team.conflicts.find(({ id: its }) => its.seq === id.seq && its.replica === id.replica)
         ?.dismiss();
     }
-    return { words, receipts, refused: undefined, left: staying.length };
+    return { words, receipts, refused: undefined };
   } catch (error) {
     if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
-    return { words, receipts: [], refused: reasonOf(error), left: 0 };
+    return { words, receipts: [], refused: reasonOf(error) };
   }
 }

@@ -120,6 +120,8 @@ function handOver<A extends AppDefinition>(
   const { replica, acknowledged } = before;
   // The former host may have shown commits that are not on disk yet.
   const isSameHistory = !isForeign(replica.head.history, now.head.history);
+  const { undos, history } = now.insides.state;
+  undos.takeOver(replica.insides.state.undos, history === replica.head.history);
   if (isSameHistory && replica.csn > now.csn) catchUp(now, replica);
   bringUnsaved(replica, now);
   for (const id of acknowledged.values()) now.accept(id);

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../drivers/system-clock.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { defineApp, memory, memoryTransport, mutation, openReplica, table, unchecked } from '../../index.js';
+import { needsMax, undosMax } from '../../protocol/data/limits.js';
 import { useUndo } from '../../react/index.js';
 import { newPage, probe, settled } from '../../react/testing/page.js';
 import { undoStack } from '../../undo.js';
@@ -19,6 +20,11 @@ const app = defineApp({
       args: unchecked<string>(), apply: (tx, id) => tx.name.delete(id),
       inverse: (id, { before }) => (before.name.has(id) ? { name: 'add', args: id } : undefined),
     }),
+    erase: mutation({
+      args: unchecked<string>(), apply: (tx, id) => tx.name.delete(id), inverse: (id) => ({ name: 'note', args: id }),
+    }),
+    start: mutation({ apply: (tx) => tx.name.put({ id: 'list' }), inverse: () => ({ name: 'clear' }) }),
+    clear: mutation({ ifNeededIsRefused: 'reject', apply: (tx) => tx.name.all().forEach(({ id }) => tx.name.delete(id)) }),
     note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.name.put({ id }) }),
   },
 });
@@ -142,4 +148,63 @@ it('`useUndo` follows the stack', async () => {
   await settled((seen.at(-1) as ReturnType<typeof useUndo>).undo);
   expect([page.text(), names()]).toEqual(['{"canUndo":false,"canRedo":true,"redoLabel":"Add a"}', '']);
   await page.unmount();
+});
+
+const refusal = (code: string) => expect.objectContaining({ code });
+
+it('skips a step that has nothing to undo, before and after its commit', async () => {
+  const { replica, space, add, remove, names } = await device();
+  const history = undoStack(space);
+  const idle = remove('missing');
+  expect(history.canUndo).toBe(false);
+  replica.goOnline();
+  await idle.until('committed');
+  expect([history.canUndo, history.undo()]).toEqual([false, undefined]);
+  await history.group('both', () => add('a') && remove('missing')).until('committed');
+  expect([history.undo()?.left.length, names()]).toEqual([1, '']);
+});
+
+it('refuses a step of two spaces after one of them was closed, and then reaches the step before', async () => {
+  const { replica, space, add, names } = await device();
+  const history = undoStack(replica);
+  const other = await replica.open('b');
+  add('a');
+  history.group('both', () => [add('b'), other.mutate.add('b')]);
+  other.close();
+  expect([history.canUndo, history.nextUndo?.error]).toEqual([false, refusal('undo-unknown')]);
+  expect(() => history.undo()).toThrow(/'b' was closed/);
+  expect([names(), space.pending().length]).toEqual(['ab', 2]);
+  history.undo();
+  expect(names()).toBe('b');
+});
+
+it('refuses to redo a step if one of its undos has no inverse', async () => {
+  const { space, add, note, erase, names } = await device();
+  note('a');
+  const history = undoStack(space);
+  history.group('both', () => [erase('a'), add('b')]);
+  history.undo();
+  expect(history.canRedo).toBe(false);
+  expect(() => history.redo()).toThrow(refusal('undo-unknown'));
+  expect(names()).toBe('a');
+});
+
+it('undoes a step whose last undo builds on more updates than it can name', async () => {
+  const { space, add, start, names } = await device();
+  const history = undoStack(space);
+  history.group('list', () => [start(), ...Array.from({ length: 2 * needsMax }, (_, at) => add(`${at}`))]);
+  history.undo();
+  expect(names()).toBe('');
+});
+
+it('lets go of the inverses beyond the stored ones when no stack holds them', async () => {
+  const { replica, space, add } = await device();
+  const [one, other] = [undoStack(space, { limit: Infinity }), undoStack(space, { limit: Infinity })];
+  const receipts = Array.from({ length: undosMax + 2 }, (_, at) => add(`${at}`));
+  replica.goOnline();
+  await receipts.at(-1)?.until('committed');
+  one.clear();
+  expect(receipts[0]?.undo().name).toBe('remove');
+  other.clear();
+  expect(() => receipts[1]?.undo()).toThrow(refusal('undo-unknown'));
 });

@@ -1,23 +1,31 @@
 /**
  * The history behind Ctrl+Z and Ctrl+Y. An undo is an update that can be undone itself, so redo is
  * the same operation as undo: it takes a step from one stack, and puts its undos on the other one.
+ * An update cannot be withdrawn, so all updates of a step are checked before the first is undone.
  */
 import { INSIDES } from '../../api/insides.js';
 import type { Receipt } from '../../api/receipt.js';
 import type { Replica } from '../../api/replica.js';
 import type { Space, WriteListener } from '../../api/space.js';
 import type { AppDefinition } from '../../model/index.js';
-import { OxbowError, updateKey, type UpdateId } from '../../protocol/index.js';
+import { undoStackUpdatesMax } from '../../protocol/data/limits.js';
+import { OxbowError, type UpdateId } from '../../protocol/index.js';
 import { newListeners, type Report } from '../../replica/primitives/listeners.js';
+import { Step, type StepOwner, type StepSpace } from './step.js';
 
 /** The options of {@link undoStack}. `L` is the type of the labels that `group` takes. */
 export interface UndoOptions<L = string> {
-  /** How many steps are kept. Default: 100. */
+  /** How many steps are kept, as long as they have at most 100,000 updates. Default: 100. */
   readonly limit?: number | undefined;
   /** `all` (default): each update outside a group is a step. `groups`: only groups are steps. */
   readonly record?: 'all' | 'groups' | undefined;
-  /** Undoes one update of a step, for undo and for redo. Default: `receipt.undo()`. */
-  readonly undo?: ((receipt: Receipt, label: L | undefined) => Receipt) | undefined;
+  /**
+   * Undoes one update of a step, for undo and for redo. Default: `receipt.undo()`. Because your
+   * function may know another way, the stack passes it the step's `error` instead of throwing that.
+   * Throw it yourself to leave the whole step as it is.
+   */
+  readonly undo?:
+    ((receipt: Receipt, label: L | undefined, error?: OxbowError) => Receipt) | undefined;
 }
 
 /** What one `undo` or `redo` takes back. */
@@ -25,18 +33,17 @@ export interface UndoStep<L = string> {
   /** Undefined for an update outside a group. */
   readonly label: L | undefined;
   readonly receipts: readonly Receipt[];
+  /** Set in `nextUndo` and `nextRedo` if the step cannot be taken back as a whole. */
+  readonly error?: OxbowError | undefined;
 }
 
 /** What `undo` or `redo` has done. `receipts` are the new updates, which may yet be rejected. */
 export interface UndoneStep<L = string> extends UndoStep<L> {
-  /** The updates of the step that stay, each with the error of `receipt.undo()`. */
+  /**
+   * The updates that were rejected or had nothing to undo, or for which your own `undo` function
+   * threw, each with its error.
+   */
   readonly left: readonly { readonly receipt: Receipt; readonly error: OxbowError }[];
-}
-
-interface Step<L> {
-  readonly label: L | undefined;
-  /** The name of each update's space, in the order in which the updates were made. */
-  readonly updates: Map<Receipt, string>;
 }
 
 /** After these errors, a second attempt would fail, too. */
@@ -73,7 +80,7 @@ export function undoStack<A extends AppDefinition, L = string>(
   const listener: WriteListener<A> = (space, receipt, undoes) => {
     if ('mutate' in of && space.id !== of.id) return;
     if (!spaces.has(space)) {
-      const stopFollowing = onRolledBack(space, (ids) => stack.forget(space.id, ids));
+      const stopFollowing = followLosses(space, stack);
       const stopWaiting = space[INSIDES].untilClosed(() => {
         spaces.delete(space);
         stack.closed(space.id);
@@ -84,7 +91,7 @@ export function undoStack<A extends AppDefinition, L = string>(
       });
     }
     const hasInverse = app.definitions.get(receipt.name)?.inverse !== undefined;
-    stack.wrote(space.id, receipt, undoes, hasInverse);
+    stack.wrote(space[INSIDES].parts, receipt, undoes, hasInverse);
   };
   const stack = new UndoStack({ ...options, limit }, report, () => {
     writeListeners.delete(listener);
@@ -95,19 +102,27 @@ export function undoStack<A extends AppDefinition, L = string>(
 }
 
 /**
- * Calls `fn` with the updates that a restored server has lost. Only the conflicts tell that,
- * because the receipts of these updates go on saying that they were applied.
+ * Tells the stack what the receipts do not: that inverses were erased, and which updates a restored
+ * server has lost. Returns a function that stops this.
  */
-function onRolledBack<A extends AppDefinition>(
-  space: Space<A>, fn: (ids: readonly UpdateId[]) => void,
+function followLosses<A extends AppDefinition, L>(
+  space: Space<A>, stack: UndoStack<L>,
 ): () => void {
-  const { replica } = space[INSIDES].parts;
-  let known = replica.conflicts();
+  const { parts } = space[INSIDES];
+  let conflicts = parts.replica.conflicts();
+  let { losses } = parts.replica.insides.state.undos;
+  const told = new WeakSet(conflicts);
   return space.subscribe(() => {
-    if (replica.conflicts() === known) return;
-    known = replica.conflicts();
-    const lost = known.filter(({ outcome }) => outcome.kind === 'rolled-back');
-    if (lost.length > 0) fn(lost.map(({ id }) => id));
+    const { replica } = parts;
+    if (replica.conflicts() !== conflicts) {
+      conflicts = replica.conflicts();
+      const lost = conflicts.filter((one) => one.outcome.kind === 'rolled-back' && !told.has(one));
+      for (const one of lost) told.add(one);
+      if (lost.length > 0) stack.forget(space.id, lost.map(({ id }) => id));
+    }
+    if (replica.insides.state.undos.losses === losses) return;
+    ({ losses } = replica.insides.state.undos);
+    stack.invalidate();
   });
 }
 
@@ -117,12 +132,13 @@ export class UndoStack<L = string> {
   readonly #report: Report;
   readonly #stop: () => void;
   readonly #listeners = newListeners();
-  #done: Step<L>[] = [];
-  #undone: Step<L>[] = [];
+  readonly #done: Step<L>[] = [];
+  readonly #undone: Step<L>[] = [];
   /** The group that takes new updates. */
   #open: Step<L> | undefined;
   /** The step that takes the undos of another one. */
-  #turning: Step<L> | undefined;
+  #turning: { readonly step: Step<L>; hasInverse: boolean } | undefined;
+  readonly #owner: StepOwner = { count: 0, changed: () => this.#changed() };
 
   /** @internal */
   constructor(options: UndoOptions<L> & { limit: number }, report: Report, stop: () => void) {
@@ -131,24 +147,24 @@ export class UndoStack<L = string> {
     this.#stop = stop;
   }
 
-  /** The step that `undo` would take back. Steps whose updates are all rejected are skipped. */
+  /** The step that `undo` would take back. Steps that have nothing to undo are skipped. */
   get nextUndo(): UndoStep<L> | undefined {
-    return shown(this.#done.findLast(stands));
+    return shown(this.#nextOf(this.#done));
   }
 
   /** The step that `redo` would do again. */
   get nextRedo(): UndoStep<L> | undefined {
-    return shown(this.#undone.findLast(stands));
+    return shown(this.#nextOf(this.#undone));
   }
 
-  /** True if there is a step to undo. */
+  /** True if there is a step to undo, and all of it can be undone. See also `nextUndo.error`. */
   get canUndo(): boolean {
-    return this.#done.some(stands);
+    return this.#canTurn(this.#done);
   }
 
-  /** True if there is a step to redo. */
+  /** True if there is a step to redo, and all of it can be redone. */
   get canRedo(): boolean {
-    return this.#undone.some(stands);
+    return this.#canTurn(this.#undone);
   }
 
   /** Records everything that `act` writes as one step. A group within a group is part of it. */
@@ -166,7 +182,7 @@ export class UndoStack<L = string> {
    * of the returned function, and with the next `begin`, `undo` or `redo`.
    */
   begin(label: L): () => void {
-    const step: Step<L> = { label, updates: new Map() };
+    const step = new Step(label, this.#owner);
     this.#open = step;
     return () => {
       if (this.#open === step) this.#open = undefined;
@@ -174,8 +190,9 @@ export class UndoStack<L = string> {
   }
 
   /**
-   * Undoes the last step, or returns undefined if there is none. If it throws one of the errors of
-   * `mutate`, the step stays on the stack, and calling it again undoes no update twice.
+   * Undoes the last step as a whole, or returns undefined if there is none. If a part of the step
+   * cannot be undone, this changes no row, throws `nextUndo.error` and drops the step. After
+   * `too-many-pending`, the step stays, so that you can try again.
    */
   undo(): UndoneStep<L> | undefined {
     return this.#turn(this.#done, this.#undone);
@@ -206,80 +223,127 @@ export class UndoStack<L = string> {
   }
 
   /** @internal */
-  wrote(space: string, receipt: Receipt, undoes: UpdateId | undefined, hasInverse: boolean): void {
+  wrote(
+    space: StepSpace, receipt: Receipt, undoes: UpdateId | undefined, hasInverse: boolean,
+  ): void {
     if (this.#turning !== undefined) {
-      if (hasInverse) this.#add(this.#turning, receipt, space);
+      // An undo without an inverse is recorded too, so that the rest is not redone without it.
+      if (hasInverse || undoes !== undefined) this.#turning.step.add(receipt, space);
+      this.#turning.hasInverse ||= hasInverse;
       return;
     }
     if (undoes !== undefined) {
       // The app has called `receipt.undo()` itself, as for the button of a toast.
-      return this.forget(space, [undoes]);
+      return this.forget(space.id, [undoes]);
     }
     if (!hasInverse || (this.#open === undefined && this.#options.record === 'groups')) return;
-    const step = this.#open ?? { label: undefined, updates: new Map<Receipt, string>() };
+    const step = this.#open ?? new Step<L>(undefined, this.#owner);
     if (this.#done.at(-1) !== step) this.#done.push(step);
-    if (this.#done.length > this.#options.limit) this.#done.shift();
-    this.#undone.length = 0;
-    this.#add(step, receipt, space);
+    for (const undone of this.#undone.splice(0)) undone.release();
+    step.add(receipt, space);
+    this.#trim();
     this.#changed();
   }
 
   /** @internal */
   forget(space: string, ids: readonly UpdateId[]): void {
-    const keys = new Set(ids.map(updateKey));
-    this.#drop(({ id }, its) => its === space && keys.has(updateKey(id)));
+    const steps = this.#steps;
+    for (const id of [...ids].reverse()) steps.findLast((step) => step.remove(space, id));
+    this.#drop(({ updates, isLost }) => updates.length === 0 && !isLost);
   }
 
   /** @internal */
   closed(space: string): void {
-    this.#drop((_, its) => its === space);
-  }
-
-  #turn(from: Step<L>[], to: Step<L>[]): UndoneStep<L> | undefined {
-    const step = from.findLast(stands);
-    if (step === undefined) return undefined;
-    const { label } = step;
-    const { undo = (receipt) => receipt.undo() } = this.#options;
-    const turned: Step<L> = { label, updates: new Map() };
-    const receipts: Receipt[] = [];
-    const left: { receipt: Receipt; error: OxbowError }[] = [];
-    [this.#open, this.#turning] = [undefined, turned];
-    try {
-      for (const receipt of [...step.updates.keys()].reverse()) {
-        try {
-          receipts.push(undo(receipt, label));
-        } catch (error) {
-          if (!(error instanceof OxbowError) || !LASTING.test(error.code)) throw error;
-          left.push({ receipt, error });
-        }
-      }
-    } finally {
-      this.#turning = undefined;
-    }
-    from.length = from.indexOf(step);
-    if (turned.updates.size > 0) to.push(turned);
-    this.#changed();
-    return { label, receipts, left };
-  }
-
-  #add(step: Step<L>, receipt: Receipt, space: string): void {
-    step.updates.set(receipt, space);
-    if (receipt.stage === 'committed') return;
-    let wasRejected = isRejected(receipt);
-    const stop = receipt.subscribe(() => {
-      if (receipt.stage === 'committed') stop();
-      if (wasRejected === isRejected(receipt)) return;
-      wasRejected = !wasRejected;
-      this.#changed();
+    this.#drop((step) => {
+      const { updates } = step;
+      const count = updates.filter(({ space: { id } }) => id === space).length;
+      if (count > 0) step.release(`the space '${space}' was closed`);
+      return count > 0 && count === updates.length;
     });
   }
 
-  #drop(isDropped: (receipt: Receipt, space: string) => boolean): void {
-    for (const { updates } of [...this.#done, ...this.#undone]) {
-      for (const [one, space] of updates) if (isDropped(one, space)) updates.delete(one);
+  /** @internal */
+  invalidate(): void {
+    for (const step of this.#steps) step.invalidate();
+    this.#changed();
+  }
+
+  get #steps(): Step<L>[] {
+    return [...this.#undone, ...this.#done];
+  }
+
+  #nextOf(steps: readonly Step<L>[]): Step<L> | undefined {
+    const { undo } = this.#options;
+    return steps.findLast((step) => !(undo ? step.isRejected : step.hasNothingToUndo));
+  }
+
+  #canTurn(steps: readonly Step<L>[]): boolean {
+    const step = this.#nextOf(steps);
+    return step !== undefined && this.#refusalOf(step) === undefined;
+  }
+
+  #refusalOf(step: Step<L>): OxbowError | undefined {
+    return this.#options.undo === undefined || step.isLost ? step.error : undefined;
+  }
+
+  #turn(from: Step<L>[], to: Step<L>[]): UndoneStep<L> | undefined {
+    // The inverse of a pending update changes with the rows below it, so check afresh.
+    const step = from.findLast((one) => {
+      one.invalidate();
+      return this.#nextOf([one]);
+    });
+    if (step === undefined) return undefined;
+    this.#open = undefined;
+    const passed = new Set(from.slice(from.indexOf(step)));
+    const result = this.#refusalOf(step) ?? this.#takeBack(step, to);
+    this.#drop((one) => passed.has(one));
+    if (result instanceof OxbowError) throw result;
+    return result;
+  }
+
+  /** Writes the undos of a step, and puts them on the stack `to`. */
+  #takeBack(step: Step<L>, to: Step<L>[]): UndoneStep<L> {
+    step.mustHaveRoom();
+    const { label, error: ofStep } = step;
+    const { undo = (receipt) => receipt.undo() } = this.#options;
+    const turning = { step: new Step(label, this.#owner), hasInverse: false };
+    const receipts: Receipt[] = [];
+    const left: { receipt: Receipt; error: OxbowError }[] = [];
+    this.#turning = turning;
+    try {
+      for (const { receipt } of [...step.updates].reverse()) {
+        try {
+          receipts.push(undo(receipt, label, ofStep));
+        } catch (error) {
+          if (!(error instanceof OxbowError)) throw error;
+          if (error !== ofStep && !LASTING.test(error.code)) throw error;
+          left.push({ receipt, error });
+        }
+      }
+      if (turning.hasInverse) to.push(turning.step);
+    } finally {
+      this.#turning = undefined;
+      if (to.at(-1) !== turning.step) turning.step.release();
     }
-    this.#done = this.#done.filter(({ updates }) => updates.size > 0);
-    this.#undone = this.#undone.filter(({ updates }) => updates.size > 0);
+    return { label, receipts, left };
+  }
+
+  /** Drops the oldest steps whole, until the rest is within both limits. */
+  #trim(): void {
+    const steps = this.#done;
+    while (steps.length > this.#options.limit || this.#owner.count > undoStackUpdatesMax) {
+      if (steps.length > 1) steps.shift()?.release();
+      else steps[0]?.release(`it has more than ${undoStackUpdatesMax} updates`);
+    }
+  }
+
+  #drop(isDropped: (step: Step<L>) => boolean): void {
+    for (const steps of [this.#done, this.#undone]) {
+      for (const step of steps.splice(0)) {
+        if (isDropped(step)) step.release();
+        else steps.push(step);
+      }
+    }
     this.#changed();
   }
 
@@ -288,12 +352,15 @@ export class UndoStack<L = string> {
   }
 }
 
-const isRejected = ({ outcome }: Receipt): boolean => outcome.kind === 'rejected';
-
-function stands<L>({ updates }: Step<L>): boolean {
-  for (const receipt of updates.keys()) if (!isRejected(receipt)) return true;
-  return false;
+/** The receipts are listed only on demand, because a hook reads the label after each update. */
+function shown<L>(step: Step<L> | undefined): UndoStep<L> | undefined {
+  if (step === undefined) return undefined;
+  const { label, updates, updates: { length }, error } = step;
+  let receipts: Receipt[] | undefined;
+  return {
+    label, ...(error && { error }),
+    get receipts() {
+      return receipts ??= updates.slice(0, length).map(({ receipt }) => receipt);
+    },
+  };
 }
-
-const shown = <L>(step: Step<L> | undefined): UndoStep<L> | undefined =>
-  step && { label: step.label, receipts: [...step.updates.keys()] };

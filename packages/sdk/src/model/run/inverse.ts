@@ -52,9 +52,20 @@ export interface Done extends DoneThere {
  * `inverse`, or if its `inverse` finds nothing to undo or needs rows that this device lacks.
  * Errors: `bad-inverse`.
  */
-export function inverseOf(
-  app: AppDefinition, done: Done,
-): Inverse | undefined {
+export function inverseOf(app: AppDefinition, done: Done): Inverse | undefined {
+  try {
+    return findInverse(app, done);
+  } catch (error) {
+    if (lacksRows(error)) return undefined;
+    throw error;
+  }
+}
+
+export const lacksRows = (error: unknown): boolean =>
+  error instanceof OxbowError && error.code === 'undo-unknown';
+
+/** Like `inverseOf`, but throws `undo-unknown` if this device lacks rows that it needs. */
+export function findInverse(app: AppDefinition, done: Done): Inverse | undefined {
   const { parsed, outcome, others, dev = false, space = '' } = done;
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
@@ -90,10 +101,11 @@ export function inverseOf(
   try {
     return call(true);
   } catch (cause) {
-    if (cause instanceof OxbowError && cause.code === 'undo-unknown') return undefined;
-    throw new OxbowError(
-      'bad-inverse', 'The inverse of a mutation threw, or returned something that cannot be sent.', { cause },
-    );
+    if (lacksRows(cause)) throw cause;
+    const message = Object(cause).code === 'value-too-large'
+      ? 'This update is too large to be undone. Split it over several updates.'
+      : 'The inverse of a mutation threw, or returned something that cannot be sent.';
+    throw new OxbowError('bad-inverse', message, { cause });
   }
 }
 

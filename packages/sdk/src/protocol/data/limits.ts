@@ -455,15 +455,23 @@ export const formerIdsMax = 32;
 export const pageEndsMax = 64;
 /** How many updates a conflict names as its cause. */
 export const obstaclesMax = 16;
-/** How many tentative updates an update can name as needed. Error: `too-many-needed`. */
+/**
+ * How many tentative updates an update can name as needed. Error: `too-many-needed`. An undo names
+ * the newest ones instead, because it must not fail in the middle of a step.
+ */
 export const needsMax = 256;
 /** How many rejected updates are remembered for each space, for updates that need them. */
 export const refusalsMax = 4 * KI;
 /**
- * How many of the replica's own settled updates can be undone. With more, the oldest can no longer
- * be undone.
+ * For how many of its committed updates a space stores the inverse. For an older one, `undo` throws
+ * `undo-unknown`, unless an undo stack holds the update.
  */
 export const undosMax = 1 * KI;
+/**
+ * How many updates an undo stack holds. With more, it drops its oldest steps whole. A single step
+ * with more is refused with `undo-unknown`.
+ */
+export const undoStackUpdatesMax = 100_000;
 /** How many live queries can be open in a space at the same time. Error: `too-many-queries`. */
 export const liveQueriesMax = 10_000;
 

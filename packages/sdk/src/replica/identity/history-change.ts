@@ -146,11 +146,7 @@ export class HistoryChange {
       if (id === undefined || deletedCsn > 0) continue;
       this.#settler.putUndo({ id, csn, name, version, args });
     }
-    for (const { id } of undos.list) {
-      if (!isGone(id)) continue;
-      undos.remove(id);
-      this.#owner.changes.undoRemoved(id);
-    }
+    for (const { id } of undos.forget((one) => isGone(one.id))) this.#owner.changes.undoRemoved(id);
     // Only the tab that writes to the disk reports this. Other tabs may have started later, and
     // know less.
     if (forgotten > 0 && isLeaderTab) this.#owner.report(forgottenError(forgotten));

@@ -74,6 +74,8 @@ export class UpdateReceipt implements Receipt {
   #listeners: Listeners | undefined;
   readonly args: Value;
   shown: object | undefined;
+  /** How many undo stacks hold the update (outcomes/undo.ts). */
+  undoHolders = 0;
 
   constructor(entry: Receipted, args: Value) {
     this.#entry = entry;

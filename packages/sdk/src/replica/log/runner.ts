@@ -3,12 +3,13 @@
  * synchronised as a whole. Holds the settings that are the same for all of them.
  */
 import {
-  execute, inverseOf, migrateArgs, NO_EFFECTS, observe, parseArgs,
+  execute, migrateArgs, NO_EFFECTS, observe, parseArgs,
 } from '../../model/index.js';
 import type {
   AppDefinition, Done, Execution, Guard, Inverse, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx,
   TxCore,
 } from '../../model/index.js';
+import { findInverse } from '../../model/run/inverse.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';
@@ -106,9 +107,9 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     }
   }
 
-  /** The call that undoes the update of `entry`, or undefined. Errors: `bad-inverse`. */
+  /** Undefined if the update has nothing to undo. Errors: `bad-inverse`, `undo-unknown`. */
   inverse({ parsed }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
-    return inverseOf(this.app, { ...deed, parsed, space: this.#space ?? '', dev: this.dev });
+    return findInverse(this.app, { ...deed, parsed, space: this.#space ?? '', dev: this.dev });
   }
 
   /** Never throws: an error of `fn` is in the result. */

@@ -86,7 +86,8 @@ export interface Undone {
 export function needsOf(
   entries: readonly LogEntry[], policy: Needs['policy'], undoes?: Undone,
 ): Needs | undefined {
-  const needed = new Set(undoes?.entry === undefined ? entries : [...entries, undoes.entry]);
+  const needed = new Set(undoes === undefined ? entries : entries.slice(1 - needsMax));
+  if (undoes?.entry !== undefined) needed.add(undoes.entry);
   if (needed.size === 0 && undoes === undefined) return undefined;
   if (needed.size > needsMax) {
     throw new OxbowError(

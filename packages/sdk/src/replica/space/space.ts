@@ -38,9 +38,9 @@ import { isLost, ownCommits, withoutPlace, withoutRows } from '../identity/own-c
 import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
-import { takeBack } from './taking-back.js';
+import { checkUndo, takeBack } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
-import { checkedEntry, noteNeeds, type Call } from './writing.js';
+import { checkedEntry, mustHaveRoom, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
 interface Again extends Pick<Call, 'formerly' | 'lostAt'> {
@@ -182,6 +182,25 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       receiptOf: (entry) => this.#receiptOf(entry),
       outcomeOf: (of) => this.receipt(of)?.outcome,
     }, this.#recommitted(this.#present(id)));
+  }
+
+  /**
+   * Throws if `undo` would fail because of this update, but writes nothing. Returns false if the
+   * update has nothing to undo.
+   */
+  checkUndo(id: UpdateId): boolean {
+    return checkUndo(this.#state, this.#recommitted(this.#present(id)));
+  }
+
+  /** Keeps a pending update undoable beyond `undosMax`. The returned function ends that. */
+  holdUndo(id: UpdateId): () => void {
+    const entry = this.#state.held(id);
+    return entry ? this.#state.undos.hold(this.#receiptOf(entry)) : () => undefined;
+  }
+
+  /** Throws `too-many-pending` unless so many more updates can be made. */
+  mustHaveRoom(count: number): void {
+    mustHaveRoom(this.#state, count);
   }
 
   /** A recovery may have committed the update again while this tab did not have the space open. */
@@ -398,8 +417,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   /** True if the committed rows have arrived at least once, so an empty table is really empty. */
   get isLoaded(): boolean {
-    const { isEmpty, history, isDropped } = this.#state;
-    return isEmpty || (history !== '' && !isDropped);
+    return this.#state.isLoaded;
   }
 
   /**

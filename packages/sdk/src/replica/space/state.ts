@@ -263,6 +263,10 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     return isDroppedHistory(this.history);
   }
 
+  get isLoaded(): boolean {
+    return this.isEmpty || (this.history !== '' && !this.isDropped);
+  }
+
   userOf(replica: ReplicaId): string | null {
     if (this.ids.isOurs(replica)) return this.user;
     return this.ledger.userOf(replica) ?? this.signers.get(replica) ?? null;
@@ -367,8 +371,12 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     // it, that is a different one: the author has lost the right one in a crash, and has used its
     // number again.
     const isAnother = held !== undefined && neededBy !== undefined && held.rank > neededBy.rank;
-    if (held === undefined || isAnother) return this.refusals.standingOf(id);
-    return held.outcome.kind === 'rejected' ? 'refused' : 'stands';
+    if (held && !isAnother) return held.outcome.kind === 'rejected' ? 'refused' : 'stands';
+    const standing = this.refusals.standingOf(id);
+    if (standing !== 'unknown' || neededBy?.update.needs?.undoes === undefined) return standing;
+    // The server remembers more outcomes than a device does after a snapshot or a restart. Until it
+    // has decided, an undo stays as it was shown, so that no part of its step comes back.
+    return neededBy.refusal === undefined ? 'stands' : 'refused';
   }
 
   get foreignCount(): number {

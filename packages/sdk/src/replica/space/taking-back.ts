@@ -3,7 +3,7 @@
  * has replaced. While the update waits for the server, those rows are known here. When it is
  * committed, the inverse is created and stored (undo.ts).
  */
-import type { AppDefinition } from '../../model/index.js';
+import type { AppDefinition, Inverse } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Undone } from './built-on.js';
@@ -11,6 +11,7 @@ import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
 import type { FinalOutcome, Receipt } from '../log/receipt.js';
 import type { SpaceState } from './state.js';
+import { mustAccept } from './writing.js';
 
 /** What `undo` needs of its space. */
 export interface TakingBack<A extends AppDefinition> {
@@ -29,32 +30,56 @@ export function takeBack<A extends AppDefinition>(space: TakingBack<A>, id: Upda
   const by = space.state.undoOf(id);
   const done = by === undefined ? undos.doneFor(id) : space.receiptOf(by);
   if (done !== undefined) return done;
+  const inverse = inverseFor(space.state, id, space.outcomeOf);
+  if (inverse === undefined) throw new OxbowError('undo-unknown', 'This update has nothing to undo.');
   const entry = log.get(id);
-  const receipt = entry?.own === true ? pending(space, entry) : settled(space, id);
+  const receipt = space.write(inverse.name, inverse.args, entry?.own ? { id, entry } : { id });
   undos.done(id, receipt);
   return receipt;
 }
 
-function settled<A extends AppDefinition>(space: TakingBack<A>, id: UpdateId): Receipt {
-  const record = space.state.undos.get(id);
-  if (record === undefined) throw impossible(space, space.outcomeOf(id));
-  return space.write(record.name, space.state.runner.migrate(record), { id });
+/** See `SpaceReplica.checkUndo`. */
+export function checkUndo<A extends AppDefinition>(state: SpaceState<A>, id: UpdateId): boolean {
+  if (state.undoOf(id) ?? state.undos.doneFor(id)) return true;
+  const inverse = inverseFor(state, id);
+  if (inverse !== undefined) mustAccept(state, inverse);
+  return inverse !== undefined;
 }
 
-function pending<A extends AppDefinition>(space: TakingBack<A>, entry: LogEntry): Receipt {
-  const { runner, layers, migrations } = space.state;
-  const { execution: { effects, outcome }, rank, update: { id } } = entry;
-  if (outcome.kind === 'rejected' || migrations.isBehind) throw impossible(space, outcome);
+/** Returns undefined if the update has nothing to undo, and throws if it cannot be undone. */
+function inverseFor<A extends AppDefinition>(
+  state: SpaceState<A>, id: UpdateId, outcomeOf?: TakingBack<A>['outcomeOf'],
+): Inverse | undefined {
+  const entry = state.layers.log.get(id);
+  if (entry?.own === true) return pendingInverse(state, entry);
+  const record = state.undos.get(id);
+  if (record === undefined) throw impossible(state, outcomeOf?.(id));
+  if ('name' in record) return { name: record.name, args: state.runner.migrate(record) };
+  if (record.error !== undefined) throw record.error;
+  return undefined;
+}
+
+/** The inverse of a pending update, from the rows that it has replaced on this device. */
+export function pendingInverse<A extends AppDefinition>(
+  state: SpaceState<A>, entry: LogEntry,
+): Inverse | undefined {
+  const { runner, layers } = state;
+  const { execution: { effects, outcome }, rank } = entry;
+  if (!isInvertible(state, entry, outcome)) throw impossible(state, outcome);
   const before = effects.map(({ table, key }) => layers.overlay.rowBelow(table, key, rank));
   const others = layers.neighbours?.done(layers, entry);
   const rowsWith = rowsAt(runner.app, entry, layers.overlay.readerAt(rank));
-  const inverse = runner.inverse(entry, { outcome, effects, before, rowsWith, others });
-  if (inverse === undefined) throw impossible(space, outcome);
-  return space.write(inverse.name, inverse.args, { id, entry });
+  return runner.inverse(entry, { outcome, effects, before, rowsWith, others });
 }
 
+/** If the rows are of a newer version of the app, an inverse would erase their new fields. */
+export const isInvertible = <A extends AppDefinition>(
+  { migrations }: SpaceState<A>, { parsed }: LogEntry, { kind }: FinalOutcome,
+): boolean => kind !== 'rejected' && !migrations.isBehind
+  && parsed?.kind === 'ready' && parsed.definition.inverse !== undefined;
+
 function impossible<A extends AppDefinition>(
-  { state: { migrations } }: TakingBack<A>, outcome: FinalOutcome | undefined,
+  { migrations }: SpaceState<A>, outcome: FinalOutcome | undefined,
 ): OxbowError {
   if (outcome?.kind === 'rejected') {
     const problem = `The update was refused (${outcome.code}), so there is nothing to undo.`;

@@ -3,7 +3,7 @@
  * nothing. An *update* is one call of a mutation.
  */
 import { copyValue } from '../../model/index.js';
-import type { AppDefinition, Execution, ParsedArgs } from '../../model/index.js';
+import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
@@ -59,6 +59,20 @@ export function checkedEntry<A extends AppDefinition>(
   return entry;
 }
 
+/** Throws if `checkedEntry` would refuse these arguments, now or after some more updates. */
+export function mustAccept<A extends AppDefinition>(
+  { runner, ids: { replica }, context }: SpaceState<A>, { name, args }: Inverse,
+): void {
+  const version = runner.app.definitions.get(name)?.version ?? 1;
+  const call = { name, version, args: copyValue(args, runner.dev) };
+  mustParse(runner, call);
+  if (copiedUnits() <= SURELY_FITS) return;
+  mustFit({ ...call, id: { replica, seq: 1 }, lamport: 1, context, at: 0 }, NUMBERS_CHARS);
+}
+
+/** Room for the counters and times that an update gets when it is made. */
+const NUMBERS_CHARS = 128;
+
 /** Errors: `too-many-pending`. */
 export function mustHaveRoom(
   { layers: { log }, ids }: Pick<SpaceState<AppDefinition>, 'layers' | 'ids'>, count: number,
@@ -77,6 +91,8 @@ export function noteNeeds(
   const { parsed } = entry;
   const { ifNeededIsRefused: policy = 'keep' } = parsed?.kind === 'ready' ? parsed.definition : {};
   if (policy === 'keep' && undoes === undefined) return undefined;
+  // The other spaces must know during the first run that this is an undo (predecessors.ts).
+  if (undoes) entry.update = { ...entry.update, needs: needsOf([], 'reject', undoes) };
   return (run) => {
     const met = policy === 'keep' ? [] : builtOn(layers, run, Infinity);
     const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
@@ -106,12 +122,12 @@ const misuse = (code: string, message: string): OxbowError => new OxbowError(cod
 /**
  * An update that is too large for a message could never be sent, and would block those after it.
  */
-function mustFit(update: Update): void {
+function mustFit(update: Update, spareChars = 0): void {
   try {
     // Leave room for the first id, which is added if the update gets a new one, and for the ids of
     // the updates that this one depends on.
     const { length } = encodeUpdate(update);
-    if (length <= limits.updateCharsMax - limits.envelopeChars) return;
+    if (length + spareChars <= limits.updateCharsMax - limits.envelopeChars) return;
     throw new OxbowError('message-too-large', `${length} chars are too many.`);
   } catch (cause) {
     if (!(cause instanceof OxbowError) || cause.code !== 'message-too-large') throw cause;

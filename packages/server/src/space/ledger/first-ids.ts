@@ -10,6 +10,7 @@
  *
  * Two tabs can undo one update without knowing of each other, which also makes two copies of one
  * request. So an undo gets such a row too, under an id that is derived from the undone update.
+ * A tab never repeats its own undo, so only the deleted rows of other tabs put its undos in doubt.
  */
 import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
 import { checksum, isOfKey } from '@oxbow/sdk/protocol';
@@ -17,6 +18,7 @@ import type {
   CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 
+/** Beyond either limit, an update that may be a repeat is rejected with `maybe-applied`. */
 export const FIRST_IDS_MAX = 10_000;
 /** Undos are far more common than new ids, and nearly all second copies arrive at once. */
 export const UNDOS_MAX = 1_000;
@@ -33,6 +35,10 @@ type Remembered = {
   readonly first: UpdateId;
   readonly madeAt: number;
   readonly user: string | null;
+  /** For an undo, the tab that made it (`tabOf`). A summary names that of its last undo. */
+  readonly tab?: string;
+  /** In a summary of undos, the last commit among those of all other tabs, or 0. */
+  readonly othersCsn?: number;
 };
 
 /** Undefined if no row of the replica and the user has been deleted. */
@@ -80,18 +86,18 @@ export class FirstIds {
   /** True if the update may be one of those whose rows were deleted. */
   mayHaveForgotten(update: Update, user: string | null): boolean {
     const { id, formerly: first = id, at, name, needs, context } = update;
-    if (this.#forgottenCsn({ first, at, name }, user) > 0) return true;
+    if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
+    const undos = needs?.undoes && this.#summaryAbout(undoOf(needs.undoes), user);
     // An author who has seen the result of the other undos really wants this one.
-    return needs?.undoes !== undefined
-      && context.csn < this.#forgottenCsn(undoOf(needs.undoes), user);
+    return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
   }
 
-  /** The last commit whose deleted row may have been about this request, or 0. */
-  #forgottenCsn(identity: Identity, user: string | null): number {
+  /** The summary, if one of its deleted rows may have been about this request. */
+  #summaryAbout(identity: Identity, user: string | null): Summary {
     const { replica } = identity.first;
-    if (!this.#replicas.has(replica)) return 0;
+    if (!this.#replicas.has(replica)) return undefined;
     const summary = this.#summary(summaryKey(replica, user));
-    return summary !== undefined && isWithin(summary, identity) ? summary.csn : 0;
+    return summary !== undefined && isWithin(summary, identity) ? summary : undefined;
   }
 
   /** Call this for each commit. It does no harm to pass one again. */
@@ -99,15 +105,16 @@ export class FirstIds {
     for (const identity of identitiesOf(entry)) this.#remember(identity, entry);
   }
 
-  #remember(identity: Identity, { csn, user, outcome }: CommitEntry): void {
+  #remember(identity: Identity, { id, csn, user, outcome, body }: CommitEntry): void {
     const { first, at: madeAt } = identity;
     // The row outlasts an erased history, so it leaves out the details of a rejection.
     const told = outcome.kind === 'rejected' ? { kind: outcome.kind, code: outcome.code } : outcome;
     const { key, row } = outcomeEffect(rowIdOf(identity, user), { csn, outcome: told });
     const list = this.#listOf(first);
     if (list.has(key) || this.#tables.row(OUTCOME_TABLE, key) !== undefined) return;
-    if (csn <= this.#forgottenCsn(identity, user)) return;
-    const remembered = { ...row, csn, first, madeAt, user };
+    if (csn <= (this.#summaryAbout(identity, user)?.csn ?? 0)) return;
+    const ofUndo = list === this.#undoRows && { tab: tabOf(id, body?.formerly) };
+    const remembered = { ...row, csn, first, madeAt, user, ...ofUndo };
     this.#replicas.add(first.replica);
     list.set(key, remembered);
     this.#unwritten.set(key, remembered);
@@ -136,13 +143,14 @@ export class FirstIds {
   }
 
   /** The summary comes before the deletion, because a crash may come between their commits. */
-  #forget(key: KeyText, { csn, first: { replica, seq }, madeAt, user }: Remembered): void {
+  #forget(key: KeyText, { csn, first: { replica, seq }, madeAt, user, tab }: Remembered): void {
     const ofSummary = summaryKey(replica, user);
     const before = this.#summary(ofSummary);
     this.#unwritten.set(ofSummary, {
       csn, replica: ofSummary, user,
       first: { replica, seq: Math.max(seq, before?.first.seq ?? 0) },
       madeAt: Math.max(madeAt, before?.madeAt ?? 0),
+      ...(tab !== undefined && { tab, othersCsn: lastOfOthers(before, tab) }),
     });
     this.#unwritten.set(key, null);
   }
@@ -181,6 +189,13 @@ function identitiesOf({ body, outcome }: CommitEntry): Identity[] {
 const undoOf = ({ replica, seq }: UpdateId): Identity =>
   // reason: the id is only used to make a key. No replica has a space in its id.
   ({ first: { replica: `${UNDO_PREFIX}${replica}` as ReplicaId, seq }, at: 0, name: '' });
+
+/** Both ids count, because a reissue gives several tabs one id, and copies share a first id. */
+const tabOf = (id: UpdateId, first = id): string => checksum(`${id.replica} ${first.replica}`);
+
+/** The last commit in a summary of undos that another tab than this one may have made, or 0. */
+const lastOfOthers = (summary: Summary, tab: string): number =>
+  (summary?.tab === tab ? summary.othersCsn : summary?.csn) ?? 0;
 
 const isWithin = (summary: Remembered, { first, at }: Identity): boolean =>
   first.seq <= summary.first.seq && at <= summary.madeAt;

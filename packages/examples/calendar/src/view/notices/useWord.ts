@@ -7,7 +7,6 @@ import { useEffect, useState } from 'react';
 import { scrollToBooking } from '../basics/focus.js';
 import { useNotices } from '../status/hooks.js';
 import type { Act, Outlook, Repeated, Session, Turning } from '../../session/session.js';
-import { plural } from '../../time/clock.js';
 import type { Board } from '../board/useBoard.js';
 
 const WORD_MS = 8_000;
@@ -67,10 +66,7 @@ function turnedWord(turning: Turning | undefined, by: 'undo' | 'redo'): Word {
   if (turning === undefined) {
     return { text: by === 'undo' ? 'Nothing to undo.' : 'Nothing to redo.', turn: undefined };
   }
-  const { refused, except, left } = turning;
-  const words = left === 0
-    ? turning.words
-    : `${turning.words}, except for ${plural(left, 'change')} from too long ago`;
+  const { words, refused, except } = turning;
   if (refused !== undefined) {
     const text = `${by === 'undo' ? 'Not undone' : 'Not redone'}: ${words}. ${refused}`;
     return { text, turn: undefined };

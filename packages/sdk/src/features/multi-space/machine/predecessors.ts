@@ -58,6 +58,9 @@ export class Predecessors {
       if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.forget();
     }
     const heads = this.#headsOf(made, spacesOf(made, run), this.#read());
+    if (entry.update.needs?.undoes !== undefined) {
+      needed = needed.slice(Math.max(0, heads.length + needed.length - needsMax));
+    }
     const isEnded = accessEndedBy(made);
     if (isEnded !== undefined) {
       // This keeps the order if a peer or a file brings the update. See also call-order.ts.

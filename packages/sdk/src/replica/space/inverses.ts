@@ -1,0 +1,75 @@
+/**
+ * Finds the inverse of an own update at the moment when it is settled, because the rows that it has
+ * replaced are gone afterwards. A commit tells exactly which rows those were. If a snapshot skips
+ * the commit, the update keeps the inverse that it had while it was pending.
+ */
+import type { AppDefinition, Inverse } from '../../model/index.js';
+import { OxbowError, type ReceivedBase, type UpdateId } from '../../protocol/index.js';
+import { Ledger } from '../log/ledger.js';
+import type { LogEntry } from '../log/log.js';
+import { rowsAt } from '../log/overlay.js';
+import type { RecentEntry } from '../log/recent-log.js';
+import type { NoInverse, UndoRecord } from '../outcomes/undo.js';
+import type { SpaceState } from './state.js';
+import { isInvertible, pendingInverse } from './taking-back.js';
+
+export type FoundInverse = UndoRecord | NoInverse;
+
+/** Returns undefined if nothing is known about how to undo the update. */
+export function committedInverse<A extends AppDefinition>(
+  state: SpaceState<A>, held: LogEntry, settled: RecentEntry,
+): FoundInverse | undefined {
+  const { firstId, update: { id: heldAs, at, formerly, needs } } = held;
+  const { runner, layers, kept } = state;
+  const { id, csn, outcome } = settled.entry;
+  if (!isInvertible(state, held, outcome)) return undefined;
+  // The user has undone the update already. That undo names the update by the id that it had in
+  // the log. If we stored an inverse under the id of the commit, the update could be undone twice.
+  if (heldAs.replica !== id.replica && state.undoOf(heldAs) !== undefined) return undefined;
+  const isEmpty = settled.entry.effects.length === 0 && settled.entry.parts === undefined;
+  // An undo has no effects if another undo of the same update came first.
+  if (isEmpty && needs?.undoes && !formerly) return { id, csn, error: undefined };
+  // The server may have committed the update earlier, under its first id. Then this commit has no
+  // effects, and the first commit has them.
+  const { entry, before } = (isEmpty && formerly ? kept.find(firstId) : settled) ?? {};
+  if (before === undefined || entry?.body?.at !== at) return undefined;
+  return found(state, id, csn, () => {
+    const { effects, parts = {} } = entry;
+    const others = layers.neighbours?.done(layers, held, parts);
+    const rowsWith = rowsAt(runner.app, held, layers.base, kept.writtenAfter(entry.csn));
+    return runner.inverse(held, { outcome, effects, before, rowsWith, others });
+  });
+}
+
+/** The inverses of the own updates that a snapshot includes. Call it before the rows change. */
+export function skippedInverses<A extends AppDefinition>(
+  state: SpaceState<A>, base: ReceivedBase,
+): ReadonlyMap<LogEntry, FoundInverse> {
+  const inverses = new Map<LogEntry, FoundInverse>();
+  // An inverse must neither take rows that were never loaded for missing, nor keep erased ones.
+  if (!state.isLoaded || (base.erasedCsn ?? base.deletedCsn ?? 0) > state.csn) return inverses;
+  const ledger = new Ledger(base.ledger);
+  for (const entry of state.layers.log.entries) {
+    const { id, formerly } = entry.update;
+    if (!entry.own || id.seq > ledger.seqOf(id.replica)) continue;
+    // The rows below a reissued update may already include its first copy.
+    const mayBeRepeat = formerly && formerly.seq <= state.settledSeq(formerly.replica);
+    if (mayBeRepeat || !isInvertible(state, entry, entry.outcome)) continue;
+    inverses.set(entry, found(state, id, base.csn, () => pendingInverse(state, entry)));
+  }
+  return inverses;
+}
+
+function found<A extends AppDefinition>(
+  { runner: { app } }: SpaceState<A>, id: UpdateId, csn: number, find: () => Inverse | undefined,
+): FoundInverse {
+  try {
+    const inverse = find();
+    if (inverse === undefined) return { id, csn, error: undefined };
+    const { name, args } = inverse;
+    return { id, csn, name, version: app.definitions.get(name)?.version ?? 1, args };
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    return { id, csn, error };
+  }
+}
