@@ -98,7 +98,7 @@ test.for(seeds(Math.max(3, runs(12))).map((seed, run) => ({ seed, run })))(
       if (way !== 'offline' && random.chance(0.7)) await synced(sheet);
     }
 
-    const [before, hugeAt] = [cellsOf(sheet), hasHugeInverse ? random.int(0, size - 1) : -1];
+    const [before, hugeAt] = [cellsOf(sheet), hasHugeInverse ? random.int(0, size) : -1];
     await inSomeWay(() => history.group('step', () => times(size, (at) => {
       const id = `${random.int(0, size)}`;
       if (at === hugeAt) return sheet.mutate.write(large);
@@ -108,7 +108,7 @@ test.for(seeds(Math.max(3, runs(12))).map((seed, run) => ({ seed, run })))(
     let expected = after;
     expect(history.canUndo).toBe(!hasHugeInverse);
     if (hasHugeInverse) expect(() => history.undo()).toThrow(/too large to be undone/);
-    for (const key of hasHugeInverse ? [] : (['undo', 'redo'] as const).slice(0, random.int(1, 2))) {
+    for (const key of hasHugeInverse ? [] : ['undo', 'redo'] as const) {
       await inSomeWay(() => history[key]()?.receipts ?? []);
       expected = key === 'undo' ? before : after;
       expect(cellsOf(sheet) === expected, `${key} of ${size} updates, ${ways}`).toBe(true);

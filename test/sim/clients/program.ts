@@ -476,16 +476,17 @@ export class SimProgram implements Viewer, Customer {
     const { swarm, access } = this.#parts.setting;
     // The undos leave the device with the rows.
     if (access?.isExcused(this.user, name) === true) return;
-    // A replica that receives all rows instead of single commits may not learn what its own updates
-    // did.
-    const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined ||
-      swarm.restore !== undefined || truth.wasErased;
-    if (!forgetsNothing(swarm) || mayGetBase) return;
+    if (!forgetsNothing(swarm) || swarm.restore !== undefined || truth.wasErased) return;
     const key = updateKey(id);
     const entry = truth.entries[(truth.csnByUpdate.get(key) ?? Infinity) - 1];
     if (entry === undefined || entry.csn > replica.head.csn || this.#undone.has(key)) return;
     const { body, outcome } = entry;
     if (outcome.kind === 'rejected' || (body?.name !== 'add' && body?.name !== 'book')) return;
+    // If a snapshot skips a commit, the update keeps the inverse that it had while it was pending.
+    // That needs loaded rows, the outcome that was shown, and no earlier copy of the update.
+    const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined;
+    const isForeseen = body.name === 'add' && body.context.csn > 0 && !body.formerly && !body.needs;
+    if (mayGetBase && !(isForeseen && learnsOutcomes(swarm))) return;
     // The update may belong to version 2 of the app, and may have been settled while the program
     // ran version 1, which does not know the mutation.
     if ((body.app ?? 1) > 1 && swarm.app.newer < 1) return;

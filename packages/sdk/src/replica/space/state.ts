@@ -373,10 +373,10 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const isAnother = held !== undefined && neededBy !== undefined && held.rank > neededBy.rank;
     if (held && !isAnother) return held.outcome.kind === 'rejected' ? 'refused' : 'stands';
     const standing = this.refusals.standingOf(id);
-    if (standing !== 'unknown' || neededBy?.update.needs?.undoes === undefined) return standing;
+    if (standing !== 'unknown' || !neededBy?.own || !neededBy.update.needs?.undoes) return standing;
     // The server remembers more outcomes than a device does after a snapshot or a restart. Until it
     // has decided, an undo stays as it was shown, so that no part of its step comes back.
-    return neededBy.refusal === undefined ? 'stands' : 'refused';
+    return neededBy.refusal ?? this.conflicts.get(id) ? 'unknown' : 'stands';
   }
 
   get foreignCount(): number {

@@ -102,6 +102,14 @@ describe('an undo whose commit is gone', () => {
     expect(send(server, 'b', [undoOf(2)])).toEqual([APPLIED, true]);
   });
 
+  test('casts no doubt on the other undos of its own tab, but on those of a copy of that tab', () => {
+    const [server, count] = [newServer(), 2 * UNDOS_MAX];
+    send(server, 'laptop', Array.from({ length: count }, () => ({})));
+    expect(send(server, 'tab', Array.from({ length: count }, (_, at) => undoOf(count - at)))).toEqual([APPLIED, true]);
+    const formerly = { replica: replicaOf('tab'), seq: count + 1 };
+    expect(send(muchLater(server), 'copy', [{ ...undoOf(count), formerly }])).toEqual([IN_DOUBT, false]);
+  }, 120_000);
+
   test('is left to its author once its row is gone too, and then runs if the author retries it', () => {
     const server = afterUndos(UNDOS_MAX + 5);
     expect(rowsIn(server, '.outcome')).toHaveLength(UNDOS_MAX + 2);
