@@ -16,6 +16,7 @@ import type { CallsHttp } from '../drivers/calls/calls-http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { DISCARDING, endResponse, hasBody } from '../drivers/client-links/end-response.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
+import { noteConnection } from '../drivers/process/turn-end.js';
 import { ADMIN_PATH, admit } from './admin-http.js';
 
 export interface Readiness {
@@ -72,6 +73,12 @@ export interface HttpServer {
   close(done: () => void): void;
 }
 
+/**
+ * How many connections the kernel may queue. Beyond Node's default of 511, it drops them, and their
+ * clients wait for seconds before they try again.
+ */
+export const LISTEN_BACKLOG = 4_096;
+
 /** Starts to listen. Errors: `port-in-use`, `listen-failed`. */
 export function listenHttp(options: HttpOptions): Promise<HttpServer> {
   const { headersMs = socketLimits.headersMs } = options;
@@ -89,6 +96,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
     (request, response) => answer(request, response, options),
   );
   const sockets = boundSockets(server, options.connectionsMax);
+  server.on('connection', noteConnection);
   server.on('upgrade', (request, socket, head) => {
     if (pathOf(request) === SYNC_PATH) options.upgrade(request, socket, head);
     else endHandshake(socket, { status: '404 Not Found', text: `not-found: use ${SYNC_PATH}` });
@@ -113,7 +121,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
   return new Promise((resolve, reject) => {
     const refuse = (error: Error): void => reject(listenError(error, options));
     server.once('error', refuse);
-    server.listen(options.port, options.host, () => {
+    server.listen(options.port, options.host, LISTEN_BACKLOG, () => {
       server.off('error', refuse);
       server.on('error', (error) => options.failedToAccept(error));
       const address = server.address();

@@ -3,10 +3,12 @@
  * port would need care for trailers, HTTP/2 and broken connections.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Server } from 'node:net';
 import { pathOf, type HttpOptions } from '../admin/http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { endResponse } from '../drivers/client-links/end-response.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
+import { noteConnection } from '../drivers/process/turn-end.js';
 import type { ClientRoutes } from './client-port.js';
 import type { OxbowServer } from './server-options.js';
 
@@ -37,7 +39,16 @@ export function mountedUpgrade(
   routes: ClientRoutes | undefined, ...[request, socket, head]: Upgrade
 ): boolean {
   if (pathOf(request) !== SYNC_PATH) return false;
+  watchConnections(socket);
   if (routes !== undefined) routes.upgrade(request, socket, head);
   else endHandshake(socket, { status: '503 Service Unavailable', text: 'server-starting' });
   return true;
+}
+
+/** Our turns delay the connections of the app's server as they would our own (turn-end.ts). */
+function watchConnections(socket: object): void {
+  const server = 'server' in socket ? socket.server : undefined;
+  if (server instanceof Server && !server.listeners('connection').includes(noteConnection)) {
+    server.on('connection', noteConnection);
+  }
 }

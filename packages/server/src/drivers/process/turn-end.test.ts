@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, test } from 'vitest';
-import { afterTurnEnd, atTurnEnd } from './turn-end.js';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { afterTurnEnd, atTurnEnd, noteConnection } from './turn-end.js';
 
 test('sockets are written after all groups have ended their turn, and before the next turn', async () => {
   const order: string[] = [];
@@ -17,4 +17,18 @@ test('sockets are written after all groups have ended their turn, and before the
   expect(order).toEqual(['first group', 'second group', 'write', 'late write', 'tick']);
   await nextTurn();
   expect(order.slice(5)).toEqual(['next turn']);
+});
+
+test('a turn stays open while connections arrive, but a flood cannot keep it open', async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const endedAtMs: number[] = [];
+  atTurnEnd(() => endedAtMs.push(nowMs));
+  for (; endedAtMs.length === 0 && nowMs < 1_000; nowMs++) {
+    noteConnection();
+    await nextTurn();
+  }
+  expect(endedAtMs[0]).toBeGreaterThanOrEqual(20);
+  expect(endedAtMs[0]).toBeLessThanOrEqual(100);
 });

@@ -4,6 +4,7 @@
  * after each slice.
  */
 import { setImmediate as nextTurn, setTimeout as rest } from 'node:timers/promises';
+import { atTurnEnd, isAcceptingConnections } from '../../drivers/process/turn-end.js';
 
 /** The length of a slice. It is so short that users do not notice the delay. */
 const WORK_MS = 2;
@@ -35,6 +36,7 @@ export class Pace {
   async maybeRest(): Promise<void> {
     if (!this.isDue) return;
     await (this.#restMs === 0 ? nextTurn() : rest(this.#restMs));
+    if (isAcceptingConnections()) await new Promise<void>(atTurnEnd);
     this.#since = performance.now();
   }
 }
