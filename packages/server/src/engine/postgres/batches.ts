@@ -89,6 +89,7 @@ export class Batches implements GroupLog {
   #leaderships = 0;
   #inFlightBytes = 0;
   #isStopped = false;
+  #beatsUnanswered = Infinity;
 
   constructor(parts: BatchesParts) {
     this.#parts = parts;
@@ -99,9 +100,15 @@ export class Batches implements GroupLog {
     return this.#count;
   }
 
+  /** How often `beat` has run since a batch last succeeded. A long turn of this node adds one. */
+  get beatsUnanswered(): number {
+    return this.#beatsUnanswered;
+  }
+
   /** Once a second, writes an empty batch unless another one is under way. */
   beat(): void {
     if (this.#isStopped) return;
+    this.#beatsUnanswered += 1;
     if (!this.#isWriting) this.afterProof(() => undefined);
     this.#parts.calls.after(HEARTBEAT_MS, () => this.beat());
   }
@@ -182,6 +189,7 @@ export class Batches implements GroupLog {
     if (waitMs > 0) return void calls.after(waitMs, () => this.#tellWhenPassed(flight, highestUs));
     tidying.written(flight.batch, flight.borrowed);
     written(flight.batch, monotonicMs() - flight.sinceMs, flight.attempts);
+    this.#beatsUnanswered = 0;
     for (const queued of flight.queued) {
       if (!isSlot(queued)) queued.then();
       else {

@@ -50,6 +50,11 @@ export interface EngineMeter {
 
 /** A node is not ready when none of its batches has succeeded for this long. */
 const AWAY_MS = 5_000;
+/**
+ * It must also have been awake for this many heartbeats. A node that was too busy to read the
+ * database's answer would otherwise send all clients away, and their return would keep it busy.
+ */
+const AWAY_BEATS = 4;
 /** How long a node that stops waits for the database. Otherwise others take over from it. */
 const LEAVE_MS = 4_000;
 /** How often the same trouble is logged. */
@@ -296,7 +301,8 @@ export class PostgresEngine implements ServingEngine {
   // For the router.
 
   get #isAway(): boolean {
-    return this.#parts.monotonicMs() - this.#writtenMs >= AWAY_MS;
+    const hasListened = (this.#term?.beatsUnanswered ?? Infinity) >= AWAY_BEATS;
+    return hasListened && this.#parts.monotonicMs() - this.#writtenMs >= AWAY_MS;
   }
 
   readiness(): ReturnType<ServingEngine['readiness']> {

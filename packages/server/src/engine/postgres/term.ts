@@ -107,6 +107,10 @@ export class Term {
     });
   }
 
+  get beatsUnanswered(): number {
+    return this.#batches.beatsUnanswered;
+  }
+
   /** The spaces of `--together` count as partition 0. */
   partitionOf(space: SpaceId): number {
     return this.#isTogether(space) ? 0 : partitionOf(space, this.owners.partitions);
