@@ -140,6 +140,8 @@ export interface Swarm {
   readonly indexUnits?: number;
   /** See `NodeLimits.keptMs`. */
   readonly keptMs?: number;
+  /** See `NodeLimits.keptCharsInAllMax`. With this, a node also reads only two spaces at once. */
+  readonly keptCharsInAll?: number;
   /** See `NodeLimits.firstLoadCommitCharsMax`. */
   readonly firstLoadChars?: number;
   /** How many chars of commits the replicas keep (clients/log-trims.ts). Default: no limit. */
@@ -1257,5 +1259,7 @@ export const keptCharsMaxOf = ({ titleChars }: Swarm): number =>
   (titleChars > 0 ? 3 * titleChars : Infinity);
 
 /** How many of the newest commits the server always keeps, however long they are. */
-export const surelyKept = ({ titleChars, keptEntries, keptMs }: Swarm): number =>
-  (keptMs === undefined ? (titleChars > 0 ? 2 : keptEntries) : 1);
+export const surelyKept = ({ titleChars, keptEntries, keptMs, keptCharsInAll }: Swarm): number => {
+  if (keptCharsInAll !== undefined) return 0;
+  return keptMs === undefined ? (titleChars > 0 ? 2 : keptEntries) : 1;
+};

@@ -41,6 +41,9 @@ export const MESH_RESTORE: Scene = {
 /** Commits expire while devices are away, and a restarted server has only those that are left. */
 export const EXPIRY = { keptMs: 400, servers: { crashEveryMs: 2_000 } };
 
+/** Restarted servers read their spaces one after the other, and have no room for all commits. */
+export const LITTLE_MEMORY = { keptCharsInAll: 6_000, keptEntries: 20, servers: { crashEveryMs: 2_000 } };
+
 const LOOKING_BACK = { ...NO_MONEY, gifts: 0.5, appends: 0.5, countEveryMs: 300 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
@@ -79,6 +82,8 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   expiry: { faults: EXPIRY },
   'expiry-combined': { combined: 1, faults: EXPIRY },
   'expiry-recovery': { recovery: { keptMs: 1_000 } },
+  'little-memory': { faults: LITTLE_MEMORY },
+  'little-memory-postgres': { postgres: 1, faults: LITTLE_MEMORY },
   'many-commits': { servers: 1, programs: 2, browsers: 0, faults: MANY_COMMITS },
   'small-pages': SMALL_PAGES,
   resting: { servers: 1, reads: 1, faults: { loneTickMs: 500 } },

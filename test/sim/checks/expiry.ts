@@ -8,6 +8,7 @@ import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { ended, type MemoryDisk, type MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { StoredSpace } from '../../../packages/server/src/space/store/state-store.js';
 import { spaceOf, SPACES } from '../../../packages/server/src/store/records/store-keys.js';
+import { decodeKept } from '../../../packages/server/src/space/store/stored-commits.js';
 import { loadSpace } from '../../../packages/server/src/store/records/store-load.js';
 import { Violation } from './checkers.js';
 
@@ -29,11 +30,11 @@ export function checkExpiryOn(disk: MemoryDisk): MemoryDisk {
 }
 
 function checkSpace(space: SpaceId, before: StoredSpace, after: StoredSpace | undefined, beforeMs: number): void {
-  const oldest = after?.entries[0];
+  const [oldest] = after?.entries.slice(0, 1).map(decodeKept) ?? [];
   if (oldest === undefined) throw new Violation('a space stays readable when its commits expire', space);
   const rows = before.rows.filter(({ table }) => table === OUTCOME_TABLE).map(({ row }) => row);
   const through = Number(rows.find((row) => 'through' in row)?.['through'] ?? 0);
-  for (const { csn, body } of before.entries.filter((entry) => entry.csn < oldest.csn)) {
+  for (const { csn, body } of before.entries.map(decodeKept).filter((entry) => entry.csn < oldest.csn)) {
     if (oldest.at >= beforeMs) throw new Violation('the kept commits reach back to the time of expiry', `${space} ${csn}`);
     const first = body?.formerly;
     if (csn > through || (first !== undefined && !rows.some((row) => isDeepStrictEqual(row['first'], first)))) {

@@ -46,7 +46,7 @@ export class Histories {
   }
 
   /** Call this when a database has got a history, with the data that it then has. */
-  begun(primary: string, history: string, stored: (space: string) => StoredSpace | undefined): void {
+  begun(primary: string, history: string, stored: (space: string) => StoredSpace<CommitEntry> | undefined): void {
     const known = this.#all.get(history);
     if (known !== undefined) throw new Violation(ONE_PRIMARY, `${primary} begins ${history} of ${known.primary}`);
     this.#setting.world.trace(`${primary} begins the history ${history}`);
@@ -165,7 +165,7 @@ export class Histories {
 }
 
 /** A primary would run an update again that its ledger lacks, or its author would repeat it. */
-function mustKnowAll({ entries }: Truth, data: StoredSpace | undefined, where: string): void {
+function mustKnowAll({ entries }: Truth, data: StoredSpace<CommitEntry> | undefined, where: string): void {
   const seqs = new Map(data?.ledger.map(({ replica, seq }) => [replica, seq]));
   const missed = entries.find(({ id }) => id.seq > (seqs.get(id.replica) ?? 0));
   if (missed === undefined) return;

@@ -174,15 +174,17 @@ export class DatabaseNode {
     const { log, store, among } = group;
     const [timestamp, readPast] = [log.timestamp?.bind(log), store.readPast.bind(store)];
     const load = store.load.bind(store);
-    /** The node does not use the load of a space that it has given away meanwhile. */
+    /** The node does not use the load of a space that it has given away or asked for again meanwhile. */
     const given = new Set<SpaceId>();
-    store.load = (space, done, bytesMax) => {
+    const newest = new Map<SpaceId, unknown>();
+    store.load = (space, done, bytesMax, permit) => {
+      newest.set(space, done);
       const history = this.#node?.engine.term?.history ?? '';
       given.delete(space);
       load(space, (stored, error) => {
-        if (stored !== undefined && !given.has(space)) checks.loaded(space, history, stored);
+        if (stored !== undefined && !given.has(space) && newest.get(space) === done) checks.loaded(space, history, stored);
         done(stored, error);
-      }, bytesMax);
+      }, bytesMax, permit);
     };
     log.timestamp = (leastUs) => {
       const timestampUs = timestamp?.(leastUs);

@@ -96,6 +96,7 @@ export function nodePartsOf(
         logged(event, fields);
       },
     },
+    ...(swarm.keptCharsInAll !== undefined && { loadBounds: { loadsMax: 2, longLogsMax: 1 } }),
     limits: {
       ...nodeLimits, recoveryWaitMs: 20_000,
       payloadBytesMax: payloadBytesMaxOf(swarm),
@@ -111,6 +112,7 @@ export function nodePartsOf(
         fileTicketMs: haveRightDates(swarm) ? 2_000 : YEARS_MS,
       }),
       ...(swarm.keptMs !== undefined && { keptMs: swarm.keptMs }),
+      ...(swarm.keptCharsInAll !== undefined && { keptCharsInAllMax: swarm.keptCharsInAll }),
       ...(swarm.indexUnits !== undefined && { indexUnitsPerTurn: swarm.indexUnits }),
       ...(swarm.migrationMs !== undefined && { migrationMsPerTurn: swarm.migrationMs }),
       ...(swarm.firstLoadChars !== undefined && { firstLoadCommitCharsMax: swarm.firstLoadChars }),

@@ -247,7 +247,7 @@ export interface NodeLimits {
   readonly keptMs: number;
   /**
    * The total size of the commits that all spaces keep in memory. Above it, the spaces with the
-   * longest lists drop half of theirs.
+   * longest lists drop half of theirs. The cache that readers share may take a further eighth.
    */
   readonly keptCharsInAllMax: number;
   /**

@@ -267,7 +267,7 @@ export class ServedClient implements ClientHandler, PastReader {
   #sendSignatures({ space, csn, before }: Unsigned, client: CertifiedClient): void {
     const feed = client.isCertified ? this.#feeds.get(space) : undefined;
     const kept = before === undefined
-      ? feed?.entriesAfter(csn, protocolLimits.signedCommitsAtOnce)
+      ? feed?.entriesAfter(csn, protocolLimits.signedCommitsAtOnce, Infinity)
       : feed?.newestBetween(csn, before);
     const entries = kept === undefined || kept === 'trimmed' ? [] : kept;
     this.#connection.send(encodePeerMessage(client.signaturesOf(space, entries)));
@@ -705,8 +705,7 @@ export class ServedClient implements ClientHandler, PastReader {
   #isUnbound(space: SpaceId, csn: number): boolean {
     const { hasSpace, hasPassed } = this.#node.config;
     if (hasSpace === undefined || csn === 0) return false;
-    const kept = this.#group.spaces.actor(space)?.entriesAfter(csn - 1, 1);
-    const lastUs = kept === 'trimmed' ? undefined : kept?.[0]?.timestampUs;
+    const lastUs = this.#group.spaces.actor(space)?.timestampOf(csn);
     return hasPassed?.(lastUs ?? 0) === false;
   }
 

@@ -21,7 +21,7 @@ import { ANY_USER } from '../space/store/erasure.js';
 import { tabIdsOf, type StateSnapshot } from '../space/given-snapshot.js';
 import { sinceOnThisServer } from '../space/ledger/outcomes.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/ledger/private-details.js';
-import { ifReadable } from '../space/store/stored-commits.js';
+import type { SharedPages } from '../space/shared-pages.js';
 import { withoutWorkIds } from '../space/ledger/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { GroupContext } from './parts/config.js';
@@ -48,6 +48,8 @@ const NONE: readonly never[] = [];
  * not understand the answer and would ask for ever.
  */
 const EXTRA_BASES_MAX = 16;
+/** Enough commits to fill one message, even for their author, who gets them without arguments. */
+const DECODED_CHARS_MAX = 2 * limits.messageCharsTarget;
 
 export interface FeedClient {
   /** See `ROWS_FIRST`. */
@@ -270,19 +272,15 @@ export class SpaceFeed implements Holder {
     return this.#actor.chosenSeq(replica);
   }
 
-  entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
+  entriesAfter(
+    csn: number, maxEntries: number, maxChars = DECODED_CHARS_MAX,
+  ): readonly CommitEntry[] | 'trimmed' {
     if (this.#client.isInDoubt()) return NONE;
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
     // Unlike with `givesRowsFirst`, the client waits if the last rows are not chosen yet.
     if (csn === 0 && this.#client.takesRowsFirst && this.#actor.isCostlyToReplay) return 'trimmed';
-    const entries = this.#actor.entriesAfter(csn, maxEntries);
-    if (entries === 'trimmed') return entries;
-    const unreadable = entries.findLast(hasUnreadableRows);
-    if (unreadable === undefined) return entries.map((entry) => this.#told(entry));
-    // The client gets all rows instead, from a snapshot that includes this commit.
-    this.#actor.snapshots.trimmed(unreadable.csn + 1);
-    this.#group.spaces.commitUnreadable(this.#actor, unreadable.csn);
-    return 'trimmed';
+    const entries = this.#actor.entriesAfter(csn, maxEntries, maxChars);
+    return entries === 'trimmed' ? entries : entries.map((entry) => this.#told(entry));
   }
 
   /** Commits that the client wants only for its peers, the newest one first. */
@@ -292,7 +290,7 @@ export class SpaceFeed implements Holder {
     for (let csn = before - 1; csn > after && entries.length < limits.signedCommitsAtOnce; csn--) {
       const kept = this.#actor.entriesAfter(csn - 1, 1);
       const entry = kept === 'trimmed' ? undefined : kept[0];
-      if (entry === undefined || hasUnreadableRows(entry)) break;
+      if (entry === undefined) break;
       entries.push(this.#told(entry));
     }
     return entries;
@@ -334,7 +332,7 @@ export class SpaceFeed implements Holder {
       .filter((table) => table !== TRANSACTED_TABLE || this.#isOfGroup);
     const outcomesSince = theirHistory === this.#history
       ? sinceOnThisServer(state.tables, state.outcomesSince) : state.outcomesSince;
-    const parts = { history: this.#history, names, ledger };
+    const parts = { history: this.#history, names, ledger, shared: this.#node.budgets.pages };
     return baseOf({ ...state, outcomesSince }, parts, author, this.#addressee);
   }
 
@@ -445,10 +443,6 @@ export class SpaceFeed implements Holder {
   }
 }
 
-/** The rows of a large stored commit are decoded only when they are first read. */
-const hasUnreadableRows = (entry: CommitEntry): boolean =>
-  ifReadable(() => entry.effects) === undefined;
-
 /**
  * When a space is deleted, the server forgets which user each replica belongs to. In the list for a
  * client, its own replicas belong to its own user.
@@ -462,9 +456,9 @@ const refused = (code: string, message: string): Reception => ({ kind: 'refused'
 
 function baseOf(
   { head, tables, outcomesSince, deletedCsn, erasedCsn, returningCsn }: StateSnapshot,
-  { history, names, ledger }: {
+  { history, names, ledger, shared }: {
     readonly history: string; readonly names: readonly string[];
-    readonly ledger: readonly LedgerLine[];
+    readonly ledger: readonly LedgerLine[]; readonly shared: SharedPages;
   },
   author: Author, to: Addressee,
 ): BaseSnapshot {
@@ -479,8 +473,8 @@ function baseOf(
     *pages(): Generator<SnapshotPage, void, undefined> {
       for (const table of names) {
         const rows: Iterable<PageRow> = tables.rows(table);
-        yield* cutPages(table, table !== OUTCOME_TABLE ? rows
-          : Array.from(rows, ([key, row]): PageRow => [key, outcomeRowFor(row, to)]));
+        yield* table !== OUTCOME_TABLE ? shared.cut(table, rows) : cutPages(
+          table, Array.from(rows, ([key, row]): PageRow => [key, outcomeRowFor(row, to)]));
       }
     },
   };

@@ -31,6 +31,7 @@ import type { SpaceEntries } from '../space/store/state-store.js';
 import { CommitExpiry } from './commit-expiry.js';
 import { Compaction, type Rewrite } from './compaction.js';
 import { GroupHost, type GroupHostParts, type HostState } from './loop/group-host.js';
+import { LoadQueue, type LoadBounds } from './loop/load-queue.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
 import { HeadWatches } from './questions/head-watches.js';
 import type { NodeKeep, NodeKeepParts } from './node-keep.js';
@@ -49,6 +50,8 @@ export interface NodeParts extends Pick<
 > {
   readonly name: string;
   readonly limits: NodeLimits;
+  /** The simulation has too few spaces to reach the real bounds. */
+  readonly loadBounds?: LoadBounds;
   /** The stored `oxbow recovery end`, and how to store the next one. */
   readonly recoveryEnd?: RecoveryEnd | undefined;
   readonly saveRecoveryEnd?:
@@ -88,6 +91,7 @@ export class Node<E extends ServingEngine = Engine> {
   readonly #parts: NodeParts;
   readonly #events: NodeEvents;
   readonly #hosts = new Map<number, GroupHost>();
+  readonly #loadQueue: LoadQueue;
   readonly #tickets: Tickets | undefined;
   readonly #router: RouterHost;
   readonly #questions: NodeQuestions;
@@ -113,6 +117,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#parts = parts;
     this.#events = events;
     this.budgets = new NodeBudgets(parts.limits, parts.recoveryEnd);
+    this.#loadQueue = new LoadQueue((task) => parts.clock.soon(task), parts.loadBounds);
     this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,
@@ -301,7 +306,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
-      search: this.#search, watchHeads: this.#watchHeads,
+      search: this.#search, watchHeads: this.#watchHeads, loadQueue: this.#loadQueue,
       tickets: this.#tickets, calls: clientCalls, sharding: among && shardingCode,
       saved: (batches) => {
         saved?.(batches);

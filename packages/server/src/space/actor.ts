@@ -47,7 +47,9 @@ import { AwaitedPeers, PEERS_MS, PEERS_RETRY_MS, TYPISTS_MS } from './shown/awai
 import { Review } from './review.js';
 import { FILES, SpaceFiles } from './space-files.js';
 import { LEDGER_LINE_BYTES, SpaceSize, type SizeBounds } from './store/space-size.js';
-import type { SpaceHead, StoredSpace } from './store/state-store.js';
+import type { CacheRoom } from './store/cache-room.js';
+import type { KeptCommit, SpaceHead, StoredSpace } from './store/state-store.js';
+import { decodeKept, ifReadable, isDecoded } from './store/stored-commits.js';
 
 export type Intake =
   | ({ readonly kind: 'executed' } & Executed)
@@ -112,6 +114,9 @@ export interface ActorConfig extends DeciderConfig<SpaceActor> {
     ((space: SpaceId, effects: readonly Effect[], rows: Reader) => void) | undefined;
   /** Called when `bytes`, `fullness` or `keptChars` may have changed. */
   readonly changed?: ((space: SpaceId) => void) | undefined;
+  /** Called when a stored commit turns out to be damaged. Clients get all rows instead. */
+  readonly commitUnreadable?: (actor: SpaceActor, csn: number) => void;
+  readonly cache?: CacheRoom;
 }
 
 /**
@@ -164,6 +169,9 @@ export class SpaceActor {
   #head: SpaceHead;
   // The number of the last chosen commit. It is never above `head.csn`.
   #chosenCsn: number;
+  /** The times of that commit, which may not be in memory itself. */
+  #chosenAt: number;
+  #chosenUs: number | undefined;
   /** The commits that are executed and not chosen yet. */
   readonly #inFlight: CommitEntry[] = [];
   #isImporting: boolean;
@@ -189,11 +197,20 @@ export class SpaceActor {
       ? new RecoveredRow(this.#tables, history, () => this.#head.csn) : undefined;
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
-    const { entries, entriesChars } = recentOf(stored, mark?.endCsn);
+    const entries = recentOf(stored, mark?.endCsn);
+    const newest = entries.findLast(isDecoded);
+    this.#chosenAt = newest?.at ?? 0;
+    this.#chosenUs = newest?.timestampUs;
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, loaded.bytes);
     const { keptEntriesMax, keptCharsMax } = config.limits;
-    const bounds = { keptEntriesMax, keptCharsMax, factor: () => this.keptFactor };
-    this.#recent = new RecentLog(bounds, entries, this.#head.csn, entriesChars);
+    const decoded = entries.slice(this.keptFactor > 1 ? -keptEntriesMax : 0).filter(isDecoded);
+    this.#recent = new RecentLog({
+      keptEntriesMax, keptCharsMax, factor: () => this.keptFactor, cache: config.cache,
+      unreadable: (csn) => {
+        this.snapshots.trimmed(csn + 1);
+        config.commitUnreadable?.(this, csn);
+      },
+    }, entries, this.#head.csn);
     this.#refusals = new Refusals({
       ledger: stored?.ledger ?? [],
       older: () => this.#recent.deciding(),
@@ -211,7 +228,7 @@ export class SpaceActor {
     this.#repeats = new Repeats({
       ledger, firstIds: this.#outcomes.firstIds,
       reissuedSeq: (replica) => this.#outcomes.reissuedSeq(replica),
-      stored: this.keptFactor > 1 ? entries.slice(-keptEntriesMax) : entries,
+      stored: decoded,
       present: () => [...this.#recent.deciding(), ...this.#inFlight],
       firstKeptCsn: () => this.#recent.firstDecidingCsn, commitOf: (id) => this.commitOf(id),
     });
@@ -219,9 +236,9 @@ export class SpaceActor {
       space, app: config.app, rows: this.#tables, recovered: this.recovered, peers: this.peers,
       nextCsn: () => this.nextCsn,
     });
-    this.#isMirrored = entries.slice(-keptEntriesMax).some(isMirrored);
+    this.#isMirrored = entries.slice(-keptEntriesMax).filter(isDecoded).some(isMirrored);
     const isOnlyMirrored = this.#isMirrored && ledger.size === 1;
-    this.#returningCsn = entries.findLast(mayReturn)?.csn
+    this.#returningCsn = lastReturningCsn(entries, this.#head.csn)
       ?? (isOnlyMirrored ? 0 : this.#head.csn - entries.length);
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
@@ -337,6 +354,8 @@ export class SpaceActor {
       invariant(entry.csn === this.#chosenCsn + 1, 'entries are chosen in their order');
       invariant(entry.csn <= this.#head.csn, 'what is chosen was executed here');
       this.#chosenCsn = entry.csn;
+      this.#chosenAt = entry.at;
+      this.#chosenUs = entry.timestampUs;
       this.#ledger.choose(entry.id);
       this.#recent.push(entry, encodeEntry(entry).length);
     }
@@ -511,6 +530,7 @@ export class SpaceActor {
     // A reissued update follows newer commits of its home than its author had. Older clients do not
     // tell the date, so the author's clock counts, too.
     if (formerly !== undefined) return { csn, at, knownAt: Math.min(knownAt ?? at, at) };
+    if (context.csn === this.#chosenCsn) return { csn, at, knownAt, afterAt: this.#chosenAt };
     const seen = this.#recent.after(context.csn - 1, 1);
     return { csn, at, knownAt, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
@@ -727,15 +747,26 @@ export class SpaceActor {
     return this.#ledger.newestOf(replica);
   }
 
-  entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
-    return csn >= this.#chosenCsn ? [] : this.#recent.after(csn, maxEntries);
+  entriesAfter(
+    csn: number, maxEntries: number, maxChars?: number,
+  ): readonly CommitEntry[] | 'trimmed' {
+    return csn >= this.#chosenCsn ? [] : this.#recent.after(csn, maxEntries, maxChars);
+  }
+
+  /** Returns undefined if the chosen commit has no timestamp, or is too old to be known. */
+  timestampOf(csn: number): number | undefined {
+    if (csn === this.#chosenCsn) return this.#chosenUs;
+    const kept = this.entriesAfter(csn - 1, 1);
+    return kept === 'trimmed' ? undefined : kept[0]?.timestampUs;
   }
 
   /** False if the chosen commit with this number is known to have another time. */
   mayHaveCommitted(csn: number, at: number): boolean {
+    if (csn > 0 && csn === this.#chosenCsn) return at === this.#chosenAt;
     const kept = this.#recent.after(Math.max(csn, this.#recent.firstCsn) - 1, 1);
     const next = kept === 'trimmed' ? undefined : kept[0];
-    return next === undefined || (next.csn === csn ? at === next.at : at <= next.at);
+    if (next === undefined) return csn >= this.#chosenCsn || at <= this.#chosenAt;
+    return next.csn === csn ? at === next.at : at <= next.at;
   }
 
   /** The replicas about which clients are told. */
@@ -900,9 +931,14 @@ const ahead = (space: SpaceId, version: number): OxbowError =>
   );
 
 /** The stored commits, without those before `firstCsn`. */
-function recentOf(stored: StoredSpace | undefined, firstCsn = 0) {
-  const { entries: all = [], entriesChars } = stored ?? {};
-  if ((all[0]?.csn ?? 0) >= firstCsn) return { entries: all, entriesChars };
-  const entries = all.filter(({ csn }) => csn >= firstCsn);
-  return { entries, entriesChars: entries.reduce((sum, one) => sum + encodeEntry(one).length, 0) };
+function recentOf(stored: StoredSpace | undefined, firstCsn = 0): readonly KeptCommit[] {
+  if (stored === undefined) return [];
+  const { entries, head } = stored;
+  return entries.slice(Math.max(0, firstCsn - (head.csn + 1 - entries.length)));
+}
+
+/** Nothing says that a damaged commit cannot return, so it counts as one that may. */
+function lastReturningCsn(entries: readonly KeptCommit[], lastCsn: number): number | undefined {
+  const at = entries.findLastIndex((kept) => ifReadable(() => mayReturn(decodeKept(kept))) ?? true);
+  return at < 0 ? undefined : lastCsn + 1 - entries.length + at;
 }

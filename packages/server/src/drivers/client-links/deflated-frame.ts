@@ -3,6 +3,7 @@
  * so a connection keeps no state of zlib, and clients that get the same frame share the work.
  */
 import { deflateRawSync, deflateSync } from 'node:zlib';
+import { CacheRoom } from '../../space/store/cache-room.js';
 import { binaryFrame } from './text-frame.js';
 
 /** A smaller frame fits into a few packets anyway. */
@@ -10,7 +11,9 @@ export const DEFLATE_CHARS_MIN = 4_096;
 /** For rows, this saves 9 % more than level 1. Level 6 saves a further 5 %, in twice the time. */
 const LEVEL = { level: 4 };
 /** The newest frames are remembered up to this length in all. */
-const REMEMBERED_CHARS_MAX = 2 * 1024 * 1024;
+const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024;
+/** The beginning of a frame names its space, and its page or first commit. */
+const KEY_CHARS = 400;
 
 interface Made {
   readonly text: string;
@@ -18,27 +21,18 @@ interface Made {
 }
 
 export class DeflatedFrames {
-  /** By the length of the text, the oldest first. V8 hashes a long string by its length, too. */
-  readonly #made = new Map<number, Made>();
-  #chars = 0;
+  /** The whole text would be a bad key, because V8 hashes a long string only by its length. */
+  readonly #made = new Map<string, Made>();
+  readonly #room = new CacheRoom(REMEMBERED_CHARS_MAX);
 
   /** A binary WebSocket frame, in the form of `textFrame`. */
   of(text: string): string {
-    const known = this.#made.get(text.length);
+    const key = `${text.length} ${text.slice(0, KEY_CHARS)}`;
+    const known = this.#made.get(key);
     if (known?.text === text) return known.frame;
     const frame = binaryFrame(deflateSync(text, LEVEL).toString('latin1'));
-    this.#forget(text.length);
-    this.#made.set(text.length, { text, frame });
-    this.#chars += text.length;
-    for (const length of this.#made.keys()) {
-      if (this.#chars <= REMEMBERED_CHARS_MAX || length === text.length) break;
-      this.#forget(length);
-    }
+    this.#room.put(this.#made, key, { text, frame }, text.length);
     return frame;
-  }
-
-  #forget(length: number): void {
-    if (this.#made.delete(length)) this.#chars -= length;
   }
 }
 

@@ -10,9 +10,9 @@ import { decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
 import { keptFactorOf } from '../../space/store/recent-log.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
-  type StorePlace, type NamesAsk, type NamesFound,
+  type StorePlace, type NamesAsk, type NamesFound, type LoadPermit, SHORT_LOG_CHARS_MAX, UNQUEUED,
 } from '../../space/store/state-store.js';
-import { StoredCommits } from '../../space/store/stored-commits.js';
+import { isDecoded, StoredCommits } from '../../space/store/stored-commits.js';
 import type { TransactionRecord } from '../../transactions/log-records.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { spaceLogOf, type SpaceLog } from './batch.js';
@@ -32,7 +32,7 @@ export interface DatabaseStoreParts {
   /** See `Batches`. */
   readonly afterWrite: (then: () => void) => void;
   readonly afterProof: (then: () => void) => void;
-  readonly locked: Pick<LockedSpaces, 'whenOpen'>;
+  readonly locked: Pick<LockedSpaces, 'has' | 'whenOpen'>;
 }
 
 /** How many commits are decoded before other work gets its turn. */
@@ -43,54 +43,56 @@ type Loaded = Parameters<GroupStore['load']>[1];
 
 export class DatabaseStore implements GroupStore {
   readonly #parts: DatabaseStoreParts;
-  /**
-   * Who waits for each space. Only the newest load is answered: the space may have been with
-   * another owner since an older one began.
-   */
-  readonly #loads = new Map<SpaceId, Loaded>();
 
   constructor(parts: DatabaseStoreParts) {
     this.#parts = parts;
   }
 
-  load(space: SpaceId, done: Loaded, bytesMax = Infinity): void {
+  load(space: SpaceId, done: Loaded, bytesMax = Infinity, permit = UNQUEUED): void {
     const { locked, afterProof } = this.#parts;
-    this.#loads.set(space, done);
-    locked.whenOpen(space, () => this.#read(space, bytesMax, (finish) => afterProof(() => {
-      if (this.#loads.get(space) !== done) return;
-      this.#loads.delete(space);
+    // A lock may last for hours, and other spaces must not wait for it.
+    if (locked.has(space)) permit.release();
+    locked.whenOpen(space, () => this.#read(space, bytesMax, permit, (finish) => afterProof(() => {
       answerWith<StoredSpace | undefined>(finish, done);
     })));
   }
 
   /** `finish` throws if the space is too large or cannot be decoded. */
   #read(
-    space: SpaceId, bytesMax: number, then: (finish: () => StoredSpace | undefined) => void,
+    space: SpaceId, bytesMax: number, permit: LoadPermit,
+    then: (finish: () => StoredSpace | undefined) => void,
   ): void {
     const { database, calls, time, tidying } = this.#parts;
     calls.persist((done: Done<Pick<StoredSpace, 'deleted'> | undefined>) =>
       database.loadSpace(space, done), (found) => {
       if (found === undefined) return then(() => undefined);
       const reading = new RowReading(space, bytesMax);
-      const commits = new StoredCommits();
-      const finish = (log: SpaceLog): StoredSpace => {
-        const stored = { ...found, rows: reading.finish(), ...decoded(space, log, commits) };
+      const finish = (log: SpaceLog, commits: StoredCommits): StoredSpace => {
+        const stored = { ...found, rows: reading.rows, ...decoded(space, log, commits) };
         time.raise(log.commits.at(-1)?.timestampUs ?? 0);
         tidying.scale(space, keptFactorOf(stored.rows.length));
         tidying.loaded(space, { entries: log.commits.length, chars: stored.entriesChars });
         return stored;
       };
-      const decode = (log: SpaceLog, from = 0): void => {
+      const decode = (log: SpaceLog, commits: StoredCommits, from = 0): void => {
         const to = from + COMMITS_AT_ONCE;
         try {
           for (const { csn, entry } of log.commits.slice(from, to)) commits.add(csn, entry);
         } catch (error) {
           return then(() => { throw error; });
         }
-        if (to < log.commits.length) calls.after(0, () => decode(log, to));
-        else then(() => finish(log));
+        if (to < log.commits.length) calls.after(0, () => decode(log, commits, to));
+        else then(() => finish(log, commits));
       };
-      this.#readRows(reading, undefined, () => this.loadLog(space, decode));
+      this.#readRows(reading, undefined, () => {
+        const { failure } = reading;
+        if (failure !== undefined) return then(() => { throw failure.cause; });
+        permit.whenLogFits(() => this.loadLog(space, (log) => {
+          const chars = log.commits.reduce((sum, { entry }) => sum + entry.length, 0);
+          if (chars <= SHORT_LOG_CHARS_MAX) permit.releaseLog();
+          decode(log, new StoredCommits(log.commits.at(-1)?.csn ?? 0));
+        }));
+      });
     });
   }
 
@@ -202,9 +204,12 @@ class RowReading {
     if (this.#bytes > this.#bytesMax) this.#rows = [];
   }
 
-  finish(): Rows {
-    if (this.#error !== undefined) throw this.#error.cause;
-    if (this.#bytes > this.#bytesMax) throw new SpaceTooLarge(this.space, this.#bytes);
+  get failure(): { readonly cause: unknown } | undefined {
+    if (this.#error !== undefined || this.#bytes <= this.#bytesMax) return this.#error;
+    return { cause: new SpaceTooLarge(this.space, this.#bytes) };
+  }
+
+  get rows(): Rows {
     return this.#rows;
   }
 }
@@ -223,7 +228,7 @@ function decoded(
     throw new Error(`A line in the ledger of '${space}' cannot be decoded. Restore a backup.`);
   }
   const stored = reading.finish();
-  const [first, last] = [commits[0], stored.entries.at(-1)];
+  const [first, last] = [commits[0], stored.entries.findLast(isDecoded)];
   if (first === undefined || last?.csn !== first.csn + commits.length - 1) {
     throw new Error(`Commits of '${space}' are missing in the database. Restore a backup.`);
   }

@@ -42,6 +42,10 @@ export class LockedSpaces {
     look();
   }
 
+  has(space: SpaceId): boolean {
+    return this.#closed.has(space);
+  }
+
   whenOpen(space: SpaceId, load: () => void): void {
     if (this.#closed.has(space)) this.#closed.set(space, load);
     else load();

@@ -5,6 +5,8 @@
 import { presenceLimits } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../../clients/limits.js';
 import { UserQuotas } from '../../clients/user-quotas.js';
+import { SharedPages } from '../../space/shared-pages.js';
+import { CacheRoom } from '../../space/store/cache-room.js';
 import { DamageList } from './damage-list.js';
 import { FailureLog } from './failure-log.js';
 import { PresenceRoom } from './presence-room.js';
@@ -18,6 +20,9 @@ export interface HeldSpaces {
   readonly bytes: number;
   /** The length of the commits that these spaces keep in memory, as of the last tick. */
   readonly keptChars: number;
+  /** The most that one of them keeps. */
+  readonly longestLogChars: number;
+  halveLogsAbove(chars: number): void;
 }
 
 /**
@@ -25,10 +30,15 @@ export interface HeldSpaces {
  * then tries again.
  */
 const SHORT_MS = 1_000;
+/** Decoded commits and encoded pages take about four bytes for each character of their text. */
+const CACHE_CHARS_MAX = 16 * 1024 * 1024;
 
 export class NodeBudgets {
   readonly quotas: UserQuotas;
   readonly queries: QueryRoom;
+  /** For what the readers of a space share: its older commits, and the pages of its rows. */
+  readonly cache: CacheRoom;
+  readonly pages: SharedPages;
   readonly time = new UserTime();
   readonly failures = new FailureLog();
   readonly damage = new DamageList();
@@ -42,6 +52,7 @@ export class NodeBudgets {
   /** Apart from `damage`, because any client can fill this list with false claims. */
   setBack = new DamageList();
   #history: string | undefined;
+  readonly #keptCharsMax: number;
   readonly #recoveryWaitMs: number;
   readonly #recoveryEnd: RecoveryEnd | undefined;
   #recovery: RecoveryPeriod | undefined;
@@ -53,6 +64,9 @@ export class NodeBudgets {
     this.#recoveryEnd = recoveryEnd;
     this.quotas = new UserQuotas(limits);
     this.queries = new QueryRoom(limits.queriesBytesMax);
+    this.cache = new CacheRoom(Math.min(CACHE_CHARS_MAX, limits.keptCharsInAllMax / 8));
+    this.pages = new SharedPages(this.cache);
+    this.#keptCharsMax = limits.keptCharsInAllMax;
     this.#recoveryWaitMs = limits.recoveryWaitMs;
   }
 
@@ -97,6 +111,20 @@ export class NodeBudgets {
 
   get keptChars(): number {
     return this.#groups.reduce((sum, { keptChars }) => sum + keptChars, 0);
+  }
+
+  /**
+   * If the kept commits of all groups take too much memory, halves the longest logs until they fit.
+   * Clients that lack a dropped commit get all rows instead.
+   */
+  fitLogs(): void {
+    if (this.keptChars <= this.#keptCharsMax) return;
+    const shareChars = this.#keptCharsMax / this.spaces;
+    let longChars = Math.max(...this.#groups.map(({ longestLogChars }) => longestLogChars));
+    while (this.keptChars > this.#keptCharsMax && longChars > shareChars) {
+      longChars /= 2;
+      for (const group of this.#groups) group.halveLogsAbove(longChars);
+    }
   }
 
   /** True if the spaces of no other group take more memory. */

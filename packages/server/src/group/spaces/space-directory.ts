@@ -8,7 +8,7 @@
  * only after it is read. So only a small part of a space is read at first. If the space is larger
  * than that, memory is freed before the rest is read, or the space is refused.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { AppCode } from '../../space/running/app-code.js';
@@ -108,7 +108,7 @@ const SMALL_PART = 1 / 256;
 const MEASURED_SLACK = 1.1;
 /** A space that fails to load with one of these errors may well be whole. */
 const NO_DAMAGE: ReadonlySet<string> = new Set(['store-closed', 'store-busy']);
-/** A kept commit is in memory as text and as objects. */
+/** One character outside Latin-1 makes V8 use two bytes for each character of a text. */
 const KEPT_CHAR_BYTES = 2;
 const WARNED_MAX = 1_000;
 /** If a space takes more than this part of its allowed memory, the server logs a warning. */
@@ -145,7 +145,11 @@ export class SpaceDirectory {
 
   constructor(node: GroupContext, actorConfig: ActorConfig, owner: DirectoryOwner) {
     this.#node = node;
-    this.#actorConfig = { ...actorConfig, changed: (space) => void this.#changed.add(space) };
+    this.#actorConfig = {
+      ...actorConfig, cache: node.budgets.cache,
+      changed: (space) => void this.#changed.add(space),
+      commitUnreadable: (actor, csn) => this.#commitUnreadable(actor, csn),
+    };
     this.#owner = owner;
     node.budgets.join(this);
   }
@@ -161,6 +165,10 @@ export class SpaceDirectory {
 
   get keptChars(): number {
     return this.#keptChars.sum;
+  }
+
+  get longestLogChars(): number {
+    return this.#keptChars.most;
   }
 
   /** How full the fullest open space was at the last tick, from 0 to about 1. */
@@ -267,7 +275,7 @@ export class SpaceDirectory {
     this.#dropLongIdle();
     this.#giveRoom();
     this.#measureChanged();
-    this.#maybeShortenLogs();
+    this.#node.budgets.fitLogs();
     this.#dropIdleForCommits();
     if (!this.#makeRoom()) this.#closeLargest();
   }
@@ -278,10 +286,9 @@ export class SpaceDirectory {
       // A transaction may keep a space whose import has ended, and nothing tells when it lets go.
       if (held?.kind !== 'open' || !held.actor.hasEndedImport) this.#changed.delete(space);
       if (held?.kind !== 'open') continue;
-      const { fullness, bytes, replicas, keptChars, snapshots } = held.actor;
+      const { fullness, bytes, replicas } = held.actor;
       this.#memory.set(space, bytes);
-      // A snapshot goes when the commits after it do, so a shorter log frees both.
-      this.#keptChars.set(space, keptChars + snapshots.begun.chars);
+      this.#measureLog(held.actor);
       this.#node.outputs.scaleCommits?.(space, held.actor.keptFactor);
       this.#fullness.set(space, fullness);
       if (fullness >= FILLING) this.#warnOnce('space-nearly-full', space, { bytes, replicas });
@@ -307,16 +314,18 @@ export class SpaceDirectory {
     }
   }
 
-  /**
-   * Each space keeps its newest commits in memory, so that clients that were offline for a short
-   * time need not get all rows again. If these commits take too much memory, the spaces with the
-   * most of them delete half. This frees at least a quarter of the memory for commits.
-   */
-  #maybeShortenLogs(): void {
-    const { budgets, config: { limits: { keptCharsInAllMax: charsMax } } } = this.#node;
-    if (budgets.keptChars <= charsMax) return;
-    const longChars = charsMax / budgets.spaces / 2;
-    for (const space of this.#keptChars.above(longChars)) this.actor(space)?.halveRecentLog();
+  /** A snapshot goes when the commits after it do, so a shorter log frees both. */
+  #measureLog({ space, keptChars, snapshots }: SpaceActor): void {
+    this.#keptChars.set(space, keptChars + snapshots.begun.chars);
+  }
+
+  halveLogsAbove(chars: number): void {
+    for (const space of this.#keptChars.above(chars)) {
+      const actor = this.actor(space);
+      invariant(actor !== undefined, 'only open spaces keep commits');
+      actor.halveRecentLog();
+      this.#measureLog(actor);
+    }
   }
 
   /**
@@ -353,6 +362,9 @@ export class SpaceDirectory {
     const held: OpenSpace = { kind: 'open', guests, actor, countsFor: undefined, isPreparing: false };
     this.#spaces.set(space, held);
     this.#changed.add(space);
+    // Between two ticks, a node can read more commits than it has memory for.
+    this.#measureLog(actor);
+    this.#node.budgets.fitLogs();
     this.#countForFirst(space, held);
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
@@ -387,8 +399,7 @@ export class SpaceDirectory {
     this.#refuse(space, 'space-unreadable', `The server cannot read '${space}' now. Its log says why.`);
   }
 
-  /** Call this when a stored commit of an open space cannot be decoded. */
-  commitUnreadable({ space, chosenCsn }: SpaceActor, csn: number): void {
+  #commitUnreadable({ space, chosenCsn }: SpaceActor, csn: number): void {
     const { outputs, budgets, turn } = this.#node;
     if (budgets.damage.add({ kind: 'commit', space }, turn.now)) {
       outputs.log('error', 'commit-unreadable', { space, csn });
@@ -415,7 +426,7 @@ export class SpaceDirectory {
     try {
       const actor = new SpaceActor(space, this.#configOf(space), stored);
       this.#node.budgets.damage.wasRead(space);
-      if (stored?.unreadableCsn !== undefined) this.commitUnreadable(actor, stored.unreadableCsn);
+      if (stored?.unreadableCsn !== undefined) this.#commitUnreadable(actor, stored.unreadableCsn);
       return actor;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;

@@ -119,8 +119,7 @@ export class ReportTasks {
     const csn = actor.chosenCsn;
     if (actor.entriesInFlight > 0) return false;
     if (csn === 0) return true;
-    const kept = actor.entriesAfter(csn - 1, 1);
-    const lastUs = kept === 'trimmed' ? undefined : kept[0]?.timestampUs;
+    const lastUs = actor.timestampOf(csn);
     if (lastUs !== undefined && lastUs <= atUs) return true;
     // Erasures and the commits of older programs have no timestamp, and others may bear a wrong
     // date. Without this, a live report would map such a space in every round.

@@ -29,7 +29,7 @@ export class TestStore {
   readonly #spaces = new Map<SpaceId, SpaceState>();
   #waiting: (() => void)[] = [];
 
-  load(space: SpaceId, done: (stored: StoredSpace | undefined) => void): void {
+  load(space: SpaceId, done: (stored: StoredSpace<CommitEntry> | undefined) => void): void {
     this.#waiting.push(() => done(this.stored(space)));
   }
 
@@ -65,7 +65,7 @@ export class TestStore {
     this.#waiting = [];
   }
 
-  stored(space: SpaceId): StoredSpace | undefined {
+  stored(space: SpaceId): StoredSpace<CommitEntry> | undefined {
     const state = this.#spaces.get(space);
     if (state === undefined) return undefined;
     const keys = [...state.rows.keys()].sort();

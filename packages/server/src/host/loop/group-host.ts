@@ -30,11 +30,12 @@ import { ERASURE_FORMAT } from '../../space/store/erasure.js';
 import { LoadedRows } from '../../space/store/loaded-rows.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
-  type NamesFound, type Expired, type ExpiryAsk, type StoredSpace,
+  type NamesFound, type Expired, type ExpiryAsk, type StoredSpace, type LoadPermit,
 } from '../../space/store/state-store.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 import type { StuckSpace } from '../../transactions/participant.js';
 import { ClientSockets } from './client-sockets.js';
+import { LoadQueue } from './load-queue.js';
 import { Wake } from './wake.js';
 import { recoveryModeOf } from '../../space/history-ids.js';
 
@@ -85,6 +86,8 @@ export interface GroupHostParts {
   readonly share?: GroupConfig['share'];
   /** See `GroupConfig.budgets`. */
   readonly budgets?: GroupConfig['budgets'];
+  /** The groups of a node share it. By default, this group has its own. */
+  readonly loadQueue?: LoadQueue;
   /** See `GroupOutputs.sayToSpace`. Set it if the cluster can have several groups. */
   readonly sayToSpace?: GroupOutputs['sayToSpace'];
   /** See `ConnectionOutputs.search`. */
@@ -131,6 +134,12 @@ export class GroupHost {
   readonly #events: GroupHostEvents;
   readonly #wake: Wake;
   readonly #sockets: ClientSockets<GroupMachine>;
+  readonly #loadQueue: LoadQueue;
+  /**
+   * The newest load of each space. An older one is not answered, because the space may have been
+   * with another owner since it began.
+   */
+  readonly #loads = new Map<SpaceId, LoadPermit>();
   #state: HostState = 'new';
   #machine: GroupMachine | undefined;
   /** The timestamp of the log entry that the state machine handles now. 0: it has none. */
@@ -158,6 +167,7 @@ export class GroupHost {
   constructor(parts: GroupHostParts, events: GroupHostEvents) {
     this.#parts = parts;
     this.#events = events;
+    this.#loadQueue = parts.loadQueue ?? new LoadQueue((task) => parts.clock.soon(task));
     this.#sockets = new ClientSockets(parts, (input) => this.#input(input));
     this.#wake = new Wake(parts.clock, () => this.#input((machine, now) => machine.tick(now)));
   }
@@ -506,30 +516,54 @@ export class GroupHost {
   /** Reads a space from the database, after all earlier commits were written to it. */
   #loadSpace(space: SpaceId, bytesMax: number): void {
     const { log, store } = this.#parts;
-    log.flushed(() => store.load(space, (stored, error) => {
+    const permit = this.#loadQueue.newPermit();
+    const isNewest = (): boolean => this.#loads.get(space) === permit;
+    const answer = (input: Input): void => this.#input((machine, now) => {
+      if (!isNewest()) return;
+      this.#loads.delete(space);
+      permit.release();
+      input(machine, now);
+    });
+    const read = (): void => store.load(space, (stored, error) => {
       const isLarge = stored !== undefined && stored.rows.length > ROWS_PER_TURN;
-      if (isLarge && !isMap(space, this.#parts)) return this.#fillInSlices(space, stored);
-      this.#input((machine, now) => {
+      if (isLarge && !isMap(space, this.#parts)) return this.#fillInSlices(space, stored, answer);
+      answer((machine, now) => {
         if (error === undefined) machine.spaceLoaded(space, stored, now);
         else if (error instanceof SpaceTooLarge) machine.spaceTooLarge(space, error.bytes, now);
         else machine.spaceLoadFailed(space, asOxbowError(error), now);
       });
-    }, bytesMax));
+    }, bytesMax, permit);
+
+    this.#loads.get(space)?.release();
+    this.#loads.set(space, permit);
+    log.flushed(() => {
+      if (!isNewest()) return;
+      // Clients of every group may be waiting for a change of the map.
+      if (isMap(space, this.#parts)) read();
+      else this.#loadQueue.enqueue(permit, read);
+    });
   }
 
   /** To the machine, this is only a load that takes longer. */
-  #fillInSlices(space: SpaceId, stored: StoredSpace): void {
+  #fillInSlices(space: SpaceId, stored: StoredSpace, answer: (input: Input) => void): void {
     const { app, clock } = this.#parts;
     const loadedRows = new LoadedRows(app, stored.rows);
-    const fill = (): void => this.#input((machine, now) => {
+    const fill = (): void => this.#input(() => {
       try {
         if (!loadedRows.fill(ROWS_PER_TURN)) return clock.soon(fill);
       } catch (error) {
-        return machine.spaceLoadFailed(space, asOxbowError(error), now);
+        return answer((machine, now) => machine.spaceLoadFailed(space, asOxbowError(error), now));
       }
-      machine.spaceLoaded(space, { ...stored, loadedRows }, now);
+      answer((machine, now) => machine.spaceLoaded(space, { ...stored, loadedRows }, now));
     });
     clock.soon(fill);
+  }
+
+  /** The last ones go first, so that no load starts in the place of an earlier one. */
+  #cancelLoads(): void {
+    const permits = [...this.#loads.values()].reverse();
+    this.#loads.clear();
+    for (const permit of permits) permit.release();
   }
 
   #loadUnsettled(leadership: string): void {
@@ -573,6 +607,7 @@ export class GroupHost {
 
   #closeStore(): void {
     if (this.#isOver()) return;
+    this.#cancelLoads();
     this.#parts.store.close(() => {
       this.#end('stopped');
       this.#stopped?.();
@@ -583,6 +618,7 @@ export class GroupHost {
     this.#state = state;
     this.#wake.at(undefined);
     this.#queued.length = 0;
+    this.#cancelLoads();
     for (const tag of [...this.#erasures.keys()]) this.#erased(tag, undefined);
     this.#sockets.closeAll(state === 'failed' ? 'server-failed' : 'server-stopping');
   }

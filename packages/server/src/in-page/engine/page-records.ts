@@ -33,7 +33,8 @@ export interface Place {
 }
 
 /** All committed data of a space. `entries` ends with the commit of `head`, or is empty. */
-export interface SpaceImage extends Pick<StoredSpace, 'head' | 'rows' | 'ledger' | 'entries'> {
+export interface SpaceImage
+  extends Pick<StoredSpace<CommitEntry>, 'head' | 'rows' | 'ledger' | 'entries'> {
   readonly space: SpaceId;
 }
 
@@ -101,7 +102,9 @@ export function writeChanges(
 }
 
 /** `pairs`: all records in `rangeOf(space)`. Errors: `primary-damaged`. */
-export function readSpace(space: SpaceId, head: SpaceHead, pairs: readonly Pair[]): StoredSpace {
+export function readSpace(
+  space: SpaceId, head: SpaceHead, pairs: readonly Pair[],
+): StoredSpace<CommitEntry> {
   const start = prefixOf(space).length;
   const rows: StoredSpace['rows'][number][] = [];
   const ledger: LedgerLine[] = [];

@@ -145,7 +145,7 @@ export function servePage(parts: PageServerParts, events: PageServerEvents): Pag
 const leftOpen = (store: PageStore): GroupStore => ({
   opened: (done) => store.opened(done),
   bind: (...given) => store.bind(...given),
-  load: (...given) => store.load(...given),
+  load: (space, done, bytesMax) => store.load(space, done, bytesMax),
   unsettled: (...given) => store.unsettled(...given),
   apply: (...given) => store.apply(...given),
   readPast: (...given) => store.readPast(...given),

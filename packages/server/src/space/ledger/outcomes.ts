@@ -24,6 +24,8 @@ import type {
   CommitEntry, Effect, KeyText, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { RecentLogBounds } from '../store/recent-log.js';
+import type { KeptCommit } from '../store/state-store.js';
+import { authorOfOrdinary, decodeKept, ifReadable, isDecoded } from '../store/stored-commits.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
 import { FirstIds, hasFirstIdIn, isAboutFirstId } from './first-ids.js';
 import { erasureIn, type Deletion } from '../store/erasure.js';
@@ -75,7 +77,7 @@ export interface OutcomesConfig {
   readonly tables: Tables;
   readonly bounds: OutcomesBounds;
   /** The newest commits of the space, as read from disk. The last one has the number `csn`. */
-  readonly entries: readonly CommitEntry[];
+  readonly entries: readonly KeptCommit[];
   readonly csn: number;
   /** True if the replica belongs to another user. */
   readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
@@ -111,7 +113,8 @@ export class Outcomes {
     const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
-    const erased = erasureIn(entries[0]) ?? stored?.erased;
+    const [oldest] = entries;
+    const erased = (isDecoded(oldest) ? erasureIn(oldest) : undefined) ?? stored?.erased;
     if (erased !== undefined) this.#coverage = { ...this.#coverage, erased };
     const rows = [...tables.rows(OUTCOME_TABLE)]
       .filter(([key, row]) => key !== COVERAGE_KEY && !isAboutFirstId(row))
@@ -120,10 +123,21 @@ export class Outcomes {
     for (const { replica, csn: at, key } of rows.sort((a, b) => a.csn - b.csn)) {
       this.#add(replica, { csn: at, key, effect: undefined });
     }
-    for (const entry of entries) {
-      if (entry.csn > this.#coverage.through) this.note(entry, encodeEntry(entry).length);
-      else this.firstIds.note(entry);
+    const covered = this.#coverage.through - before;
+    for (const entry of entries.slice(0, covered).filter(isDecoded)) this.firstIds.note(entry);
+    for (const kept of entries.slice(covered)) {
+      if (isDecoded(kept)) this.note(kept, encodeEntry(kept).length);
+      else this.#noteOrdinary(kept);
     }
+  }
+
+  /** Does what `note` would do, but decodes the commit only if its author has unseen results. */
+  #noteOrdinary(text: string): void {
+    this.#entries += 1;
+    this.#chars += text.length;
+    if (this.#unseen.size === 0 || !this.#unseen.has(authorOfOrdinary(text))) return;
+    const entry = ifReadable(() => decodeKept(text));
+    if (entry?.body !== undefined) this.#see(entry.id.replica, entry.body.context.csn);
   }
 
   /** When the space or its history was last erased. */

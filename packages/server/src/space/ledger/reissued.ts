@@ -33,7 +33,7 @@ interface Settled {
 }
 
 export interface ReissuedConfig {
-  /** The newest commits of the space, as read from disk when the space was opened. */
+  /** The commits that were read from disk. Ordinary ones may be left out. */
   readonly stored: readonly CommitEntry[];
   /** Returns the commits that are in memory now. Some of them may not be on disk yet. */
   readonly present: () => Iterable<CommitEntry>;
@@ -41,7 +41,7 @@ export interface ReissuedConfig {
 }
 
 export class Reissued {
-  readonly #config: ReissuedConfig;
+  readonly #config: Omit<ReissuedConfig, 'stored'>;
   /**
    * Committed updates that may arrive again, by the id that each had first. An undo is also listed
    * under the id of the update that it undoes.
@@ -53,9 +53,9 @@ export class Reissued {
    */
   #originals: SettledById | undefined;
 
-  constructor(config: ReissuedConfig) {
+  constructor({ stored, ...config }: ReissuedConfig) {
     this.#config = config;
-    for (const entry of config.stored) this.note(entry);
+    for (const entry of stored) this.note(entry);
   }
 
   note(entry: CommitEntry): void {

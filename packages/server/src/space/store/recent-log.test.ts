@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { CommitEntry, ReplicaId } from '@oxbow/sdk/protocol';
+import { encodeEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/protocol';
+import { CacheRoom } from './cache-room.js';
 import { keptFactorOf, RecentLog } from './recent-log.js';
 
 const entryAt = (csn: number): CommitEntry => ({
@@ -13,19 +14,19 @@ describe('the newest commits of a space, which the server keeps in memory', () =
   it('are the same as in a plain list from which old ones are removed', () => {
     fc.assert(
       fc.property(
-        fc.nat(8), fc.nat(20), fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 }),
+        fc.nat(8), fc.nat(20), fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 60 }),
         (stored, before, sizes) => {
-          const bounds = { keptEntriesMax: 10, keptCharsMax: 100 };
+          const bounds = { keptEntriesMax: 10, keptCharsMax: 1_000 };
           const entries = Array.from({ length: stored }, (_, i) => entryAt(before + i + 1));
           let csn = before + stored;
           const kept = new RecentLog(bounds, entries, csn);
-          const naive = entries.map((entry) => ({ entry, chars: 0 }));
+          const naive = entries.map((entry) => ({ entry, chars: encodeEntry(entry).length }));
           for (const chars of sizes) {
             csn += 1;
             kept.push(entryAt(csn), chars);
             naive.push({ entry: entryAt(csn), chars });
             const sum = () => naive.reduce((total, one) => total + one.chars, 0);
-            while (naive.length > 1 && (naive.length > 10 || sum() > 100)) naive.shift();
+            while (naive.length > 1 && (naive.length > 10 || sum() > 1_000)) naive.shift();
             for (let from = 0; from <= csn; from++) {
               const expected = from + 1 < csn + 1 - naive.length
                 ? 'trimmed'
@@ -45,15 +46,46 @@ describe('the newest commits of a space, which the server keeps in memory', () =
     expect(kept.after(9_998, 9)).toMatchObject([{ csn: 9_999 }, { csn: 10_000 }]);
   });
 
-  it('are reduced to the newer half when memory is needed, but the newest commit always stays', () => {
+  it('are reduced to the newer half when memory is needed, but a commit that was just made stays', () => {
     const stored = Array.from({ length: 10 }, (_, i) => entryAt(i + 1));
-    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1_000 }, stored, 10, 100);
-    kept.push(entryAt(11), 100);
-    expect(kept.chars).toBe(200);
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 10_000 }, stored, 10);
+    const { chars } = kept;
+    kept.push(entryAt(11), chars);
+    expect(kept.chars).toBe(2 * chars);
     kept.halve();
-    expect([kept.chars, kept.firstCsn]).toEqual([100, 11]);
+    expect([kept.chars, kept.firstCsn]).toEqual([chars, 11]);
     kept.halve();
     expect(kept.after(10, 9)).toEqual([entryAt(11)]);
+  });
+
+  it('can all be dropped if they came from the store', () => {
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 10_000 }, [entryAt(5)], 5);
+    kept.halve();
+    expect([kept.chars, kept.after(4, 9), kept.after(5, 9)]).toEqual([0, 'trimmed', []]);
+    kept.push(entryAt(6), 1);
+    expect(kept.after(5, 9)).toEqual([entryAt(6)]);
+  });
+
+  it('are decoded once for all readers that lag, and only as far as one message reaches', () => {
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1e6, cache: new CacheRoom(1_000) }, [], 0);
+    for (let csn = 1; csn <= 50; csn++) kept.push(entryAt(csn), 100);
+    const first = kept.after(0, 50, 250);
+    expect(first).toEqual([1, 2, 3].map(entryAt));
+    kept.push(entryAt(51), 100);
+    expect(kept.after(1, 1)[0]).toBe(first[1]);
+    kept.after(3, 50);
+    expect(kept.after(1, 1)[0]).not.toBe(first[1]);
+  });
+
+  it.each([
+    ['a reader', (kept: RecentLog) => kept.after(0, 9), 'trimmed'],
+    ['a decision', (kept: RecentLog) => kept.deciding(), [entryAt(3)]],
+    ['a search', (kept: RecentLog) => kept.find(entryAt(2).id), undefined],
+  ])('begin after a damaged commit once %s has met it, which is reported', (_who, read, expected) => {
+    const reported: number[] = [];
+    const stored = [entryAt(1), encodeEntry(entryAt(2)).replace('"effects', '#'), entryAt(3)];
+    const kept = new RecentLog({ keptEntriesMax: 9, keptCharsMax: 1e6, unreadable: (csn) => reported.push(csn) }, stored, 3);
+    expect([read(kept), read(kept), kept.firstCsn, reported]).toEqual([expected, expected, 3, [2]]);
   });
 
   it('are more in a large space, but decisions see the same ones as on a node that keeps no more', () => {

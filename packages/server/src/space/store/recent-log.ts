@@ -6,8 +6,11 @@
  * clients that catch up, and can date an update that uses another space. Searches for duplicates
  * and outcomes skip them, because nodes of older versions do not keep them.
  */
-import { decodeEntry, encodeEntry, storedEntry } from '@oxbow/sdk/protocol';
+import { encodeEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
+import type { CacheRoom } from './cache-room.js';
+import type { KeptCommit } from './state-store.js';
+import { decodeKept, ifReadable, isDecoded } from './stored-commits.js';
 
 export interface RecentLogBounds {
   readonly keptEntriesMax: number;
@@ -33,14 +36,18 @@ const WARM = 8;
  */
 const COMPACT_AT = 1_024;
 
-interface ScaledBounds extends RecentLogBounds {
+interface RecentLogConfig extends RecentLogBounds {
   /** Returns the space's present `keptFactorOf`. Default: 1. */
   readonly factor?: () => number;
+  /** Without it, each reader decodes the commits for itself. */
+  readonly cache?: CacheRoom | undefined;
+  /** Called when a stored commit cannot be decoded. It has been dropped, with all older ones. */
+  readonly unreadable?: (csn: number) => void;
 }
 
 export class RecentLog {
-  readonly #bounds: ScaledBounds;
-  readonly #entries: (CommitEntry | string)[];
+  readonly #config: RecentLogConfig;
+  readonly #entries: KeptCommit[];
   readonly #chars: number[];
   #start = 0;
   #charsSum = 0;
@@ -48,30 +55,18 @@ export class RecentLog {
    * The number of the first commit that is kept. If none is kept, the number of the next commit.
    */
   #first: number;
-  /**
-   * The commits up to this one came from the store. They have their text already, and decoding it
-   * again could fail.
-   */
-  readonly #storedCsn: number;
+  /** The commits that lagging readers have asked for, by number. */
+  #decoded: Map<number, CommitEntry> | undefined;
 
-  /**
-   * `stored` are the commits up to the number `csn`, without gaps. They are turned into text only
-   * when that is needed. Until then, each counts as an equal part of `storedChars`, the length of
-   * all of them.
-   */
-  constructor(
-    bounds: ScaledBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
-  ) {
-    this.#bounds = bounds;
-    this.#storedCsn = csn;
-    const factor = bounds.factor?.() ?? 1;
-    const kept = stored.slice(-factor * bounds.keptEntriesMax);
-    const each = Math.ceil(storedChars / Math.max(1, stored.length));
-    // So many objects would take too much memory, and an average would say too little about them.
-    this.#entries = factor > 1 ? kept.map(asTextIfDecoded) : kept;
-    this.#chars = kept.map((entry) => (factor > 1 ? encodeEntry(entry).length : each));
+  /** `stored` are the commits up to the number `csn`, without gaps. */
+  constructor(config: RecentLogConfig, stored: readonly KeptCommit[], csn: number) {
+    this.#config = config;
+    const texts = stored.slice(-(config.factor?.() ?? 1) * config.keptEntriesMax)
+      .map((kept) => (isDecoded(kept) ? encodeEntry(kept) : kept));
+    this.#entries = texts;
+    this.#chars = texts.map(({ length }) => length);
     this.#charsSum = this.#chars.reduce((sum, chars) => sum + chars, 0);
-    this.#first = csn + 1 - this.#entries.length;
+    this.#first = csn + 1 - texts.length;
   }
 
   get firstCsn(): number {
@@ -85,22 +80,30 @@ export class RecentLog {
 
   /** The commits from `firstDecidingCsn` on. */
   deciding(): CommitEntry[] {
-    return this.#entries.slice(this.#decidingStart)
-      .map((kept) => (typeof kept === 'string' ? storedEntry(kept) : kept));
+    const newestFirst: CommitEntry[] = [];
+    for (let at = this.#entries.length - 1; at >= this.#decidingStart; at--) {
+      const entry = this.#decodeAt(at, decodeKept);
+      if (entry !== undefined) newestFirst.push(entry);
+    }
+    return newestFirst.reverse();
   }
 
   get #decidingStart(): number {
-    return Math.max(this.#start, this.#entries.length - this.#bounds.keptEntriesMax);
+    return Math.max(this.#start, this.#entries.length - this.#config.keptEntriesMax);
   }
 
   get chars(): number {
     return this.#charsSum;
   }
 
-  /** Deletes the older half of the commits to free memory, but never the newest commit. */
+  /**
+   * Deletes the older half of the commits to free memory. The newest one stays if it was made here,
+   * because its readers may not have it yet.
+   */
   halve(): void {
     const goal = this.#charsSum / 2;
-    while (this.#charsSum > goal && this.#count > 1) this.#dropFirst();
+    const countMin = isDecoded(this.#entries.at(-1)) ? 1 : 0;
+    while (this.#charsSum > goal && this.#count > countMin) this.#dropFirst();
     this.#compact();
   }
 
@@ -120,11 +123,40 @@ export class RecentLog {
     this.#start = 0;
   }
 
-  after(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
+  /** The result ends with the commit that reaches `maxChars`. */
+  after(csn: number, maxEntries: number, maxChars = Infinity): readonly CommitEntry[] | 'trimmed' {
     if (csn + 1 < this.#first) return 'trimmed';
     const from = this.#start + csn + 1 - this.#first;
-    return this.#entries.slice(from, from + maxEntries)
-      .map((kept) => (typeof kept === 'string' ? decodeEntry(kept) : kept));
+    const to = Math.min(from + maxEntries, this.#entries.length);
+    const entries: CommitEntry[] = [];
+    for (let at = from, chars = 0; at < to && chars < maxChars; at++) {
+      const entry = this.#sharedAt(at);
+      if (entry === undefined) return 'trimmed';
+      entries.push(entry);
+      chars += this.#chars[at] ?? 0;
+    }
+    return entries;
+  }
+
+  /** Readers that get the same object also share its texts and its signature. */
+  #sharedAt(at: number): CommitEntry | undefined {
+    const kept = this.#entries[at];
+    if (typeof kept !== 'string') return kept;
+    const decoded = this.#decoded ??= new Map<number, CommitEntry>();
+    const known = decoded.get(this.#first + at - this.#start);
+    if (known !== undefined) return known;
+    const entry = this.#decodeAt(at, decodeWithRows);
+    if (entry !== undefined) this.#config.cache?.put(decoded, entry.csn, entry, kept.length);
+    return entry;
+  }
+
+  /** Returns undefined if the commit is damaged. The log then begins after it. */
+  #decodeAt(at: number, decode: (kept: KeptCommit) => CommitEntry): CommitEntry | undefined {
+    const entry = ifReadable(() => decode(this.#entries[at] ?? ''));
+    if (entry !== undefined) return entry;
+    while (this.#start <= at) this.#dropFirst();
+    this.#config.unreadable?.(this.#first - 1);
+    return undefined;
   }
 
   /** The commit of this update, if it is among the deciding ones. */
@@ -134,15 +166,15 @@ export class RecentLog {
     for (let at = this.#entries.length - 1; at >= this.#decidingStart; at--) {
       const kept = this.#entries[at] ?? '';
       if (typeof kept === 'string' && !kept.includes(idText)) continue;
-      const entry = typeof kept === 'string' ? decodeEntry(kept) : kept;
-      if (entry.id.replica === replica && entry.id.seq === seq) return entry;
+      const entry = this.#decodeAt(at, decodeWithRows);
+      if (entry?.id.replica === replica && entry.id.seq === seq) return entry;
     }
     return undefined;
   }
 
   #cool(at: number): void {
     const kept = this.#entries[at];
-    if (typeof kept === 'object' && kept.csn > this.#storedCsn) this.#entries[at] = encodeEntry(kept);
+    if (isDecoded(kept)) this.#entries[at] = encodeEntry(kept);
   }
 
   get #count(): number {
@@ -151,8 +183,8 @@ export class RecentLog {
 
   #isOver(): boolean {
     const count = this.#count;
-    const { keptEntriesMax, keptCharsMax } = this.#bounds;
-    const factor = this.#bounds.factor?.() ?? 1;
+    const { keptEntriesMax, keptCharsMax } = this.#config;
+    const factor = this.#config.factor?.() ?? 1;
     return count > 1 && (count > factor * keptEntriesMax || this.#charsSum > factor * keptCharsMax);
   }
 
@@ -166,6 +198,9 @@ export class RecentLog {
   }
 }
 
-/** A long stored commit decodes its rows only when they are read, which may fail. */
-const asTextIfDecoded = (entry: CommitEntry): CommitEntry | string =>
-  (Object.getOwnPropertyDescriptor(entry, 'effects')?.get ? entry : encodeEntry(entry));
+/** The rows of a long commit would otherwise be decoded later, where a failure is not expected. */
+function decodeWithRows(kept: KeptCommit): CommitEntry {
+  const entry = decodeKept(kept);
+  void entry.effects;
+  return entry;
+}

@@ -20,19 +20,43 @@ export interface SpaceHead {
   readonly lamport: number;
 }
 
-export interface StoredSpace {
+/** A commit, or its text if nobody has needed to decode it. */
+export type KeptCommit = CommitEntry | string;
+
+export interface StoredSpace<Commit extends KeptCommit = KeptCommit> {
   readonly head: SpaceHead;
   /** Undefined if the data of the space was never deleted. */
   readonly deleted?: Deletion | undefined;
   readonly rows: readonly { readonly table: string; readonly key: KeyText; readonly row: Row }[];
   readonly ledger: readonly LedgerLine[];
-  /** The newest commits in order, without gaps. The last one has the number `head.csn`. */
-  readonly entries: readonly CommitEntry[];
+  /**
+   * The newest commits in order, without gaps. The last one has the number `head.csn`, and is
+   * decoded. Of the others, only ordinary ones (stored-commits.ts) may be texts.
+   */
+  readonly entries: readonly Commit[];
   /** The total length of `entries` as text. */
   readonly entriesChars?: number;
   /** Set if the commit before `entries` is stored, but cannot be decoded. */
   readonly unreadableCsn?: number;
 }
+
+/** The kept commits of a space make a long log if they have more characters than this. */
+export const SHORT_LOG_CHARS_MAX = 256 * 1024;
+
+/** The place of one load among those that a node runs at once (host/loop/load-queue.ts). */
+export interface LoadPermit {
+  /** Calls `read` when the node has memory for a long log. */
+  whenLogFits(read: () => void): void;
+  /** Gives that memory back early, because the log was short or could not be read. */
+  releaseLog(): void;
+  /** Lets another load begin. If this one goes on, it waits for nothing any more. */
+  release(): void;
+}
+
+/** For the node's own loads and those of commands, which are few. */
+export const UNQUEUED: LoadPermit = {
+  whenLogFits: (read) => read(), releaseLog: () => undefined, release: () => undefined,
+};
 
 export interface StorePlace {
   readonly appliedSlot: number;
@@ -185,7 +209,7 @@ export interface GroupStore {
    */
   load(
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
-    bytesMax?: number,
+    bytesMax?: number, permit?: LoadPermit,
   ): void;
   /**
    * Deletes all but this many of the newest commits of a space, because an older one cannot be

@@ -8,11 +8,11 @@ import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
 import type { Erased } from '../store/erasure.js';
 import {
-  SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore, type StoredSpace,
+  SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore,
 } from '../store/state-store.js';
 import {
   apply, close, committing, delivering, dropping, entry, gone, holding, load, mustLoad, opened, part, purge,
-  put, sortedLedger, space, unsettled,
+  put, sortedLedger, space, unsettled, type DecodedSpace,
 } from './store-calls.js';
 
 export interface StoreUnderTest<Store = StateStore> {
@@ -391,4 +391,4 @@ async function compare(under: StoreUnderTest<GroupStore>, steps: readonly Step[]
 const erasing = (what: Erased): SpaceEntries =>
   ({ space: SPACE, entries: [], erasure: { space: SPACE, what, at: 5_000 } });
 
-const csns = (stored: StoredSpace): number[] => stored.entries.map(({ csn }) => csn);
+const csns = (stored: DecodedSpace): number[] => stored.entries.map(({ csn }) => csn);

@@ -9,6 +9,7 @@ import type {
 import type {
   GroupStore, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace,
 } from '../store/state-store.js';
+import { decodeKept } from '../store/stored-commits.js';
 
 export interface EntryParts {
   readonly effects?: readonly Effect[];
@@ -62,7 +63,7 @@ export const sortedLedger = (stored: StoredSpace) =>
  * Returns a loaded space with its rows and replicas in a fixed order. Databases may return them in
  * any order.
  */
-export const sorted = (stored: StoredSpace): StoredSpace => ({
+export const sorted = <Space extends StoredSpace>(stored: Space): Space => ({
   ...stored,
   ledger: sortedLedger(stored),
   rows: [...stored.rows].sort((a, b) => (`${a.table}/${a.key}` < `${b.table}/${b.key}` ? -1 : 1)),
@@ -74,13 +75,18 @@ export function opened(store: GroupStore): Promise<StorePlace> {
   });
 }
 
-export function load(store: GroupStore, name: SpaceId): Promise<StoredSpace | undefined> {
+export type DecodedSpace = StoredSpace<CommitEntry>;
+
+export const decoded = (stored: StoredSpace | undefined): DecodedSpace | undefined =>
+  stored && { ...stored, entries: stored.entries.map(decodeKept) };
+
+export function load(store: GroupStore, name: SpaceId): Promise<DecodedSpace | undefined> {
   return new Promise((resolve, reject) => {
-    store.load(name, (stored, error) => (error ? reject(error) : resolve(stored)));
+    store.load(name, (stored, error) => (error ? reject(error) : resolve(decoded(stored))));
   });
 }
 
-export async function mustLoad(store: GroupStore, name: SpaceId): Promise<StoredSpace> {
+export async function mustLoad(store: GroupStore, name: SpaceId): Promise<DecodedSpace> {
   const stored = await load(store, name);
   if (stored === undefined) throw new Error(`space ${name} is not there`);
   return stored;

@@ -12,7 +12,8 @@ import { payloadOf } from '../../space/store/slot-payload.js';
 import {
   isWrittenAlone, SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore,
   type StoredSpace, type StorePlace, type NamesAsk, type NamesFound, type LoggedSlot,
-  type TableAsk, type Expired, type ExpiryAsk, type RowBatch,
+  type TableAsk, type Expired, type ExpiryAsk, type RowBatch, type LoadPermit,
+  SHORT_LOG_CHARS_MAX, UNQUEUED,
 } from '../../space/store/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionRecord } from '../../transactions/log-records.js';
@@ -25,7 +26,7 @@ import { readPast } from '../records/past-rows.js';
 import { SlotMarks } from '../records/slot-marks.js';
 import { RecordExport } from '../records/state-chunks.js';
 import { isOfSpace } from '../records/store-keys.js';
-import { loadSpace, readRowBatches } from '../records/store-load.js';
+import { loadRows, readRowBatches } from '../records/store-load.js';
 import { damaged, type RecordView } from '../records/store-records.js';
 import { mustBelong, mustBeNewer, storeClosed } from '../records/store-refusals.js';
 import { readTable, spacesWith } from '../records/table-rows.js';
@@ -42,7 +43,7 @@ import {
 } from './lmdb-environment.js';
 import type { LmdbImport } from './lmdb-import.js';
 import type { Suspect } from './lmdb-repair.js';
-import type { Snapshot, Snapshots } from './lmdb-snapshots.js';
+import type { Pin, Snapshot, Snapshots } from './lmdb-snapshots.js';
 
 export interface StoreOptions {
   /** The folder of the file. It is created if it is missing. */
@@ -205,12 +206,12 @@ export class LmdbStore implements StateStore {
 
   load(
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
-    bytesMax = Infinity,
+    bytesMax = Infinity, permit = UNQUEUED,
   ): void {
     const { onCommitsDropped } = this.#file.options;
     const inTurn = (mayRepair = true): void => this.#queue(() => {
       if (this.#error !== undefined) return done(undefined, this.#error);
-      this.#load(space, bytesMax).then(done, async (error: unknown) => {
+      this.#load(space, bytesMax, permit).then(done, async (error: unknown) => {
         if (error instanceof SpaceTooLarge || isHarmless(error)) return done(undefined, error);
         if (mayRepair && onCommitsDropped !== undefined) {
           if (await this.#dropDamagedCommits(space)) onCommitsDropped(space);
@@ -223,7 +224,7 @@ export class LmdbStore implements StateStore {
     if (!this.#isOnDisk(space)) return inTurn();
     // A running transaction may create spaces, and a count that differs then looks like damage. So
     // only a failure between two transactions counts.
-    this.#load(space, bytesMax).then(done, (error: unknown) =>
+    this.#load(space, bytesMax, permit).then(done, (error: unknown) =>
       (error instanceof SpaceTooLarge ? done(undefined, error) : inTurn()));
   }
 
@@ -513,17 +514,24 @@ export class LmdbStore implements StateStore {
   }
 
   /** Reads from a snapshot, while the store goes on writing. */
-  async #read<T>(
+  #read<T>(
     read: (view: RecordView) => Reading<T>,
     run: (reading: Reading<T>) => Promise<T> = (reading) => inSlices(reading),
-    isEnded = (): boolean => false,
+    isEnded?: () => boolean,
+  ): Promise<T> {
+    return this.#withSnapshot((view, guard) => run(guard(read(view))), isEnded);
+  }
+
+  /** `guard` ends a reading when the store closes, after which the view must not be used. */
+  async #withSnapshot<T>(
+    use: (view: RecordView, guard: Pin['guard']) => Promise<T>, isEnded = (): boolean => false,
   ): Promise<T> {
     const { part } = this.#mustBeOpen();
     const { transaction, release, guard } = this.#file.snapshots.pin(this.#file.database);
     let reading: Promise<T> | undefined;
     try {
-      const steps = read(part.viewOf(transaction));
-      reading = run(guard(endedWhen(() => this.#isClosed || isEnded(), steps)));
+      const view = part.viewOf(transaction);
+      reading = use(view, (steps) => guard(endedWhen(() => this.#isClosed || isEnded(), steps)));
       this.#readings.add(reading);
       return await reading;
     } finally {
@@ -532,7 +540,9 @@ export class LmdbStore implements StateStore {
     }
   }
 
-  async #load(space: SpaceId, bytesMax: number): Promise<StoredSpace | undefined> {
+  async #load(
+    space: SpaceId, bytesMax: number, permit: LoadPermit,
+  ): Promise<StoredSpace | undefined> {
     const { part, spaces, spaceCount } = this.#mustBeOpen();
     // This also checks that damage does not hide the space.
     const former = formerIn(part, spaceCount, (name) => spaces.has(nameHash(name)));
@@ -540,8 +550,17 @@ export class LmdbStore implements StateStore {
     const size = this.#sizes.get(space);
     if (size?.sum === sum && size.bytes > bytesMax) throw new SpaceTooLarge(space, size.bytes);
     try {
-      return await this.#read((view) => loadSpace(view, space, bytesMax));
+      return await this.#withSnapshot(async (view, guard) => {
+        const begun = await inSlices(guard(loadRows(view, space, bytesMax)));
+        if (begun === undefined) return undefined;
+        if (begun.logChars > SHORT_LOG_CHARS_MAX) {
+          await new Promise<void>((resolve) => permit.whenLogFits(resolve));
+        }
+        return inSlices(guard(begun.loadLog()));
+      });
     } catch (error) {
+      // Another attempt waits for the file, which may wait for loads that need this memory.
+      permit.releaseLog();
       if (error instanceof SpaceTooLarge) this.#noteSize(space, { sum, bytes: error.bytes });
       throw error;
     }

@@ -6,8 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { StoredSpace } from '../../space/store/state-store.js';
-import { apply, close, entry, holding, load, opened, put, space } from '../../space/testing/store-calls.js';
+import { apply, close, entry, holding, load, opened, put, space, type DecodedSpace } from '../../space/testing/store-calls.js';
 import { backupData, restoreData } from '../../backup/backup-data.js';
 import { openLmdbStore, partitionsIn, StateFile } from './state-file.js';
 
@@ -34,11 +33,11 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-async function contents(path: string): Promise<Map<string, StoredSpace>> {
+async function contents(path: string): Promise<Map<string, DecodedSpace>> {
   const store = openLmdbStore({ path: join(path, 'state') });
   try {
     await opened(store);
-    const found = new Map<string, StoredSpace>();
+    const found = new Map<string, DecodedSpace>();
     for (const name of SPACES) {
       const stored = await load(store, name);
       if (stored !== undefined) found.set(name, stored);
@@ -100,7 +99,7 @@ it('a backup keeps the rows of a space if only its older commits are damaged', a
 });
 
 /** Moves the spaces into three partitions, each with ten of them. */
-async function partition(): Promise<Map<string, StoredSpace>> {
+async function partition(): Promise<Map<string, DecodedSpace>> {
   const before = await contents(data);
   rmSync(join(data, 'state'), { recursive: true });
   const zero = openLmdbStore({ path: join(data, 'state'), applyDelayMs: 1 });

@@ -8,13 +8,14 @@ import { coverageEffect } from '../../space/ledger/outcomes.js';
 import { erasureEntry } from '../../space/store/erasure.js';
 import { entry, put, space } from '../../space/testing/store-calls.js';
 import { entryKey } from './store-keys.js';
+import { decodeKept } from '../../space/store/stored-commits.js';
 
 const TEAM = space('team');
 const ALL = { beforeMs: Infinity, uncoveredCharsMin: 1 };
 
 const covering = (csn: number, ...more: Effect[]): CommitEntry =>
   entry(csn, { effects: [...more, coverageEffect({ since: 0, through: csn })] });
-const kept = (disk: MemoryDisk) => disk.read(TEAM)?.entries.map(({ csn }) => csn);
+const kept = (disk: MemoryDisk) => disk.read(TEAM)?.entries.map((commit) => decodeKept(commit).csn);
 
 function diskWith(...entries: CommitEntry[]): MemoryDisk {
   const disk = new MemoryDisk({ history: 'test' });

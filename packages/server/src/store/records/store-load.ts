@@ -30,6 +30,19 @@ const SLICE_ROWS = 250;
 export function* loadSpace(
   view: RecordView, space: SpaceId, bytesMax = Infinity,
 ): Generator<undefined, StoredSpace | undefined> {
+  const begun = yield* loadRows(view, space, bytesMax);
+  return begun && (yield* begun.loadLog());
+}
+
+export interface BegunLoad {
+  readonly logChars: number;
+  loadLog(): Generator<undefined, StoredSpace>;
+}
+
+/** The first part of `loadSpace`, after which the caller may wait for memory. */
+export function* loadRows(
+  view: RecordView, space: SpaceId, bytesMax: number,
+): Generator<undefined, BegunLoad | undefined> {
   const record = presentRecord(view, space);
   if (record === undefined) return undefined;
   const reading = new Reading(view, record);
@@ -38,9 +51,14 @@ export function* loadSpace(
   if (bytes > bytesMax) throw new SpaceTooLarge(space, bytes);
   const ledger = reading.ledger();
   reading.mustBeWhole();
-  const commits = yield* reading.commits();
   const head = { csn, at, lamport: highestCounter(record, ledger) };
-  return { head, deleted, rows, ledger, ...commits.finish() };
+  return {
+    logChars: record.chars,
+    *loadLog() {
+      const commits = yield* reading.commits();
+      return { head, deleted, rows, ledger, ...commits.finish() };
+    },
+  };
 }
 
 /** Reads and checks the rows like `loadSpace`, but does not parse them. */
@@ -125,7 +143,7 @@ class Reading {
   }
 
   *commits(): Generator<undefined, StoredCommits> {
-    const commits = new StoredCommits();
+    const commits = new StoredCommits(this.#record.csn);
     const missing = (): Error => damaged('entries of the kept log are missing');
     let [next, chars] = [this.#record.first, 0];
     for (const { key, value } of this.#range('entry')) {

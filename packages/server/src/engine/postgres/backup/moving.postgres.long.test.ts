@@ -16,8 +16,7 @@ import { silentLogger } from '../../../drivers/process/log.js';
 import { app, FIRST_MONEY } from '../../../drivers/testing/test-app.js';
 import { createServer } from '../../../host/create-server.js';
 import type { OxbowServer } from '../../../host/server-options.js';
-import type { StoredSpace } from '../../../space/store/state-store.js';
-import { apply, close, entry, gone, put, space } from '../../../space/testing/store-calls.js';
+import { apply, close, entry, gone, put, space, decoded, type DecodedSpace } from '../../../space/testing/store-calls.js';
 import { openLmdbStore } from '../../../store/lmdb/state-file.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../sql/url.js';
@@ -60,12 +59,12 @@ async function backUpDatabase(past?: PastWanted): Promise<string> {
 }
 
 /** Restores a backup into LMDB, and reads these spaces there. */
-async function spacesIn(file: string, names: readonly string[]): Promise<(StoredSpace | undefined)[]> {
+async function spacesIn(file: string, names: readonly string[]): Promise<(DecodedSpace | undefined)[]> {
   const data = fresh('data');
   await restoreData(file, data);
   return withStoppedStore(data, ({ store }) => Promise.all(names.map((name) =>
-    new Promise<StoredSpace | undefined>((resolve, reject) => {
-      store.load(space(name), (stored, error) => (error === undefined ? resolve(stored) : reject(error)));
+    new Promise<DecodedSpace | undefined>((resolve, reject) => {
+      store.load(space(name), (stored, error) => (error === undefined ? resolve(decoded(stored)) : reject(error)));
     }))));
 }
 
