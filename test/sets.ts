@@ -17,6 +17,8 @@ export const LONG_IN_GATE: readonly string[] = [
   // Servers that are killed, and programs that pretend to be nodes.
   'test/{spaces/killed,cluster/faults,groups/primary}.long.test.ts',
   'packages/server/src/{cli/kill,drivers/node-links/node-links}.long.test.ts',
+  // Restarts with a small heap.
+  'test/cluster/old-spaces.postgres.long.test.ts',
   // A PostgreSQL that crashes or fails over.
   'test/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
   // The user's own database and files.

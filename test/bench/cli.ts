@@ -26,6 +26,7 @@ import { measureProcesses } from './processes.js';
 import { partsOfSearch } from './search.js';
 import { measureQueries } from './queries.js';
 import { documented } from './server-docs.js';
+import { measureStorm } from './storm.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
 import { measureTransfers } from './transfers.js';
@@ -70,6 +71,7 @@ const benches: Readonly<Record<string, Bench>> = {
   calls: documented('calls', measureCalls),
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
+  storm: (flags) => documented('storm', (options) => measureStorm({ ...flags, ...options }))(flags),
   transfers: measureTransfers,
   visits: measureVisits,
   search: inTurn(partsOfSearch),
@@ -116,6 +118,9 @@ end-to-end takes both, too, and:
 large takes both, too, and:
   --peers a,b      some of oxbow, dexie and replicache
   --before COMMIT  also measure the SDK of this commit
+storm takes both, too, and:
+  --metrics a,b    some of young, old, cluster, postgres, users, busy, loads and loads_before
+  --before PATH    also measure the first loads with another checkout, which is built
 text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:

@@ -69,6 +69,9 @@ const ofSearch = (title: string, figure: string): [string, ...Cell[]] => [
 const ofLarge = (title: string, figure: string): [string, ...Cell[]] =>
   [title, ...['oxbow', 'dexie', 'replicache'].map((name) => `${name}.${figure}`)];
 
+const ofStorm = (title: string, scene: string): [string, ...Cell[]] =>
+  [title, ...['all_s', 'cpu_ms', 'health_ms', 'heap_mb'].map((figure) => `${scene}.${figure}`)];
+
 const LARGE_STEPS = [
   ['first load', 'load'], ['cold open', 'open'], ['then the newest 50 issues', 'list'],
   ['opening five issues', 'issues'], ['counting the comments of 50 issues', 'lookups'], ['opening a second tab', 'tab'],
@@ -117,6 +120,18 @@ export const TABLES = {
       ofBytes('behind the router of a cluster with partitions', 'routed', figure),
       ofBytes('on PostgreSQL', 'postgres', figure),
     ]),
+  storm: [[
+    ['devices that arrive at once', 'until all are in sync, s', 'processor time for each, ms', 'health check, ms', 'heap, MB'],
+    ofStorm('1,000 return to 100 teams with 30 commits each', 'young'),
+    ofStorm('the same with 3,000 commits each', 'old'),
+    ofStorm('3,000 commits, at the new leader of a cluster', 'cluster'),
+    ofStorm('3,000 commits, on PostgreSQL', 'postgres'),
+    ofStorm('1,000 return to a space with 50 writes a second', 'busy'),
+    ofStorm('100 load the same 20,000 rows', 'loads'),
+  ], [
+    ['1,000 connected users', 'heap for each, kB'],
+    ['a private space, a team of ten and a space for all, with five rows each', 'users.kb'],
+  ]],
   lists: [[
     ['processor time, ms', 'first result', 'a shown row changes', 'a row enters', 'another row changes', 'more memory, MiB'],
     ['Oxbow, only the write', '', 'write.shown_ms', '', '', ''],
