@@ -5,6 +5,7 @@
  * A `Truth` has all commits of one space in the order that the servers chose, as the simulation
  * recorded them. The checks compare what clients and servers show with it.
  */
+import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
 import { FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
 import {
   updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
@@ -590,7 +591,7 @@ export function checkRolledBack(
 
 export type RowsByTable = Readonly<Record<string, readonly (readonly [key: string, row: unknown])[]>>;
 
-const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, IMPORT_TABLE, OUTCOME_TABLE, OVERTAKEN_TABLE, PARTNER_TABLE, TRANSACTED_TABLE]);
+const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, IMPORT_TABLE, MIGRATION_TABLE, OUTCOME_TABLE, OVERTAKEN_TABLE, PARTNER_TABLE, TRANSACTED_TABLE]);
 
 /** The rows that exist after these commits. */
 export function rowsAfter(entries: readonly Pick<CommitEntry, 'effects'>[]): RowsByTable {
