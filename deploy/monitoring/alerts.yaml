@@ -85,6 +85,14 @@ groups:
           summary: The nodes run different versions of the app. Finish the update, or go back.
           description: Migrations and updates over several spaces may wait. `oxbow cluster status` lists the versions.
 
+      - alert: OxbowReleaseProblem
+        expr: oxbow_release_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A release of the app keeps work from committing on {{ $labels.instance }}. Run `oxbow cluster doctor`.
+          description: The log event release-problem names the space and the cause, such as app-older, update-newer or mutation-outdated.
+
       - alert: OxbowSpaceNearlyFull
         expr: oxbow_space_fullest_ratio >= 0.8
         for: 5m

@@ -74,6 +74,7 @@ const cases: Readonly<Record<string, Case>> = {
     severity: 'warning', labels: JOB,
   },
   OxbowSpaceNearlyFull: { ...level('oxbow_space_fullest_ratio', 0.79, 0.8), severity: 'warning' },
+  OxbowReleaseProblem: { ...level('oxbow_release_problems', 0, 1), severity: 'warning' },
   OxbowSpaceDamaged: { ...atOnce('oxbow_spaces_damaged'), severity: 'critical' },
   OxbowDataSetBack: { ...atOnce('oxbow_spaces_set_back'), severity: 'critical' },
   OxbowCommitDamaged: { ...atOnce('oxbow_spaces_with_damaged_commits'), severity: 'warning' },

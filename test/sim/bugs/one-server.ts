@@ -351,7 +351,7 @@ const bugs: readonly ListedBug[] = [
     what: 'a server that went back to an older version of the app executes an update of the newer version',
     breaks: 'no update is rejected because of its version',
     file: `${server}/space/admission.ts`,
-    find: 'if (isNewer(update, this.#parts.app)) {',
+    find: 'if (context.isExpendable !== true && this.needsNewerApp(update, author)) {',
     put: 'if (isNewer(update, this.#parts.app) && false) {',
   },
   {

@@ -266,6 +266,14 @@ export class SpaceHealth extends ReplicaHealth {
     return this.#source.facts().recovery;
   }
 
+  /**
+   * True if this page is older than the app's `minVersion` and has received migrated rows, so that
+   * `mutate` throws `app-outdated`. Ask the user to reload. Their earlier changes still sync.
+   */
+  get reloadRequired(): boolean {
+    return this.#source.facts().isOutdated === true;
+  }
+
   /** The user's right to the space, as in `Space.right`. */
   get right(): SpaceRight | undefined {
     return this.#source.facts().right;

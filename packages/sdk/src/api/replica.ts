@@ -219,6 +219,9 @@ export class Replica<A extends AppDefinition> {
    * deletes the space's pending updates, unsent files and conflicts in all tabs, whether the space
    * is open or closed.
    *
+   * If the space is stalled with `update-newer`, this gives up only the updates that need a newer
+   * version of the app. They become conflicts, and the rest of the work commits.
+   *
    * Errors: `space-not-lost` if there are pending updates or files that the server has not refused,
    * `leader-tab-silent`, `store-failed`, `part-unavailable`, and the errors of `open`.
    */

@@ -25,6 +25,7 @@ const LOOK_MS = 100;
 /** Refusals that concern only one space. */
 const REFUSALS: ReadonlySet<string> = new Set([
   'forbidden', 'access-failed', 'space-too-large', 'too-many-replicas', 'user-quota-used',
+  'update-newer', 'app-older', 'migration-stopped',
 ]);
 
 /**
@@ -53,6 +54,10 @@ export function reportStalls<A extends AppDefinition>(
     for (const { state, code, reason = '', appVersion = 0 } of links) {
       if (state === 'refused' && code !== undefined) tell({ code, message: reason });
       if (appVersion > app.version) tell(outdated(appVersion, app.version));
+      // The server refuses a newer page, but this one may reach it through an older leader tab.
+      else if (appVersion > 0 && appVersion < app.version) {
+        tell({ ...outdated(appVersion, app.version), code: 'app-newer' });
+      }
     }
     const stalls = spaceIds.map((space) => host.facts(space)?.stalled);
     for (const stall of stalls) {

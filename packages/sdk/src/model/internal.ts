@@ -5,3 +5,8 @@
 export * from '../protocol/internal.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
+export { isAboutForm, isBuiltIn, versionOfRow } from './define/form.js';
+export {
+  FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
+} from './rows/failed-rows.js';
+export { canRunFaithfully } from './run/newer-update.js';

@@ -84,6 +84,8 @@ export interface SpaceFacts {
   readonly damage: Stall | undefined;
   readonly right?: SpaceRight | undefined;
   readonly recovery?: RecoveryInfo | undefined;
+  /** See `SpaceHealth.reloadRequired`. */
+  readonly isOutdated?: boolean | undefined;
 }
 
 export interface StallFacts {

@@ -288,6 +288,7 @@ implements SessionOwner, SyncLinkOwner {
       links, csn, isLoaded, behind, arriving: open.staging.rows, unsynced, unsaved, stalled, damage,
       pending: replica.unsettledCount, oldestPendingAt: replica.oldestAt, right: open.right.value,
       recovery: replica.insides.state.recovery,
+      isOutdated: replica.insides.state.migrations.isOutdated || undefined,
     };
   }
 

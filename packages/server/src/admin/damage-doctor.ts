@@ -1,5 +1,5 @@
-/** What `oxbow cluster doctor` says about damaged data. */
-import type { Damage, NodeDamage } from '../group/parts/damage-list.js';
+/** What `oxbow cluster doctor` says about damaged data, and about releases of the app. */
+import { RELEASE_PROBLEMS, type Damage, type NodeDamage } from '../group/parts/damage-list.js';
 import type { Finding } from './finding.js';
 
 const NAMED_MAX = 5;
@@ -33,6 +33,12 @@ export function diagnoseDamage(
         `or accept the present data with \`oxbow accept --recover ${isOnDatabase ? '--engine URL' : '--data FOLDER'}\`. See docs/recovery.md.`;
       findings.push({ level: 'error', code: 'data-set-back', message });
     }
+    for (const [code, problem] of Object.entries(RELEASE_PROBLEMS)) {
+      const names = namesOf(found, code);
+      if (names === undefined) continue;
+      const message = `'${node}' has had a problem with ${names} in the last hour. ${problem} See docs/upgrades.md.`;
+      findings.push({ level: 'warning', code, message });
+    }
     return findings;
   });
 }
@@ -44,7 +50,7 @@ function unanswered(node: string): Finding {
 }
 
 /** Undefined: there is no damage of this kind. */
-function namesOf(found: readonly Damage[], kind: Damage['kind']): string | undefined {
+function namesOf(found: readonly Damage[], kind: string): string | undefined {
   const names = found.filter((damage) => damage.kind === kind)
     .map(({ space }) => (space === undefined ? 'spaces whose names are not known' : `'${space}'`));
   if (names.length === 0) return undefined;

@@ -27,6 +27,7 @@ import type { CallsPort } from './parts/calls-port.js';
 import { ClientTasks } from './tasks/client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import type { GroupContext } from './parts/config.js';
+import { noteReleaseProblem } from './parts/release-problems.js';
 import type { Group } from './group.js';
 import type { PastReader } from './reads/past-reads.js';
 import { ClientPresence } from './presence.js';
@@ -671,6 +672,7 @@ export class ServedClient implements ClientHandler, PastReader {
   #onRefused(space: SpaceId, code: string): void {
     this.#node.tally.add('updates_refused');
     this.#note('update-refused', { replica: this.#replica, space, code });
+    if (code === 'update-newer') noteReleaseProblem(this.#node, code, space, { user: this.user });
   }
 
   // Barriers.

@@ -208,7 +208,8 @@ export class Node<E extends ServingEngine = Engine> {
 
   get damage(): readonly Damage[] {
     const now = this.#parts.clock.now();
-    return [...this.budgets.damage.at(now), ...this.budgets.setBack.at(now)];
+    const { damage, setBack, releases } = this.budgets;
+    return [damage, setBack, releases].flatMap((list) => list.at(now));
   }
 
   /** Asks all nodes what damage they have found. */

@@ -4,7 +4,7 @@
  * majority of the servers has it on disk ("chosen"). (Terry et al., SOSP'95 §4.1 describes such a
  * primary server. Here a commit must also be on disk first.)
  */
-import { isMirrored, mayReturn } from '@oxbow/sdk/internal';
+import { failedRowsOf, isMirrored, mayReturn, type FailedRow } from '@oxbow/sdk/internal';
 import { Refusals, formIn } from '@oxbow/sdk/model';
 import type { Reader, Standing, Tables } from '@oxbow/sdk/model';
 import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
@@ -36,8 +36,10 @@ import { IndexedRows } from './running/indexed-rows.js';
 import { keptFactorOf, RecentLog, type RecentLogBounds } from './store/recent-log.js';
 import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger/ledger.js';
 import {
-  birthEffects, hasManyMigrated, isAhead, isBehind, MIGRATION, SERVER_REPLICA, migrate,
+  birthEffects, hasManyMigrated, hasOtherMinVersion, isAhead, isBehind, MIGRATION, SERVER_REPLICA,
+  migrate, type MigrationParts,
 } from './running/migrate.js';
+import { startEffects } from './running/old-pages.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
 import { LoadedRows, type LoadedSpace } from './store/loaded-rows.js';
 import { PART } from './store/part-entry.js';
@@ -176,7 +178,10 @@ export class SpaceActor {
   readonly #inFlight: CommitEntry[] = [];
   #isImporting: boolean;
   #isBehind: boolean;
+  /** The rows whose migration had failed when the space was loaded, until they are tried again. */
+  readonly #untried: FailedRow[];
   #isMigrationStopped = false;
+  #migrationCsn = 0;
   /** The last commit that a device could bring back in a recovery. */
   #returningCsn: number;
   #isMirrored: boolean;
@@ -219,7 +224,9 @@ export class SpaceActor {
     });
     this.files = new SpaceFiles(this.#tables);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
-    this.#isBehind = this.#head.csn > 0 && !this.#isImporting && isBehind(config.app, this.#tables);
+    this.#untried = [...failedRowsOf(this.#tables)];
+    this.#isBehind = this.#head.csn > 0 && !this.#isImporting && (this.#untried.length > 0
+      || isBehind(config.app, this.#tables) || hasOtherMinVersion(config.app, this.#tables));
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
       isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
@@ -242,12 +249,13 @@ export class SpaceActor {
       ?? (isOnlyMirrored ? 0 : this.#head.csn - entries.length);
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
-      isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
+      code: config.code, isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
       headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
     });
     this.#decider = new Decider(config, {
       space, rows: this.#rows, size: this.#size, repeats: this.#repeats,
       atOf: (now) => this.atOf(now),
+      needsNewerApp: (update, author) => this.admission.needsNewerApp(update, author),
       lostCommitOf: (update) => this.#lostCommitOf(update),
       standingOf: (id, neededBy) => this.standingOf(id, neededBy),
       visitTo: (other, update, author) => this.#visitTo(other, update, author),
@@ -550,23 +558,35 @@ export class SpaceActor {
    * true if the time was up before the last row, or if a migration had to be stopped.
    */
   migrate(
-    now: number, failed: (error: OxbowError) => void, isTimeUp = (): boolean => false,
+    now: number, failed: MigrationParts['failed'], isTimeUp = (): boolean => false,
   ): readonly Executed[] {
     const { app, code, limits: { liftCharsMax: charsMax } } = this.#config;
     const done: Executed[] = [];
     if (!this.needsMigration) return done;
     const { space } = this;
     const end = migrate({
-      app, code, space, tables: this.#tables, charsMax, failed, isTimeUp,
+      app, code, space, tables: this.#tables, charsMax, failed, isTimeUp, untried: this.#untried,
       // Only the newest commits are kept in memory, and they contain the results of their updates.
       // Each new commit may push an old one out. So first store the results that clients may not
       // know yet.
-      write: (effects) =>
-        done.push(...this.keepOutcomes(now), this.#commitOwn(MIGRATION, effects, now)),
+      write: (effects) => done.push(...this.keepOutcomes(now), this.#commitMigrated(effects, now)),
     });
     this.#isMigrationStopped = end === 'stopped';
-    this.#isBehind = isBehind(app, this.#tables);
+    this.#isBehind = end !== 'done';
     return done;
+  }
+
+  #commitMigrated(effects: readonly Effect[], now: number): Executed {
+    const time = this.#timeOf(now);
+    this.#migrationCsn = this.nextCsn;
+    const form = formIn(effects);
+    const start = form === undefined ? []
+      : startEffects(this.#tables, [form.version, this.nextCsn, this.atOf(time.now)]);
+    return this.#executedOwn(this.#draftOwn(MIGRATION, [...start, ...effects], time));
+  }
+
+  get hasUnchosenMigration(): boolean {
+    return this.#migrationCsn > this.#chosenCsn;
   }
 
   /** True if a migration had to be stopped. The other rows wait for a corrected app. */

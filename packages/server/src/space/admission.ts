@@ -1,7 +1,8 @@
 /**
  * The first step of an update on the server: is it the next one of its replica, and may that
- * replica write here at all? This needs no rows and runs no code of the app.
+ * replica write here at all? This needs no rows and runs no mutation.
  */
+import { canRunFaithfully } from '@oxbow/sdk/internal';
 import { isNewer, type AppDefinition } from '@oxbow/sdk/model';
 import { calledAt, limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
@@ -9,6 +10,7 @@ import type { Author } from './ledger/author.js';
 import type { CallKey } from './ledger/call-keys.js';
 import { isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
 import type { Ledger } from './ledger/ledger.js';
+import type { AppCode } from './running/app-code.js';
 import { SERVER_REPLICA } from './running/migrate.js';
 import { LEDGER_LINE_BYTES, type SizeBounds } from './store/space-size.js';
 
@@ -34,6 +36,7 @@ export interface AdmissionBounds extends Pick<SizeBounds, 'spaceBytesMax'> {
 export interface AdmissionParts {
   readonly space: SpaceId;
   readonly app: AppDefinition;
+  readonly code: AppCode;
   readonly limits: AdmissionBounds;
   readonly ledger: Ledger;
   readonly deleted: Deletion | undefined;
@@ -86,8 +89,8 @@ export class Admission {
 
   #obstacle(update: Update, author: Author): Objection | undefined {
     const { context, lamport, id } = update;
-    if (isNewer(update, this.#parts.app)) {
-      return refused('update-newer', `'${update.name}' was written by a newer version of the app: update the server first. It waits.`);
+    if (context.isExpendable !== true && this.needsNewerApp(update, author)) {
+      return refused('update-newer', `'${update.name}' needs a newer version of the app than the server runs, and later changes in '${this.#parts.space}' wait behind it. Update the server, or discard it.`);
     }
     if (context.csn > this.#parts.chosenCsn()) {
       return refused('context-ahead', `The update's author knew ${context.csn} commits, here are ${this.#parts.chosenCsn()}: the server was set back. Its operator must run \`oxbow accept\`.`);
@@ -106,6 +109,16 @@ export class Admission {
     if (author.hasUsedQuota?.() === true) return refused('user-quota-used', QUOTA_USED);
     const isKnown = this.#ledger.has(id.replica) || author.isCertified === true;
     return isKnown ? undefined : this.#newcomerObstacle(id.replica, author);
+  }
+
+  /** True if a newer version of the app has made the update, and this one cannot run it. */
+  needsNewerApp(update: Update, { user }: Author): boolean {
+    const { app, code, space } = this.#parts;
+    if (!isNewer(update, app)) return false;
+    const { name, id } = update;
+    const call = { what: 'mutation', space, user, name, id } as const;
+    const ran = code.run(call, () => canRunFaithfully(app, update));
+    return ran.kind === 'stopped' || !ran.result;
   }
 
   /**
@@ -189,7 +202,7 @@ export class Admission {
    */
   cannotSettle(update: Update, author: Author): boolean {
     const { replica } = update.id;
-    if (this.isAnothers(author) || isNewer(update, this.#parts.app)) return true;
+    if (this.isAnothers(author) || this.needsNewerApp(update, author)) return true;
     return !this.#ledger.has(replica)
       && this.#newcomerObstacle(replica, { ...author, mayWrite: true }) !== undefined;
   }

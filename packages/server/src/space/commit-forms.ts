@@ -85,7 +85,8 @@ export function toldOf(
 ): Update {
   const { name, args, context } = update;
   const { csn, vector, aheadMs, spaces, dates, awaited, lost, isUnsure, was } = context;
-  const isPlain = (aheadMs ?? spaces ?? dates ?? awaited ?? lost ?? isUnsure ?? was) === undefined;
+  const isPlain = (aheadMs ?? spaces ?? dates ?? awaited ?? lost ?? isUnsure ?? was) === undefined
+    && (context.isExpendable ?? context.sawFailedRow) === undefined;
   const mutation = app.definitions.get(name);
   const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
   if (hasArgs && isPlain) return update;

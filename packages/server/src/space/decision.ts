@@ -21,6 +21,7 @@ import type { Author } from './ledger/author.js';
 import { keyEffects } from './ledger/call-keys.js';
 import { SPACE_DELETED } from './store/erasure.js';
 import type { Repeats } from './ledger/repeats.js';
+import { isBelowMinVersion, mayHaveMisread } from './running/old-pages.js';
 import { includesWrite, type Ask } from './running/right.js';
 import { serverContext, type Uptime } from './running/server-context.js';
 import type { SpaceSize } from './store/space-size.js';
@@ -76,6 +77,7 @@ export interface DeciderParts {
   standingOf(id: UpdateId, neededBy: Update): Standing | undefined;
   visitTo(space: SpaceId, update: Update, author: Author): Visit;
   atOf(now: number): number;
+  needsNewerApp(update: Update, author: Author): boolean;
 }
 
 /** What an update does in one space of another group. */
@@ -188,9 +190,14 @@ export class Decider<N extends Neighbour> {
     if (earlier.kind === 'unsure') return rejected({ code: 'maybe-applied' });
     if (update.name === TRANSACT && hasAll?.(this.#space) !== true) return forbiddenIn(this.#space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
+    if (update.context.isExpendable && this.#parts.needsNewerApp(update, author)) return DISCARDED;
+    if (update.context.sawFailedRow) return NOT_MIGRATED;
     const decision = this.#withKey(this.#run(update, author, now, elsewhere), author, now);
     const { parts = [], missing, visited = [] } = decision;
     if (missing !== undefined || decision.isIndexing === true) return decision;
+    if (this.#isOutdated(update, decision, elsewhere)) {
+      return instead(decision, { ...OUTDATED, steps: decision.steps });
+    }
     const isReadOnly = (space: SpaceId): boolean =>
       !mayWriteTo(space, author) || this.#isBarred(space, author);
     const readOnly = parts.find(({ actor }) => isReadOnly(actor.space))?.actor.space ??
@@ -207,6 +214,17 @@ export class Decider<N extends Neighbour> {
     const refusal = refusedBy(this.#parts, full);
     // Ids grow old only by the days on which the table is written, so a full space must write it.
     return full === 'full' ? refusal : { ...refusal, effects: remembering(this.#rows, '.day', now) };
+  }
+
+  /** True if an old page has made the update after it got migrated rows of one of its spaces. */
+  #isOutdated(update: Update, decision: Decision<N>, elsewhere: Elsewhere | undefined): boolean {
+    if (!isBelowMinVersion(update, this.#config.app)) return false;
+    const here = decision.visited?.map(({ actor }) => actor.space) ?? [];
+    return [this.#space, ...here, ...decision.elsewhere?.keys() ?? []].some((space) => {
+      const isHome = space === this.#space;
+      const rows = isHome ? this.#rows : this.#rowsOf(space, elsewhere);
+      return rows !== undefined && mayHaveMisread(update, { space, rows, isHome });
+    });
   }
 
   /** A rejected call has changed nothing, so its idempotency key stays free. */
@@ -378,6 +396,19 @@ function rejectedBy({ space, why }: Rejection): Decision {
 
 export const rejected = (why: { readonly code: string; readonly detail?: object }): Decision =>
   ({ outcome: { kind: 'rejected', ...why }, effects: NO_EFFECTS });
+
+const OUTDATED = rejected({
+  code: 'app-outdated',
+  detail: { message: 'This version of the app is too old to change the data. Reload the page, and make the change again.' },
+});
+const NOT_MIGRATED = rejected({
+  code: 'row-not-migrated',
+  detail: { message: 'The migration of this row had failed. Make the change again once the app is corrected.' },
+});
+const DISCARDED = rejected({
+  code: 'update-newer',
+  detail: { message: 'The change was discarded, because it needs a newer version of the app than the server runs.' },
+});
 
 const rejectedAsStopped = (stopped: Stopped): Decision =>
   rejected({ code: 'limit-exceeded', detail: { message: `The mutation ${wasStopped(stopped)}` } });

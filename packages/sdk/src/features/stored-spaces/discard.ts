@@ -45,6 +45,10 @@ export function discardHere<A extends AppDefinition>(
       else done(failed(replicaClosed()));
     });
   }
+  if (machine.spaceRefusal(space)?.code === 'update-newer') {
+    machine.turn(host.now, () => giveUpNewer(machine, open));
+    return void clock.after(LOOK_MS, () => whenSaved(open, 0));
+  }
   const hasFiles = (host.files?.health(space)?.unsynced ?? 0) > 0;
   const isRefused = isLost(machine, open);
   const isWaiting = open.replica.awaitedCount > 0 || hasFiles;
@@ -58,6 +62,23 @@ export function discardHere<A extends AppDefinition>(
     host.files?.discard(space);
   });
   clock.after(LOOK_MS, () => whenSaved(open, 0));
+}
+
+/**
+ * Only the server knows which updates its app cannot run. So all of them are sent again with a mark
+ * that lets it reject those, and they become conflicts like any other rejected update.
+ */
+function giveUpNewer<A extends AppDefinition>(
+  machine: ReplicaMachine<A>, { space, replica }: OpenSpace<A>,
+): void {
+  const { state, owner, changed } = replica.insides;
+  for (const entry of state.layers.log.entries) {
+    if (!entry.isAwaited) continue;
+    entry.update = { ...entry.update, context: { ...entry.update.context, isExpendable: true } };
+    owner.changes.updateAdded({ update: entry.update });
+  }
+  changed();
+  for (const link of machine.syncLinks.values()) link.askAgain(space);
 }
 
 function dropUpdates<A extends AppDefinition>(open: OpenSpace<A>): void {
@@ -83,5 +104,5 @@ function dropUpdates<A extends AppDefinition>(open: OpenSpace<A>): void {
 
 const notLost = (space: SpaceId): OxbowError => new OxbowError(
   'space-not-lost',
-  `The server has not refused the work that waits in space '${space}'. Go online, and discard it only when \`replica.unfinished\` lists the space as lost.`,
+  `The server has not refused the work that waits in space '${space}'. Go online, and discard it only when \`replica.unfinished\` lists the space as lost, or as stalled with \`update-newer\`.`,
 );

@@ -35,7 +35,7 @@ import type { Profile } from '../../replica/disk/profile.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { StoredRecords } from '../../replica/disk/store-keys.js';
 import { TabMachine } from './machine/tab-machine.js';
-import type { TabMessage } from './machine/tab-message.js';
+import { suitsServerBetter, type TabMessage } from './machine/tab-message.js';
 import type { HostConfig } from '../../host/host-config.js';
 import { tooManySpaces } from '../../host/host-errors.js';
 import { ReplicaHost } from '../../host/replica-host.js';
@@ -165,7 +165,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #tick(): void {
     if (this.phase === 'closed') return;
     const { isOverdue } = this.#election;
-    this.#election.tick(this.#tabs?.awaitedWork ?? ['the start']);
+    const status = this.#tabs?.status;
+    const suitsBetter = status && suitsServerBetter(this.config.app.version, status);
+    this.#election.tick(this.#tabs?.awaitedWork ?? ['the start'], suitsBetter);
     if (this.#tabs !== undefined && isOverdue !== this.#election.isOverdue) this.machine.onHealth();
   }
 

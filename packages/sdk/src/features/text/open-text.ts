@@ -90,8 +90,8 @@ export function openText<A extends AppDefinition>(
 
   // A space that was never readable may be waiting for the update that makes the user a member.
   let hadRight = space.right !== undefined;
-  const isReader = (): boolean =>
-    space.right === 'r' || (hadRight && space.health.stalled?.code === 'access-ended');
+  const isReader = (): boolean => space.right === 'r' || space.health.reloadRequired
+    || (hadRight && space.health.stalled?.code === 'access-ended');
   const text = new SharedText({
     id, editor, clock, report, cursors, isReader, onRest: options.onRest,
     isOnline: () => space.health.online,

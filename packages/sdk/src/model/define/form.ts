@@ -12,7 +12,9 @@ import type { Effect, KeyText, Row } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import { keyText } from '../values/key.js';
 import { issuesText, validate } from '../values/schema.js';
+import { withStripped } from '../values/stripped.js';
 import { isPromise } from '../values/synchronous.js';
+import { failedRowsOf, failedVersion, MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyOfRow } from '../rows/table-shape.js';
 import type { Shapes, TableShape } from '../rows/table-shape.js';
 
@@ -20,7 +22,11 @@ import type { Shapes, TableShape } from '../rows/table-shape.js';
 export const FORM_TABLE = '.form';
 const FORM_KEY: KeyText = keyText('form');
 
-/** The version of the app to which the rows of a space belong. */
+/** True for the tables that must be read before any other row can be migrated. */
+export const isAboutForm = (table: string): boolean =>
+  table === FORM_TABLE || table === MIGRATION_TABLE;
+
+/** The version of the app to which the rows of a space belong: that of their last step. */
 export interface Form {
   readonly version: number;
   /**
@@ -29,6 +35,8 @@ export interface Form {
    */
   readonly from?: number;
   readonly until?: readonly [table: string, key: KeyText];
+  /** Older versions of the app misread these rows, and may not write once they have them. */
+  readonly minVersion?: number;
 }
 
 /** The form of a space that does not record one: its rows are older than any migration. */
@@ -50,12 +58,13 @@ export function formOf(rows: Rows): Form {
  * `formEffect`. If a dishonest peer has sent other contents, they are ignored.
  */
 function readForm(row: Row | null | undefined): Form | undefined {
-  const { version, from, until } = row ?? {};
+  const { version, from, until, minVersion } = row ?? {};
   if (typeof version !== 'number') return undefined;
-  if (typeof from !== 'number' || !Array.isArray(until)) return { version };
+  const form = typeof minVersion === 'number' ? { version, minVersion } : { version };
+  if (typeof from !== 'number' || !Array.isArray(until)) return form;
   const [table, key]: readonly unknown[] = until;
-  if (typeof table !== 'string' || typeof key !== 'string') return { version };
-  return { version, from, until: [table, key] };
+  if (typeof table !== 'string' || typeof key !== 'string') return form;
+  return { ...form, from, until: [table, key] };
 }
 
 /** `ran`: see steps-run.ts. */
@@ -88,6 +97,13 @@ export function formAt({ version, from, until }: Form, table: string, key: KeyTe
   return isMigrated ? version : from;
 }
 
+/** Like `formAt`, but also right for a row whose migration has failed. */
+export const versionOfRow = (rows: Rows, table: string, key: KeyText, row: Row): number =>
+  failedVersion(failedRowsOf(rows), table, key, row) ?? formAt(formOf(rows), table, key);
+
+/** Oxbow's own mutations, such as those of locks and jobs, work whatever `minVersion` says. */
+export const isBuiltIn = (mutation: string): boolean => /^(\.|oxbow[A-Z])/.test(mutation);
+
 /**
  * Migrates a row from the version `from` to the version `to`. Returns the same object if there is
  * no step between them. Errors: `bad-migration`.
@@ -106,21 +122,22 @@ export function migrateRow(shape: TableShape, row: Row, from: number, to: number
     migrated = mustBeRow(shape, copyValue(given));
   }
   if (migrated === row) return row;
+  migrated = validated(shape, migrated, to);
   if (keyOfRow(shape, migrated) !== keyOfRow(shape, row)) {
     throw bad(shape, 'gave a row with another key');
   }
-  mustFitSchema(shape, migrated, to);
   return migrated;
 }
 
 /**
- * The schema describes only the result of the table's last step. Its output is not used, because it
- * may lack the fields that a step has kept for older pages.
+ * Applies the schema, which describes only the result of the table's last step. Fields that it
+ * doesn't know stay, because a step may have kept them for older pages.
  */
-function mustFitSchema(shape: TableShape, row: Row, version: number): void {
-  if (shape.schema === undefined || Math.max(...shape.steps.keys()) > version) return;
+function validated(shape: TableShape, row: Row, version: number): Row {
+  if (shape.schema === undefined || Math.max(...shape.steps.keys()) > version) return row;
   const result = validate(shape.schema, copyValue(row));
   if (!result.ok) throw bad(shape, `gave a row that its schema refuses (${issuesText(result.issues)})`);
+  return mustBeRow(shape, copyValue(withStripped(result.value, row)));
 }
 
 function mustBeRow(shape: TableShape, value: unknown): Row {

@@ -3,10 +3,11 @@
  * rows of a space, so its past keeps rows of older versions.
  */
 import { OxbowError, type PageRow, type Row } from '../../protocol/index.js';
+import { failedRowsOf } from '../rows/failed-rows.js';
 import type { Reader } from '../rows/reader.js';
 import { Tables } from '../rows/tables.js';
 import type { AppDefinition } from './definition.js';
-import { formAt, formOf, hasSteps, migrateRow } from './form.js';
+import { formOf, hasSteps, migrateRow, versionOfRow } from './form.js';
 import { droppedStep } from './steps-run.js';
 
 /** The rows of a space at a past moment. */
@@ -24,7 +25,8 @@ export function inPresentForm(
   app: AppDefinition, { rows, form }: PastRows, failed: (error: OxbowError) => void,
 ): Reader {
   const { version, from = version } = formOf(rows);
-  const shown = hasSteps(app, Math.min(version, from)) ? migrated(app, rows, failed) : rows;
+  const isOld = hasSteps(app, Math.min(version, from)) || failedRowsOf(rows).length > 0;
+  const shown = isOld ? migrated(app, rows, failed) : rows;
   return withoutDroppedSteps(app, { rows, form }, shown);
 }
 
@@ -51,12 +53,11 @@ export function withoutDroppedSteps(
 }
 
 function migrated(app: AppDefinition, rows: Tables, failed: (error: OxbowError) => void): Tables {
-  const form = formOf(rows);
   const shown = new Tables(app);
   for (const [table, shape] of app.shapes) {
     shown.load(table, Array.from(rows.rows(table), ([key, row]): PageRow => {
       try {
-        return [key, migrateRow(shape, row, formAt(form, table, key), app.version)];
+        return [key, migrateRow(shape, row, versionOfRow(rows, table, key, row), app.version)];
       } catch (cause) {
         const problem = `A row of '${table}' could not be migrated. It stays as it was.`;
         failed(new OxbowError('bad-migration', problem, { cause }));

@@ -1,7 +1,7 @@
 /**
- * Remembers which `migrate` steps have converted the rows of a space. An app may drop a step once
- * the present rows are converted, but the past keeps its old rows. The app itself then has no trace
- * of the step, so only this record can tell that a row of the past would be shown in its old form.
+ * Remembers which `migrate` steps have converted the rows of a space. An app that has dropped a
+ * step has no trace of it, so only this record can tell that a row of the past would be shown in
+ * its old form.
  */
 import type { Row } from '../../protocol/index.js';
 import type { AppDefinition } from './definition.js';

@@ -1,13 +1,16 @@
 /** The implementation of `tx.<table>`. Its type for apps is `TableTx` (inference.ts). */
 import { OxbowError } from '../../protocol/index.js';
-import type { Row, Value } from '../../protocol/index.js';
+import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
+import { failedRowsOf, failedVersion } from './failed-rows.js';
 import { PRIMARY } from './reader.js';
 import { Scan } from './scan.js';
 import type { ScanIndex } from './scan.js';
-import { issuesText, validate } from '../values/schema.js';
+import { issuesText, validate, type AnySchema } from '../values/schema.js';
+import { StoredValues } from './stored-values.js';
+import { withStripped } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
 import { checkIndexed, keyOfRow } from './table-shape.js';
 import type { TableShape } from './table-shape.js';
@@ -52,7 +55,10 @@ export class TableAccess {
     }
     const row: Row = { ...old, ...patch };
     if (keyText(row[field]) !== text) throw badRow(name, `an update cannot change its '${field}'`);
-    this.#store(row);
+    if (this.#hasFailed(text, old) && !isRepair(this.#part.shape, old, row)) {
+      throw notMigrated(name);
+    }
+    this.#store(row, old);
   }
 
   delete(key: Value): void {
@@ -85,24 +91,77 @@ export class TableAccess {
     throw new OxbowError('table-mirrored', `Cannot write to '${name}': a database owns it. Write there.`);
   }
 
-  #store(input: object): void {
+  /** `updated`: the stored row, if the write is an `update`. */
+  #store(input: object, updated?: Row): void {
     const { shape, transaction } = this.#part;
-    const row = asRow(copyValue(validRow(shape, input, transaction), transaction.dev), shape.name);
+    const row = asRow(copyValue(this.#valid(input, updated), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
     checkIndexed(shape, row, () => this.#part.row(key));
     if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);
   }
+
+  /** Returns the schema's output, with the stored values that the schema doesn't know. */
+  #valid(input: object, updated: Row | undefined): Value {
+    const { shape, transaction } = this.#part;
+    const { name, schema } = shape;
+    if (schema === undefined) return input;
+    const result = validate(schema, input);
+    if (result.ok && withStripped(result.value, input) === result.value) return result.value;
+    if (!result.ok && transaction.call?.isBehind === true) return input;
+
+    // Only now does a `put` depend on the row that it replaces.
+    const old = updated ?? this.#replacedBy(result.ok ? result.value : input);
+    if (old !== undefined) {
+      const stored = new StoredValues(schema, old);
+      let row = result.ok ? stored.restore(result.value, input) : stored.excuse(input);
+      // A patch cannot set an unknown field, so it must not erase the stored value either.
+      if (updated && row) row = stored.restore(row, { ...updated, ...row });
+      if (result.ok && row === result.value) return row;
+      if (row !== undefined) {
+        // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
+        if (this.#hasFailed(keyOfRow(shape, old), old) && !isRepair(shape, old, input)
+          && (isComplete(schema, old) || !isComplete(schema, input))) throw notMigrated(name);
+        transaction.hasSparedValues = true;
+        return row;
+      }
+    }
+    if (result.ok) return result.value;
+    throw badRow(name, issuesText(result.issues));
+  }
+
+  #replacedBy(row: Value): Row | undefined {
+    let key: KeyText;
+    try {
+      key = keyOfRow(this.#part.shape, Object(row));
+    } catch {
+      // A row without a proper key replaces nothing, and the caller refuses it.
+      return undefined;
+    }
+    return this.#part.row(key);
+  }
+
+  /** The list need not count as read, because a row leaves it only by being written. */
+  #hasFailed(key: KeyText, row: Row): boolean {
+    const { shape: { name, steps }, transaction: { reader } } = this.#part;
+    return steps.size > 0 && failedVersion(failedRowsOf(reader), name, key, row) !== undefined;
+  }
 }
 
-function validRow(shape: TableShape, input: object, { call }: Transaction): Value {
-  if (shape.schema === undefined) return input;
-  const result = validate(shape.schema, input);
-  if (result.ok) return result.value;
-  if (call?.isBehind === true) return input;
-  throw badRow(shape.name, issuesText(result.issues));
+const isRepair = ({ schema }: TableShape, old: Row, row: object): boolean =>
+  schema !== undefined && !validate(schema, { ...old }).ok && validate(schema, { ...row }).ok;
+
+/** True if the row is valid without the help of defaults. */
+function isComplete(schema: AnySchema, row: object): boolean {
+  const result = validate(schema, { ...row });
+  return result.ok && Object.keys(Object(result.value)).every((field) => field in row);
 }
+
+const notMigrated = (table: string): OxbowError => new OxbowError(
+  'row-not-migrated',
+  `Cannot edit this row of '${table}', because its migration has failed. Correct the step, or replace the row.`,
+);
 
 function asRow(value: Value, table: string): Row {
   const plain =

@@ -70,6 +70,8 @@ export class Transaction {
    * mutation has no `spaces`.
    */
   others: Others | undefined;
+  /** True if a written row has stored values that its schema doesn't know (stored-values.ts). */
+  hasSparedValues = false;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1. `#exceeded` is set as soon as a limit is
   // exceeded, and stays set even if the mutation catches the error.

@@ -260,8 +260,9 @@ const rejected = (code: string, detail: Value): Outcome =>
 function failed(error: unknown): Outcome {
   const detail = { message: errorMessage(error).slice(0, modelLimits.messageCharsMax) };
   if (error instanceof OxbowError) {
-    if (error.code === 'limit-exceeded') return rejected('limit-exceeded', detail);
-    return rejected('mutation-failed', { ...detail, code: error.code });
+    const { code } = error;
+    if (code === 'limit-exceeded' || code === 'row-not-migrated') return rejected(code, detail);
+    return rejected('mutation-failed', { ...detail, code });
   }
   return rejected('mutation-failed', detail);
 }

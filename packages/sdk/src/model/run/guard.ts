@@ -157,7 +157,7 @@ export class Guard {
       try {
         const outcome = task();
         if (outcome.kind !== 'rejected') for (const [code, place] of made) this.#unused(code, place);
-        if (transaction.call?.isBehind === true) return outcome;
+        if (transaction.call?.isBehind === true || transaction.hasSparedValues) return outcome;
         for (const { table, row } of transaction.effects()) this.#wrote(table, row);
         return outcome;
       } finally {

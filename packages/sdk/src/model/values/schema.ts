@@ -20,8 +20,10 @@ export type Validation<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly issues: readonly Issue[] };
 
-/** Errors: `schema-async` if the schema returns a promise. */
-export function validate<T>(schema: StandardSchemaV1<unknown, T>, value: Value): Validation<T> {
+/** The result as the schema's library gives it. Errors: `schema-async` for a promise. */
+export function resultOf<T>(
+  schema: StandardSchemaV1<unknown, T>, value: Value,
+): StandardSchemaV1.Result<T> {
   const result = schema['~standard'].validate(value);
   if (isPromise(result)) {
     throw new OxbowError(
@@ -29,6 +31,12 @@ export function validate<T>(schema: StandardSchemaV1<unknown, T>, value: Value):
       'A schema returned a promise. Use one without async checks.',
     );
   }
+  return result;
+}
+
+/** Errors: `schema-async` if the schema returns a promise. */
+export function validate<T>(schema: StandardSchemaV1<unknown, T>, value: Value): Validation<T> {
+  const result = resultOf(schema, value);
   if (result.issues) {
     return { ok: false, issues: result.issues.slice(0, modelLimits.issuesMax).map(toIssue) };
   }

@@ -58,6 +58,16 @@ export interface Context {
   readonly lost?: VersionVector | undefined;
   /** True if the sender cannot know whether `formerly` has a commit. Commits leave it out. */
   readonly isUnsure?: boolean | undefined;
+  /**
+   * True if a server whose app is too old for the update should reject it instead of letting it
+   * wait. Commits leave it out.
+   */
+  readonly isExpendable?: boolean | undefined;
+  /**
+   * True if the update edits a row that its author saw unconverted, because its step had failed.
+   * The server rejects it even if the step was corrected since. Commits leave it out.
+   */
+  readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
   readonly was?: FormerPlace | undefined;
 }

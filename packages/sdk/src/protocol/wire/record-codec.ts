@@ -335,6 +335,8 @@ function readContext(value: unknown, at: number): Context {
   if (fields.awaited !== undefined) context.awaited = vector(fields.awaited, 'awaited');
   if (fields.lost !== undefined) context.lost = vector(fields.lost, 'lost');
   if (fields.isUnsure === true) context.isUnsure = true;
+  if (fields.sawFailedRow === true) context.sawFailedRow = true;
+  if (fields.isExpendable === true) context.isExpendable = true;
   if (fields.was !== undefined) context.was = inField(fields.was, 'was', readFormerPlace);
   return context;
 }

@@ -214,10 +214,11 @@ const NEXT_MAX = 16;
 function contextAfter(
   old: Update, { context, space }: Issuer, rest: Rest | undefined, awaited: VersionVector = {},
 ): Context {
-  const { csn, aheadMs, spaces, dates, lost, was } = old.context;
+  const { csn, aheadMs, spaces, dates, lost, was, sawFailedRow } = old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, awaited, ...(aheadMs !== undefined && { aheadMs }),
+    ...(sawFailedRow && { sawFailedRow }),
     ...(known && { spaces: known }), ...(dates && { dates }), ...(lost && { lost }),
     // Nobody has watched for a commit under the first id since the last reissue.
     ...(old.formerly && { isUnsure: true }),

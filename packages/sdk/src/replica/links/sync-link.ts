@@ -296,6 +296,12 @@ export class SyncLink {
     if (this.#talks.delete(space)) this.#exchanges.leave(space);
   }
 
+  /** Asks again at once, because the reason for the peer's refusal is gone. */
+  askAgain(space: SpaceId): void {
+    const talk = this.#talks.get(space);
+    if (talk?.retryAtMs !== undefined) this.#retry(talk);
+  }
+
   /** The space has something new to send. */
   changed(space: SpaceId): void {
     this.#exchanges.changed(space);

@@ -9,6 +9,9 @@ import {
   FIRST_FORM, formAt, formIn, formOf, hasSteps, migrateRow,
   type AppDefinition, type Form,
 } from '../../model/index.js';
+import {
+  FAILED_KEY, failedRowsIn, failedRowsOf, failedVersion, MIGRATION_TABLE, type FailedRow,
+} from '../../model/rows/failed-rows.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, PageRow, Row } from '../../protocol/index.js';
 
@@ -17,7 +20,11 @@ export class RowMigrations {
   readonly #report: (error: OxbowError) => void;
   /** For each migrated row, its original. */
   readonly #given = new WeakMap<Row, Row>();
+  /** The rows for which a step has failed on this device. Undefined while there are none. */
+  unconverted: WeakSet<Row> | undefined;
   #form: Form = FIRST_FORM;
+  /** The rows that the server could not migrate. They are shown as it has them. */
+  #failed: readonly FailedRow[] = [];
   /** True if no migration applies: rows are shown as they are. */
   #isIdle: boolean;
   /** False while `#given` is empty. */
@@ -36,6 +43,7 @@ export class RowMigrations {
    */
   begin(rows: { row(table: string, key: KeyText): Row | undefined }): void {
     this.#become(formOf(rows));
+    this.#failed = failedRowsOf(rows);
   }
 
   /** True if no migration applies to the rows of this table. */
@@ -53,6 +61,11 @@ export class RowMigrations {
     return this.#form.version > this.#app.version;
   }
 
+  /** True if the server's app says that this version misreads the rows, and must not write. */
+  get isOutdated(): boolean {
+    return (this.#form.minVersion ?? 1) > this.#app.version;
+  }
+
   /** Returns committed rows, migrated to the version of the app that runs. */
   rows(table: string, rows: Iterable<PageRow>): Iterable<PageRow> {
     return this.#isIdle ? rows : this.#shown(table, rows);
@@ -60,7 +73,7 @@ export class RowMigrations {
 
   *#shown(table: string, rows: Iterable<PageRow>): Generator<PageRow, void, undefined> {
     for (const [key, row] of rows) {
-      yield [key, this.#migrated(table, row, formAt(this.#form, table, key))];
+      yield [key, this.#migrated(table, key, row, formAt(this.#form, table, key))];
     }
   }
 
@@ -69,10 +82,12 @@ export class RowMigrations {
     const form = formIn(given);
     if (form !== undefined) this.#become(form);
     if (this.#isIdle) return given;
+    const list = given.find(({ table, key }) => table === MIGRATION_TABLE && key === FAILED_KEY);
+    if (list !== undefined) this.#failed = failedRowsIn(list.row);
     return given.map((effect) => {
       const { table, key, row } = effect;
       if (row === null) return effect;
-      const migrated = this.#migrated(table, row, this.#form.version);
+      const migrated = this.#migrated(table, key, row, this.#form.version);
       return migrated === row ? effect : { table, key, row: migrated };
     });
   }
@@ -98,9 +113,10 @@ export class RowMigrations {
     return this.#given.get(row) ?? row;
   }
 
-  #migrated(table: string, row: Row, from: number): Row {
+  #migrated(table: string, key: KeyText, row: Row, from: number): Row {
     const shape = this.#app.shapes.get(table);
     if (shape === undefined || from >= this.#app.version) return row;
+    if (failedVersion(this.#failed, table, key, row) !== undefined) return row;
     try {
       const migrated = migrateRow(shape, row, from, this.#app.version);
       if (migrated === row) return row;
@@ -108,6 +124,7 @@ export class RowMigrations {
       this.#given.set(migrated, row);
       return migrated;
     } catch (cause) {
+      (this.unconverted ??= new WeakSet()).add(row);
       const problem = `A row of '${table}' could not be migrated. It stays as it was.`;
       this.#report(new OxbowError('bad-migration', problem, { cause }));
       return row;

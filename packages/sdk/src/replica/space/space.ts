@@ -40,7 +40,7 @@ import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
-import { checkedEntry, mustHaveRoom, noteNeeds, type Call } from './writing.js';
+import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
 interface Again extends Pick<Call, 'formerly' | 'lostAt'> {
@@ -142,7 +142,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * Runs a mutation and logs the call as an update. The app sees the result at once. `now`: ms
    * since 1970. `again`: only for `undo` and `retry`. Errors: `args-invalid` and similar codes for
    * arguments that the schema refuses, `mutation-unknown`, `bad-value`, `value-too-large`,
-   * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`.
+   * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`, `app-outdated`.
    */
   mutate(name: string, args: Value, now: number, again: Again = {}): Receipt {
     const { undoes, formerly, lostAt } = again;
@@ -153,6 +153,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // leaves everything as it was.
     const entry = checkedEntry(state, { name, args, now, formerly, lostAt });
     runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
+    noteFailedRow(state, entry);
     state.nextSeq += 1;
     state.lamport = entry.update.lamport;
 

@@ -3,7 +3,8 @@
  * that these have written, and how far the space has come. Listeners and live queries are not part
  * of it.
  */
-import { FORM_TABLE, freezeValue, Refusals, Tables } from '../../model/index.js';
+import { isAboutForm } from '../../model/define/form.js';
+import { freezeValue, Refusals, Tables } from '../../model/index.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
@@ -398,9 +399,9 @@ export class SpaceState<A extends AppDefinition> implements Holding {
       } else if (isPaged) tables.set(table, PagedTable.of(indexes, pages, this.builds));
       else tables.loadAsleep(table, pages);
     };
-    for (const one of stored) if (one.table === FORM_TABLE) load(one);
+    for (const one of stored) if (isAboutForm(one.table)) load(one);
     this.migrations.begin(tables);
-    for (const one of stored) if (one.table !== FORM_TABLE) load(one);
+    for (const one of stored) if (!isAboutForm(one.table)) load(one);
     return tables;
   }
 }

@@ -2,6 +2,7 @@
  * The checks of a mutation call before it runs (`SpaceReplica.mutate`). They throw, and change
  * nothing. An *update* is one call of a mutation.
  */
+import { isBuiltIn } from '../../model/define/form.js';
 import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
 import { copiedUnits } from '../../model/values/copy.js';
@@ -36,6 +37,9 @@ export function checkedEntry<A extends AppDefinition>(
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
+  if (state.migrations.isOutdated && formerly === undefined && !isBuiltIn(name)) {
+    throw misuse('app-outdated', 'This version of the app is too old to change the data. Reload the page.');
+  }
   const version = runner.app.definitions.get(name)?.version ?? 1;
   const copy = copyValue(args, runner.dev);
   const parsed = mustParse(runner, { name, version, args: copy });
@@ -98,6 +102,20 @@ export function noteNeeds(
     const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
     if (needs !== undefined) entry.update = { ...entry.update, needs };
   };
+}
+
+/**
+ * Marks a new update if it edits a row whose step has failed. Its arguments may come from that row,
+ * so they would overwrite good values once a corrected step has converted it.
+ */
+export function noteFailedRow<A extends AppDefinition>(
+  { migrations: { unconverted }, layers }: SpaceState<A>, entry: LogEntry,
+): void {
+  const { update, execution: { outcome, effects, reads } } = entry;
+  const sawFailedRow = outcome.kind === 'rejected' ? outcome.code === 'row-not-migrated'
+    : unconverted && effects.some(({ table, key, row }) =>
+      row && reads.keys.get(table)?.has(key) && unconverted.has(layers.base.row(table, key) ?? {}));
+  if (sawFailedRow) entry.update = { ...update, context: { ...update.context, sawFailedRow } };
 }
 
 type Ready = Extract<ParsedArgs, { readonly kind: 'ready' }>;

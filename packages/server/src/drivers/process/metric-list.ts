@@ -6,7 +6,7 @@ import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions
 import type { CopiesStatus } from '../../files/copies/message.js';
 import type { KeptFigures } from '../../keep/surroundings.js';
 import type { GroupGauges } from '../../group/machine.js';
-import type { Damage } from '../../group/parts/damage-list.js';
+import { RELEASE_PROBLEMS, type Damage } from '../../group/parts/damage-list.js';
 import type { DiskUse } from './disk-use.js';
 
 export interface Gauges extends GroupGauges {
@@ -184,6 +184,9 @@ const SPACES = {
     'Spaces in which this node has found a damaged commit in the last day. No row is lost', damaged('commit')),
   spaces_set_back: gauge(
     'Spaces in which a device had commits that this node lacks, as found in the last day', damaged('set-back')),
+  release_problems: gauge(
+    'Problems that a release of the app has caused in the last hour, counted once for each space and kind',
+    ({ damage = [] }) => damage.filter(({ kind }) => kind in RELEASE_PROBLEMS).length),
   spaces_loaded_total: counter('Spaces that were loaded into memory'),
   spaces_dropped_total: counter('Spaces that were dropped from memory'),
 };

@@ -51,6 +51,8 @@ export class NodeBudgets {
   readonly presence = new PresenceRoom(presenceLimits.nodeCharsMax);
   /** Apart from `damage`, because any client can fill this list with false claims. */
   setBack = new DamageList();
+  /** The problems with releases of the app that were seen in the last hour. */
+  readonly releases = new DamageList(3_600_000);
   #history: string | undefined;
   readonly #keptCharsMax: number;
   readonly #recoveryWaitMs: number;

@@ -4,8 +4,10 @@
  */
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 
-const MISTAKES: ReadonlySet<string> =
-  new Set(['mutation-failed', 'mutation-unknown', 'args-invalid', 'limit-exceeded']);
+const MISTAKES: ReadonlySet<string> = new Set([
+  'mutation-failed', 'mutation-unknown', 'mutation-outdated', 'args-invalid', 'limit-exceeded',
+  'row-not-migrated',
+]);
 /** In each period, a mutation gets one line for each code. */
 const PERIOD_MS = 60_000;
 const LINES_MAX = 30;
@@ -20,20 +22,25 @@ export class FailureLog {
     space: SpaceId, { outcome, user, body }: CommitEntry, now: number,
   ): Readonly<Record<string, unknown>> | undefined {
     if (outcome.kind !== 'rejected' || !MISTAKES.has(outcome.code)) return undefined;
-    if (Math.abs(now - this.#sinceMs) >= PERIOD_MS) {
-      this.#sinceMs = now;
-      this.#logged.clear();
-    }
     const { code, detail } = outcome;
-    const kind = `${code} ${body?.name}`;
-    if (this.#logged.has(kind) || this.#logged.size >= LINES_MAX) {
+    if (!this.mayLog(`${code} ${body?.name}`, now)) {
       this.#unlogged += 1;
       return undefined;
     }
-    this.#logged.add(kind);
     const unlogged = this.#unlogged;
     this.#unlogged = 0;
     const { message: reason }: { readonly message?: unknown } = Object(detail);
     return { code, mutation: body?.name, version: body?.version, user, space, reason, unlogged };
+  }
+
+  /** Returns true, and counts the line, if one of this kind may be logged now. */
+  mayLog(kind: string, now: number): boolean {
+    if (Math.abs(now - this.#sinceMs) >= PERIOD_MS) {
+      this.#sinceMs = now;
+      this.#logged.clear();
+    }
+    if (this.#logged.has(kind) || this.#logged.size >= LINES_MAX) return false;
+    this.#logged.add(kind);
+    return true;
   }
 }

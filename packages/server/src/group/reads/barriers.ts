@@ -93,13 +93,18 @@ export class Barriers {
 
   /**
    * Removes and returns the questions that can be answered now. Call this after clients were sent
-   * everything up to `chosenSlot`.
+   * everything up to `chosenSlot`. A read also waits for a migration that is not chosen yet, or
+   * the first read after a release could return rows that the server has already converted.
    */
-  takeReached(chosenSlot: number): readonly BarrierAsk[] {
+  takeReached(chosenSlot: number, isMigrating: (space: SpaceId) => boolean): readonly BarrierAsk[] {
     if (this.#confirmed.length === 0) return NONE;
     const reached = this.#confirmed.filter(({ slot }) => slot <= chosenSlot);
     this.#confirmed = this.#confirmed.filter(({ slot }) => slot > chosenSlot);
-    return reached.flatMap(({ asks }) => asks);
+    const asks = reached.flatMap((round) => round.asks);
+    const mustWait = (ask: BarrierAsk): boolean => 'guest' in ask && isMigrating(ask.space);
+    if (!asks.some(mustWait)) return asks;
+    this.#confirmed.push({ slot: chosenSlot + 1, asks: asks.filter(mustWait) });
+    return asks.filter((ask) => !mustWait(ask));
   }
 
   /**

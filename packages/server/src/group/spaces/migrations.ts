@@ -4,9 +4,13 @@
  * one in a single turn would stall all other customers, so it goes on in slices, and its clients
  * wait until the last one.
  */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import { failedRowsOf, failedVersion } from '@oxbow/sdk/internal';
+import { keyValue } from '@oxbow/sdk/model';
+import type { KeyText, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { Executed, SpaceActor } from '../../space/actor.js';
+import { isBehind } from '../../space/running/migrate.js';
 import { uptimeMs, type GroupContext } from '../parts/config.js';
+import { noteReleaseProblem } from '../parts/release-problems.js';
 import { UNDER_WAY, type Prepared, type SpaceDirectory, type Unserved } from './space-directory.js';
 
 /** See `Group`. */
@@ -36,19 +40,35 @@ export class Migrations {
 
   /** Migrates as much of the space as this turn has time for. */
   prepare(actor: SpaceActor): Prepared {
+    const prepared = this.#migrate(actor);
+    if (prepared === undefined) this.#noteFailedRows(actor);
+    if (actor.isMigrationStopped) noteReleaseProblem(this.#node, 'migration-stopped', actor.space);
+    return prepared;
+  }
+
+  #noteFailedRows({ space, rows }: SpaceActor): void {
+    const failed = failedRowsOf(rows);
+    const isAnyLeft = failed.some(([table, key]) =>
+      failedVersion(failed, table, key, rows.row(table, key) ?? {}) !== undefined);
+    if (isAnyLeft) noteReleaseProblem(this.#node, 'row-not-migrated', space);
+  }
+
+  #migrate(actor: SpaceActor): Prepared {
     const { space } = actor;
     if (!actor.needsMigration || this.#group.isHeld(space)) return undefined;
     if (actor.isMigrationStopped) return migrationStopped(space);
     const { outputs, turn, config } = this.#node;
     let commits = this.#underWay.get(actor) ?? 0;
     this.#underWay.delete(actor);
-    const older = commits === 0 ? config.olderApps?.() ?? [] : [];
+    // Trying failed rows again does not change the version, so it shuts no older node out.
+    const isFirstStep = commits === 0 && isBehind(config.app, actor.rows);
+    const older = isFirstStep ? config.olderApps?.() ?? [] : [];
     if (older.length > 0) return migrationWaits(space, older);
 
     if (!this.#isSliceOver()) {
       this.#sliceEndMs ??= uptimeMs(config) + config.limits.migrationMsPerTurn;
-      const failed = ({ code, message }: OxbowError): void =>
-        outputs.log('error', 'row-not-migrated', { space, code, reason: message });
+      const failed = ({ code, message: reason }: OxbowError, table: string, key: KeyText): void =>
+        outputs.log('error', 'row-not-migrated', { space, table, key: keyValue(key), code, reason });
       const made = actor.migrate(turn.now, failed, () => this.#isSliceOver());
       this.#group.add(actor, made);
       commits += made.length;
@@ -58,7 +78,8 @@ export class Migrations {
       this.#underWay.set(actor, commits);
       return UNDER_WAY;
     }
-    outputs.log('info', 'space-migrated', { space, version: config.app.version, commits });
+    const { version } = config.app;
+    if (commits > 0) outputs.log('info', 'space-migrated', { space, version, commits });
     return undefined;
   }
 
@@ -107,5 +128,5 @@ const migrationWaits = (space: SpaceId, nodes: readonly string[]): Unserved => (
 
 const migrationStopped = (space: SpaceId): Unserved => ({
   code: 'migration-stopped',
-  message: `The server had to stop a migration of '${space}' that does not end. Its log names the table. Deploy a corrected app.`,
+  message: `The server had to stop a migration of '${space}' that does not end, or fails for too many rows. Its log names the table. Deploy a corrected app.`,
 });

@@ -18,6 +18,7 @@ import { SPACE_IMPORTING } from '../../space/import-mark.js';
 import type { LoadedSpace } from '../../space/store/loaded-rows.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
 import type { GroupContext } from '../parts/config.js';
+import { noteReleaseProblem } from '../parts/release-problems.js';
 import { Shares } from '../../clients/shares.js';
 import type { Sharer } from '../../clients/shares.js';
 import { SpaceFigures } from './space-figures.js';
@@ -430,8 +431,10 @@ export class SpaceDirectory {
       return actor;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
-      if (error.code === 'app-older') this.#refuse(space, error.code, error.message);
-      else this.loadFailed(space, error);
+      if (error.code === 'app-older') {
+        noteReleaseProblem(this.#node, error.code, space);
+        this.#refuse(space, error.code, error.message);
+      } else this.loadFailed(space, error);
       return undefined;
     }
   }

@@ -12,7 +12,8 @@
  *
  * The leader keeps nothing of a task after its answer. If it fails, the client asks the next one.
  */
-import { FORM_TABLE, formRowOf, type Reader } from '@oxbow/sdk/model';
+import { isAboutForm } from '@oxbow/sdk/internal';
+import { formRowOf, type Reader } from '@oxbow/sdk/model';
 import {
   limits as protocolLimits, OxbowError, type PageRow, type SpaceId, type TaskResult,
 } from '@oxbow/sdk/protocol';
@@ -229,7 +230,7 @@ export class Task implements PastReader, QueuedTask {
     }
     const { app, limits } = this.#tasks.parts.node.config;
     for (const { table, key, row } of found.rows) {
-      if (row === null || (!app.shapes.has(table) && table !== FORM_TABLE)) continue;
+      if (row === null || (!app.shapes.has(table) && !isAboutForm(table))) continue;
       const rows = this.#pastRows.get(table);
       if (rows === undefined) this.#pastRows.set(table, [[key, row]]);
       else rows.push([key, row]);

@@ -3,8 +3,9 @@
  * the difference with ordinary commits. So devices keep their waiting updates, the past stays, and
  * a second rewind takes the first one back.
  */
+import { failedRowsOf, isAboutForm } from '@oxbow/sdk/internal';
 import {
-  ALL, FORM_TABLE, formRowOf, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
+  ALL, formRowOf, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
 } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
 import { withoutDroppedSteps } from '@oxbow/sdk/several-spaces';
@@ -76,7 +77,7 @@ function* pastRows(
     if (found.kind === 'missing') {
       throw new OxbowError('history-missing', `The server does not have '${space}' as it was then. Give a later moment, or use a backup.`);
     }
-    tables.apply(found.rows.filter(({ table }) => app.shapes.has(table) || table === FORM_TABLE));
+    tables.apply(found.rows.filter(({ table }) => app.shapes.has(table) || isAboutForm(table)));
     after = found.next;
   } while (after !== undefined);
   return tables;
@@ -88,13 +89,16 @@ function* migrated(
 ): Generator<() => boolean, Reader, undefined> {
   const { app, limits: { liftCharsMax: charsMax, migrationMsPerTurn } } = config;
   const tables = rows.clone();
-  while (isBehind(app, tables)) {
+  const untried = [...failedRowsOf(tables)];
+  while (isBehind(app, tables) || untried.length > 0) {
     const untilMs = uptimeMs(config) + migrationMsPerTurn;
     const end = migrate({
-      app, code, space, tables, charsMax,
+      app, code, space, tables, charsMax, untried,
       isTimeUp: () => uptimeMs(config) >= untilMs,
       write: (effects) => tables.apply(effects),
-      failed: (error) => {
+      failed: (error, table, key) => {
+        // A row that still waits for a corrected step is not written.
+        if (sameValue(tables.row(table, key), present.row(table, key))) return;
         throw new OxbowError(error.code, 'A row of that moment cannot be migrated to this version of the app. Nothing was changed.');
       },
     });

@@ -194,7 +194,9 @@ describe('a space whose rows were written by an older version of the app', () =>
     store.lay(migrate(wake(store, 2), ({ code, message }) => failed.push(`${code} ${message}`)));
     expect(failed).toEqual(['bad-migration cannot']);
     expect(store.texts()).toEqual([...all('first+2'), 'odd first']);
-    expect(migrate(wake(store, 2))).toEqual([]);
+    expect(migrate(wake(store, 2), ({ message }) => failed.push(`again ${message}`))).toEqual([]);
+    store.lay(migrate(wake(store, 3), () => undefined));
+    expect([failed.at(-1), store.texts().at(-1)]).toEqual(['again cannot', 'odd first']);
   });
 });
 

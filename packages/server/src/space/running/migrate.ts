@@ -6,14 +6,18 @@
  * Each commit also records which rows are converted. So no row is converted twice, and if the
  * server fails, the next one can continue. In the same way, a later turn continues a migration for
  * which one turn had no time.
+ *
+ * A row whose step fails stays as it is, and is listed so that a corrected step can reach it.
  */
+import type { FailedRow } from '@oxbow/sdk/internal';
 import {
   formEffect, formOf, formRowOf, hasSteps, migrateRow, modelLimits, PRIMARY, stepsRunAfter,
 } from '@oxbow/sdk/model';
-import type { AppDefinition, Form, Tables, TableShape } from '@oxbow/sdk/model';
+import type { AppDefinition, Form, Reader, Tables, TableShape } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
 import type { Effect, KeyText, ReplicaId, Row, SpaceId } from '@oxbow/sdk/protocol';
 import type { AppCode } from './app-code.js';
+import { FailureList } from './failure-list.js';
 
 /**
  * The id under which the server makes these commits. No client can write under this id.
@@ -35,7 +39,7 @@ export const isAhead = (app: AppDefinition, tables: Tables): boolean =>
   formOf(tables).version > app.version;
 
 /** True if the app has a migration that some of the rows still need. */
-export function isBehind(app: AppDefinition, tables: Tables): boolean {
+export function isBehind(app: AppDefinition, tables: Reader): boolean {
   const { version, from = version } = formOf(tables);
   return hasSteps(app, Math.min(version, from));
 }
@@ -48,11 +52,30 @@ export const hasManyMigrated = (app: AppDefinition, tables: Tables): boolean =>
   [...app.shapes.keys()].reduce((sum, table) => sum + tables.size(table), 0) > MANY_ROWS;
 
 /**
- * Returns what the first commit of a new space must write besides its own rows: the version of the
- * app. It writes nothing if the app never had a migration.
+ * The version of the app's rows, which is that of its last step. If spaces recorded the app's own
+ * version, rolling back any release would close those that were created under it.
+ */
+export const lastStep = ({ shapes }: AppDefinition): number =>
+  Math.max(1, ...[...shapes.values()].flatMap(({ steps }) => [...steps.keys()]));
+
+/** The form of rows of this version. A page that has all their steps cannot misread them. */
+function formFor(app: AppDefinition, version: number): Form {
+  const minVersion = Math.min(app.minVersion ?? 1, lastStep(app), version);
+  return minVersion > 1 ? { version, minVersion } : { version };
+}
+
+/** True if the space records another `minVersion` than the app has. Clients read it there. */
+export function hasOtherMinVersion(app: AppDefinition, tables: Tables): boolean {
+  const { version, minVersion } = formOf(tables);
+  return minVersion !== formFor(app, version).minVersion;
+}
+
+/**
+ * Returns what the first commit of a new space must write besides its own rows: their version. It
+ * writes nothing if the app never had a migration.
  */
 export const birthEffects = (app: AppDefinition): readonly Effect[] =>
-  hasSteps(app, 1) ? [formEffect({ version: app.version })] : [];
+  hasSteps(app, 1) ? [formEffect(formFor(app, lastStep(app)))] : [];
 
 export interface MigrationParts {
   readonly app: AppDefinition;
@@ -62,14 +85,16 @@ export interface MigrationParts {
   /** The approximate size of the rows in one commit, as JSON text. */
   readonly charsMax: number;
   /** Called for each row that could not be converted. The row stays as it was. */
-  readonly failed: (error: OxbowError) => void;
+  readonly failed: (error: OxbowError, table: string, key: KeyText) => void;
+  /** The rows that have failed before. Each is taken from this list when it is tried again. */
+  readonly untried: FailedRow[];
   /** Asked after each row. */
   readonly isTimeUp: () => boolean;
   /** Must apply the effects to `tables`. Each call is one commit. */
   readonly write: (effects: readonly Effect[]) => void;
 }
 
-/** `paused`: the time was up. `stopped`: the watchdog had to stop a migration. */
+/** `paused`: the time was up. `stopped`: the watchdog has stepped in, or too many rows fail. */
 export type MigrationEnd = 'done' | 'paused' | 'stopped';
 
 /** Converts rows, beginning after those that are converted already. */
@@ -83,43 +108,93 @@ export function migrate(parts: MigrationParts): MigrationEnd {
     if (end !== 'done') return end;
     form = { version: form.version };
   }
-  return hasSteps(app, form.version) ? migrateTo(parts, form, app.version) : 'done';
+  if (hasSteps(app, form.version)) {
+    const end = migrateTo(parts, form, lastStep(app));
+    if (end !== 'done') return end;
+  }
+  const end = retry(parts);
+  if (end === 'done' && hasOtherMinVersion(app, tables)) {
+    const ran = formRowOf(tables)?.['ran'];
+    const next = formFor(app, formOf(tables).version);
+    parts.write([formEffect(ran === undefined ? next : { ...next, ran: Object(ran) })]);
+  }
+  return end;
 }
 
 function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd {
   const { app, tables, charsMax, failed, isTimeUp, write } = parts;
   const { version, from = version, until: [lastTable, lastKey] = ['', undefined] } = form;
-  const ran = stepsRunAfter(formRowOf(tables), app, from, to);
+  const next = { ...formFor(app, to), ran: stepsRunAfter(formRowOf(tables), app, from, to) };
+  const failures = new FailureList(tables);
   let effects: Effect[] = [];
   let chars = 0;
-  const writeUntil = (table: string, key: KeyText): void => {
-    write([...effects, formEffect({ version: to, from, until: [table, key], ran })]);
+  const commit = (progress?: Pick<Form, 'from' | 'until'>): void => {
+    write([...effects, ...failures.takeEffects(), formEffect({ ...next, ...progress })]);
     effects = [];
     chars = 0;
   };
   for (const [name, shape] of [...app.shapes].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (name < lastTable) continue;
+    const versionOf = (key: KeyText, row: Row): number =>
+      failures.versionOf(name, key, row) ?? from;
     let rows = rowsAfter(tables, name, name === lastTable ? lastKey : undefined);
     while (rows.length > 0) {
-      const batch = migrateBatch(parts, shape, rows, [from, to]);
+      const batch = migrateBatch(parts, shape, rows, { versionOf, to });
       const [reached] = batch.at(-1) ?? [];
       if (reached === undefined) return 'stopped';
-      for (const [key, fresh] of batch) {
-        if (fresh instanceof OxbowError) failed(fresh);
-        if (fresh === undefined || fresh instanceof OxbowError) continue;
-        effects.push({ table: name, key, row: fresh });
-        chars += encodeRow([key, fresh]).length;
-        if (chars >= charsMax || effects.length >= modelLimits.writesMax - 1) writeUntil(name, key);
+      for (const [key, old, fresh] of batch) {
+        if (fresh === old) continue;
+        const hasFailed = fresh instanceof OxbowError;
+        if (hasFailed) {
+          failed(fresh, name, key);
+          if (!failures.add(name, key, old, versionOf(key, old))) return 'stopped';
+        } else failures.remove(name, key);
+        // A failed row is written as it is, because a device may show it converted by its own step.
+        const row = hasFailed ? old : fresh;
+        effects.push({ table: name, key, row });
+        chars += encodeRow([key, row]).length;
+        const isFull = chars >= charsMax || effects.length >= modelLimits.writesMax - 1;
+        if (isFull) commit({ from, until: [name, key] });
       }
       if (isTimeUp()) {
-        writeUntil(name, reached);
+        commit({ from, until: [name, reached] });
         return 'paused';
       }
       rows = rowsAfter(tables, name, reached);
     }
   }
-  write([...effects, formEffect({ version: to, ran })]);
+  commit();
   return 'done';
+}
+
+/** Gives the rows that have failed before to the app's present steps, which may be corrected. */
+function retry(parts: MigrationParts): MigrationEnd {
+  const { app, tables, untried, charsMax, failed, isTimeUp, write } = parts;
+  const failures = new FailureList(tables);
+  const to = formOf(tables).version;
+  const effects: Effect[] = [];
+  let chars = 0;
+  for (let next = untried.pop(); next !== undefined; next = untried.pop()) {
+    const [table, key] = next;
+    const [shape, old] = [app.shapes.get(table), tables.row(table, key)];
+    const from = old && failures.versionOf(table, key, old);
+    if (old === undefined || from === undefined) failures.remove(table, key);
+    else if (shape !== undefined) {
+      const [done] = migrateBatch(parts, shape, [[key, old]], { versionOf: () => from, to });
+      if (done === undefined) return 'stopped';
+      const [, , row] = done;
+      if (row instanceof OxbowError) failed(row, table, key);
+      else if (row !== old) {
+        failures.remove(table, key);
+        effects.push({ table, key, row });
+        chars += encodeRow([key, row]).length;
+      }
+    }
+    if (chars >= charsMax || isTimeUp()) break;
+  }
+  effects.push(...failures.takeEffects());
+  if (effects.length > 0) write(effects);
+  return untried.length > 0 ? 'paused' : 'done';
 }
 
 /** Watching each row on its own would cost more than most migrations. */
@@ -136,24 +211,23 @@ function rowsAfter(tables: Tables, table: string, after: KeyText | undefined): r
   return rows;
 }
 
-/** Undefined: the row stays as it is. */
-type Migrated = readonly [key: KeyText, fresh: Row | OxbowError | undefined];
+/** `fresh` is the same object as `old` if the row needs no step. */
+type Migrated = readonly [key: KeyText, old: Row, fresh: Row | OxbowError];
 
 /** If the time is up or the migration is stopped, this returns the rows that it had done. */
 function migrateBatch(
   { code, space, isTimeUp }: MigrationParts, shape: TableShape, rows: readonly KeyedRow[],
-  [from, to]: readonly [number, number],
+  { versionOf, to }: { versionOf: (key: KeyText, row: Row) => number; to: number },
 ): readonly Migrated[] {
   const done: Migrated[] = [];
   code.run({ what: 'migration', space, name: shape.name }, () => {
     for (const [key, row] of rows.slice(done.length)) {
       if (done.length > 0 && isTimeUp()) return;
       try {
-        const fresh = migrateRow(shape, row, from, to);
-        done.push([key, fresh === row ? undefined : fresh]);
+        done.push([key, row, migrateRow(shape, row, versionOf(key, row), to)]);
       } catch (cause) {
         const message = cause instanceof Error ? cause.message : String(cause);
-        done.push([key, new OxbowError('bad-migration', message, { cause })]);
+        done.push([key, row, new OxbowError('bad-migration', message, { cause })]);
       }
     }
   });

@@ -81,6 +81,8 @@ export class Election {
   #leader: string | undefined;
   /** True while this tab tries the store, in order to replace that leader tab. */
   #isChallenging = false;
+  /** For how many ticks this tab has had a better version of the app than the leader tab. */
+  #betterTicks = 0;
   #isInFront = false;
   #isFrozen = false;
   /** For how many short ticks the tab in front has expected an answer, if it expects one. */
@@ -169,13 +171,18 @@ export class Election {
     this.#frontTicks = undefined;
     if (tab === this.#leader) return;
     this.#leader = tab;
+    this.#betterTicks = 0;
     this.#isChallenging = false;
     this.#progress.leaderChanged();
   }
 
-  /** `awaited`: what this tab needs from the leader tab, as `LeaderProgress` takes it. */
-  tick(awaited: readonly string[]): void {
+  /**
+   * `awaited`: what this tab needs from the leader tab, as `LeaderProgress` takes it.
+   * `suitsBetter`: its version of the app suits the server better than the leader tab's does.
+   */
+  tick(awaited: readonly string[], suitsBetter = false): void {
     this.#isTicking = false;
+    this.#betterTicks = suitsBetter && !this.#isFrozen ? this.#betterTicks + 1 : 0;
     if (this.#phase !== 'tab' && this.#phase !== 'rising') return;
     this.#progress.tick(awaited);
     if (this.#phase === 'tab') this.#watchLeader();
@@ -195,14 +202,15 @@ export class Election {
     const extraTicks = this.#tabNumber % 4;
     if (this.#silentTicks >= limits.tabSilentTicks + extraTicks) {
       this.#steal();
-    } else if (this.#progress.takeChallenge(extraTicks)) {
+    } else if (this.#progress.takeChallenge(extraTicks)
+      || this.#betterTicks % limits.tabRestTicksMax === 2 + extraTicks) {
       this.#isChallenging = true;
       this.#out.tryStore();
     }
   }
 
   storeWorks(): void {
-    if (this.#isChallenging && this.isOverdue) this.#steal();
+    if (this.#isChallenging && (this.isOverdue || this.#betterTicks > 0)) this.#steal();
   }
 
   /** Chromium has frozen this tab, which then still handles messages but cannot use the store. */

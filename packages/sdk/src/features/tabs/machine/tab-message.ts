@@ -23,6 +23,8 @@ import type { Profile } from '../../../replica/disk/profile.js';
  */
 export interface LeaderTabStatus {
   readonly profile: Profile;
+  /** The version of the app in the leader tab. Older builds do not send this field. */
+  readonly appVersion?: number;
   readonly isOnline: boolean;
   readonly links: readonly LinkHealth[];
   /** The spaces that the other tab has open. Older builds do not send this field. */
@@ -58,7 +60,23 @@ export function statusOf<A extends AppDefinition>(
     return { space, csn: behind && csn + behind, arriving, stalled, right, recovery };
   });
   const { isOnline } = sessions;
-  return { profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true };
+  return {
+    profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true,
+    appVersion: machine.app.version,
+  };
+}
+
+/**
+ * True if a tab with this version of the app should replace the leader tab. Either the server
+ * refuses that tab as too new, or it has caught up with this one, whose mutations and files an
+ * older leader tab may not know.
+ */
+export function suitsServerBetter(
+  version: number, { links, appVersion: leaders = Infinity }: LeaderTabStatus,
+): boolean {
+  const isRefused = links.some(({ code }) => code === 'app-newer');
+  if (isRefused) return version < leaders && links.every(({ state }) => state !== 'live');
+  return version > leaders && links.some(({ appVersion = 0 }) => appVersion >= version);
 }
 
 /** The spaces of all tabs together are limited, so a tab is told only of a few. */

@@ -1,0 +1,70 @@
+/**
+ * Finds the properties that a schema has stripped from a value. Standard Schema cannot list the
+ * properties that a schema knows, so this compares its input with its output.
+ */
+import { isMap, isRecord, isSet } from '../../protocol/data/any-realm.js';
+import type { Value } from '../../protocol/index.js';
+
+export type Fields = Record<string, Value>;
+
+/** Decides about a stripped value. `path` has names of properties, but no positions in lists. */
+type IsKept = (path: readonly string[], value: Value) => boolean;
+
+const isObject = (value: Value): value is object => typeof value === 'object' && value !== null;
+
+export const hasFields = (value: Value): value is Fields => isObject(value) && isRecord(value);
+
+/** The values in a list, `Set` or `Map`. Returns undefined for anything else. */
+export function itemsOf(value: Value): readonly Value[] | undefined {
+  if (Array.isArray(value)) return value;
+  const isCollection = isObject(value) && !isRecord(value) && (isSet(value) || isMap(value));
+  return isCollection ? [...value.values()] : undefined;
+}
+
+/** Puts stripped properties back into a copy of `output`. Returns `output` if there are none. */
+export function withStripped(
+  output: Value, input: Value, isKept: IsKept = () => true, path: readonly string[] = [],
+): Value {
+  if (output === input || !isObject(output)) return output;
+  if (!hasFields(output)) return withStrippedInItems(output, input, isKept, path);
+  if (!hasFields(input)) return output;
+  let whole = output;
+  for (const name in input) {
+    const given = input[name];
+    const valid = output[name];
+    if (given === valid || given === undefined) continue;
+    const inner = [...path, name];
+    const value = Object.hasOwn(output, name) ? withStripped(valid, given, isKept, inner)
+      : isKept(inner, given) ? given : valid;
+    if (!Object.is(value, valid)) whole = { ...whole, [name]: value };
+  }
+  return whole;
+}
+
+function withStrippedInItems(
+  output: object, input: Value, isKept: IsKept, path: readonly string[],
+): Value {
+  const valid = itemsOf(output);
+  const given = itemsOf(input);
+  if (given === undefined || !valid?.some(isObject)) return output;
+  // The schema may have sorted or filtered the list. If no item fits, it changes the items
+  // themselves, and searching for each of them would take quadratic time.
+  let isSearching = true;
+  const items = valid.map((item, at) => {
+    let source = given[at];
+    if (isSearching && !agrees(item, source)) {
+      const moved = given.find((one) => agrees(item, one));
+      isSearching = moved !== undefined || valid.length !== given.length;
+      if (isSearching) source = moved;
+    }
+    return withStripped(item, source, isKept, path);
+  });
+  if (items.every((item, at) => Object.is(item, valid[at]))) return output;
+  if (isMap(output)) return new Map([...output.keys()].map((key, at) => [key, items[at]]));
+  return isSet(output) ? new Set(items) : items;
+}
+
+/** False if a simple field shows that the schema has made `item` from something else. */
+const agrees = (item: Value, source: Value): boolean => !hasFields(item) || (hasFields(source)
+  && Object.keys(item).every((name) =>
+    item[name] === source[name] || source[name] === undefined || isObject(item[name])));

@@ -1,0 +1,207 @@
+/** Ships releases of an app to a real server, and takes them back. */
+import { defineApp, memory, mutation, table, type Receipt } from '@oxbow/sdk/node';
+import type { Row } from '@oxbow/sdk/protocol';
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { PATIENT, Stage } from '../stage/stage.js';
+
+const Job = z.object({ id: z.string(), title: z.string().optional() });
+type AnyJob = { id: string } & Partial<Record<'title' | 'code' | 'labels' | 'tags' | 'note', unknown>>;
+
+interface Release {
+  readonly fields?: object;
+  readonly migrate?: Record<number, (row: Row) => Row>;
+  readonly minVersion?: number | undefined;
+  /** The `version` and `upgrade` of `save`. */
+  readonly save?: object;
+}
+
+function release(version: number, { fields = {}, migrate = {}, minVersion, save = {} }: Release = {}) {
+  const schema: z.ZodType<AnyJob, AnyJob> = Job.extend(fields);
+  return defineApp({
+    name: 'jobs', version, minVersion, tables: { job: table({ schema, key: 'id', migrate: Object(migrate) }) },
+    mutations: {
+      save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
+      patch: mutation({ args: Job.loose(), apply: (tx, patch) => tx.job.update(patch.id, patch) }),
+      patchIn: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.in(space).job.update('a', { title: 'far' }) }),
+    },
+  });
+}
+type App = ReturnType<typeof release>;
+
+async function open(stage: Stage<App>, app: App, storage = memory()) {
+  const replica = await stage.device('ann', { app, storage });
+  const team = await replica.open('team');
+  return { replica, storage, team, jobs: () => team.read((tx) => tx.job.all(), { timeoutMs: PATIENT.timeout }) };
+}
+
+async function deploy(stage: Stage<App>, app: App, storage = memory()) {
+  await stage.restart({ app });
+  return open(stage, app, storage);
+}
+
+async function startWith(app: App, jobs: AnyJob[], options?: Stage<App>['options']) {
+  const stage = await Stage.start(app, options);
+  const first = await open(stage, app);
+  expect(await resultOf(first.team.mutate.save(jobs))).toBe('applied');
+  return { stage, first };
+}
+
+async function resultOf(receipt: Receipt | undefined): Promise<string | undefined> {
+  const outcome = await receipt?.until('committed');
+  return outcome?.kind === 'rejected' ? outcome.code : outcome?.kind;
+}
+
+const logged = (stage: Stage<App>, name: string) => stage.log.filter(({ event }) => event === name).map(({ fields }) => fields);
+
+async function expectWarning(stage: Stage<App>, code: string): Promise<void> {
+  await expect.poll(() => logged(stage, 'release-problem'), PATIENT).toContainEqual(expect.objectContaining({ code, space: 'team' }));
+  const headers = { authorization: `Bearer ${stage.access.token}` };
+  const get = async (path: string) => (await fetch(`http://127.0.0.1:${stage.port}/${path}`, { headers })).text();
+  expect(await get('cluster/doctor')).toContain(`"${code}"`);
+  expect(await get('metrics')).toMatch(/^oxbow_release_problems\S* 1$/m);
+}
+
+describe('a rollback', () => {
+  const migrate = { 2: (row: Row) => row };
+  const [older, newer] = [release(2, { migrate }), release(3, { migrate, fields: { code: z.number().optional() } })];
+
+  test('keeps new spaces open, keeps new fields, and commits unsent work', async () => {
+    const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }]);
+    await stage.stop();
+    first.team.mutate.save([{ id: 'b' }]);
+    await first.replica.close();
+    const { team, jobs } = await deploy(stage, older, first.storage);
+    expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
+    expect(await jobs()).toEqual([{ id: 'a', code: 7, title: 'Roof' }, { id: 'b' }]);
+    expect(stage.reports).toEqual([]);
+  });
+
+  test('reports an update that must wait, which the user can discard and later retry', async () => {
+    const { stage, first } = await startWith(newer, []);
+    await stage.stop();
+    first.team.mutate.save([{ id: 'a', code: 7 }]);
+    await first.replica.close();
+    const { replica, team, jobs } = await deploy(stage, older, first.storage);
+    const later = team.mutate.save([{ id: 'b' }]);
+    await expectWarning(stage, 'update-newer');
+    await expect.poll(() => stage.reports.map(({ error }) => error.code), PATIENT).toContain('update-newer');
+
+    await replica.discard('team');
+    expect(await resultOf(later)).toBe('applied');
+    expect(await jobs()).toEqual([{ id: 'b' }]);
+    await replica.close();
+    const back = await deploy(stage, newer, first.storage);
+    expect(await resultOf(back.team.conflicts[0]?.retry())).toBe('applied');
+    expect(await back.jobs()).toEqual([{ id: 'a', code: 7 }, { id: 'b' }]);
+  });
+
+  test('to before a step closes the space, and tells the operator', async () => {
+    const { stage } = await startWith(release(1), [{ id: 'a' }]);
+    await (await deploy(stage, older)).jobs();
+    await deploy(stage, release(1));
+    await expectWarning(stage, 'app-older');
+  });
+});
+
+test('the operator hears of a forgotten upgrade step', async () => {
+  const stage = await Stage.start(release(2, { save: { version: 2 } }));
+  const { team } = await open(stage, release(1));
+  expect(await resultOf(team.mutate.save([]))).toBe('mutation-outdated');
+  await expectWarning(stage, 'mutation-outdated');
+});
+
+describe('a row whose step fails', () => {
+  const labelled = release(1, { fields: { labels: z.string() } });
+  const splitAt = (mark: RegExp) => release(2, {
+    fields: { tags: z.array(z.string().regex(/^\w+$/)), rank: z.number().default(0) },
+    migrate: { 2: ({ labels, ...rest }) => ({ ...rest, tags: String(labels).split(mark) }) },
+  });
+  const [faulty, corrected] = [splitAt(/,/), splitAt(/, */)];
+  const odd = (id: unknown) => ({ id: String(id), labels: 'x, y' });
+
+  test('cannot be edited, and gets the corrected step unless it was replaced or repaired', async () => {
+    const { stage } = await startWith(labelled, ['a', 'b', 'c'].map(odd));
+    await stage.restart({ app: faulty });
+    const { team, jobs } = await open(stage, corrected);
+    expect(await jobs()).toEqual(['a', 'b', 'c'].map(odd));
+    expect(logged(stage, 'row-not-migrated')).toMatchObject([{ table: 'job', key: 'a' }, { key: 'b' }, { key: 'c' }]);
+    await expectWarning(stage, 'row-not-migrated');
+    expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.save([{ id: 'b', tags: ['put'] }]))).toBe('applied');
+    expect(await resultOf(team.mutate.patch({ id: 'c', tags: ['repaired'] }))).toBe('applied');
+
+    const after = await deploy(stage, corrected);
+    expect(await after.jobs()).toMatchObject([{ tags: ['x', 'y'], rank: 0 }, { tags: ['put'] }, { tags: ['repaired'] }]);
+    expect(await resultOf(after.team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
+  });
+
+  test('closes its space if very many others fail too, until the step is corrected', async () => {
+    const { stage } = await startWith(labelled, Array.from({ length: 1_001 }, (_, id) => odd(id)));
+    const { team } = await deploy(stage, faulty);
+    await expect.poll(() => team.health.stalled?.code, PATIENT).toBe('migration-stopped');
+    await expectWarning(stage, 'migration-stopped');
+    const jobs = await (await deploy(stage, corrected)).jobs();
+    expect(jobs.filter((job) => String(job.tags) === 'x,y')).toHaveLength(1_001);
+  });
+
+  test('is read from the past with the corrected step, like one that a step has harmed', async () => {
+    const { stage, first } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'xy' }], { server: { limits: { historyMs: 3_600_000 } } });
+    await first.replica.close();
+    await stage.restart();
+    const at = new Date();
+    expect(await (await deploy(stage, splitAt(/(?:)/))).jobs()).toMatchObject([odd('a'), { tags: ['x', 'y'] }]);
+    const { replica } = await deploy(stage, corrected);
+    const past = await replica.read(['team'], (tx) => tx.in('team').job.all(), { at, timeoutMs: PATIENT.timeout });
+    expect(past).toMatchObject([{ tags: ['x', 'y'] }, { tags: ['xy'] }]);
+  });
+});
+
+describe('an old page that has received migrated rows', () => {
+  const older = release(1, { fields: { note: z.string().default('') } });
+  const renamed = ({ note, ...rest }: Row): Row => ({ ...rest, details: note });
+  const newer = (minVersion?: number) => release(2, {
+    minVersion, fields: { details: z.string().default('') }, migrate: { 2: renamed },
+    save: { version: 2, upgrade: { 1: (jobs: Row[]) => jobs.map(renamed) } },
+  });
+
+  test('must be reloaded, but its earlier work commits', async () => {
+    const { stage, first: { replica, team, jobs } } = await startWith(older, [{ id: 'a', note: 'key' }]);
+    replica.goOffline();
+    await (await deploy(stage, newer(2))).jobs();
+    const unsent = team.mutate.save([{ id: 'b', note: 'ladder' }]);
+    const told = [team.health.reloadRequired];
+    team.health.subscribe(() => told.push(team.health.reloadRequired));
+    replica.goOnline();
+    expect(await resultOf(unsent)).toBe('applied');
+    expect(await jobs()).toEqual([{ id: 'a', details: 'key' }, { id: 'b', details: 'ladder' }]);
+    expect([told[0], told.at(-1)]).toEqual([false, true]);
+    expect(() => team.mutate.save([{ id: 'a' }])).toThrow(expect.objectContaining({ code: 'app-outdated' }));
+  });
+
+  test('writes with a warning in the log, except while a release sets minVersion', async () => {
+    const { stage, first: { team, jobs } } = await startWith(older, [{ id: 'a' }]);
+    await stage.restart({ app: newer() });
+    await jobs();
+    expect(await resultOf(team.mutate.save([{ id: 'b' }]))).toBe('applied');
+    expect(logged(stage, 'old-page-wrote')).toMatchObject([{ mutation: 'save', appVersion: 1 }]);
+    await stage.stop();
+    const misread = team.mutate.save([{ id: 'a' }]);
+    await stage.restart({ app: newer(2) });
+    expect(await resultOf(misread)).toBe('app-outdated');
+    await stage.restart({ app: newer() });
+    await jobs();
+    expect(await resultOf(team.mutate.save([{ id: 'c' }]))).toBe('applied');
+  });
+
+  test('cannot write to them from another space', async () => {
+    const { stage, first: { replica, jobs } } = await startWith(older, [{ id: 'a' }]);
+    await stage.restart({ app: newer(2) });
+    await jobs();
+    expect(await resultOf((await replica.open('empty')).mutate.patchIn('team'))).toBe('app-outdated');
+  });
+});
+
+test.each([0, 1.5, 3])('an app of version 2 cannot have the minVersion %d', (minVersion) => {
+  expect(() => release(2, { minVersion })).toThrow('minVersion must be');
+});
