@@ -47,6 +47,7 @@
  * --world morning: peers close the app while they are online, and start it during an outage.
  * --world train: large transfers over a slow link that never stops breaking (train/).
  * --train '{"bytesPerMs":12}': the same, with some values of the ride fixed (train/draw.ts).
+ * --world releases: the server, a backend and tabs move back and forth between releases of an app.
  * --world set-back: the server goes back to old or empty disks, which an operator accepts.
  * --world lost-past: programs read the past while the database fails over and loses commits.
  * --world keep: the nodes keep updates while the majority is lost (keep/).

@@ -56,6 +56,7 @@ import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
+import { Rollout } from './releases/rollout.js';
 import { Days } from './set-back/days.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import { drawSwarm, surelyKept, type Scene, type Swarm } from './swarm.js';
@@ -140,8 +141,8 @@ function newRun(seed: number, world: World, random: Random, scene: Scene | undef
     // A ride ends with the passenger offline, and the teammate at work.
     return { figures, play: () => playRide(world, random, ride), checkIdleLinks: () => undefined };
   }
-  if (scene?.setBack === 1) {
-    const days = new Days(world, random);
+  if (scene?.setBack === 1 || scene?.releases === 1) {
+    const days = scene.releases === 1 ? new Rollout(world, random) : new Days(world, random);
     const figures = { deeds: days.deeds, mutations: 0, commits: 0, pastReads: 0, killedAt: [], files: undefined, coverage: emptyCoverage() };
     return { figures, play: () => days.play(), checkIdleLinks: () => undefined };
   }

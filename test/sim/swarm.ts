@@ -88,6 +88,8 @@ export interface Scene extends SharingScene {
   readonly uploads?: number;
   /** 1: the server goes back to old or empty disks, and no other field counts (set-back/). */
   readonly setBack?: number;
+  /** 1: releases of the app are shipped and taken back, and no other field counts (releases/). */
+  readonly releases?: number;
   /** 1: the nodes keep updates while the majority is lost (keep/). */
   readonly keep?: number;
   /** If set, the run is a train ride with these values, and no other field counts (train/). */
@@ -931,7 +933,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'setBack' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'setBack' | 'releases' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

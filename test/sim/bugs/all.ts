@@ -32,6 +32,7 @@ import { SERVERLESS_BUGS } from './serverless.js';
 import { SERVICE_BUGS } from './service.js';
 import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
 import { TAB_BUGS } from './tabs.js';
+import { RELEASE_BUGS } from './releases.js';
 import { SET_BACK_BUGS } from './set-back.js';
 import { TEXT_BUGS } from './text.js';
 import { TIME_BUGS } from './time.js';
@@ -44,7 +45,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...MORNING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
-  ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS, ...SET_BACK_BUGS,
+  ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS, ...SET_BACK_BUGS, ...RELEASE_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
   ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS, ...RECOVERY_BUGS,
   ...PHONE_BUGS, ...LARGE_SPACE_BUGS,

@@ -1,5 +1,5 @@
 /** The app, the server and the devices of a run in which the server goes back (days.ts). */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { ManualStorage } from '../../../packages/sdk/src/host/testing/manual-storage.js';
@@ -21,6 +21,8 @@ import { Process, type World } from '../world/world.js';
 export const SPACES = ['north', 'south', 'west'].map(spaceId);
 /** This user has a right only where a row says so. */
 export const GUEST = 'guest';
+/** This user may call `transact`. */
+export const BACKEND = 'backend';
 
 export const app = defineApp({
   name: 'set-back', version: 1,
@@ -42,10 +44,13 @@ export class Server {
   database: MemoryDatabase;
   /** How often a node has logged `history-ahead`. */
   alarms = 0;
+  /** What the running node has logged. */
+  log: { readonly level: string; readonly fields: Readonly<Record<string, unknown>> }[] = [];
   readonly #process: Process;
   #node: Node<PostgresEngine>;
 
-  constructor(readonly world: World, readonly random: Random, readonly keptEntries: number) {
+  /** A change of `release` takes effect at the next start. */
+  constructor(readonly world: World, readonly random: Random, readonly keptEntries: number, public release: AppDefinition = app) {
     this.#process = new Process(world, 'server', 0);
     this.database = this.emptyDatabase();
     this.#node = this.#start();
@@ -68,7 +73,8 @@ export class Server {
   }
 
   #start(): Node<PostgresEngine> {
-    const { world, random, keptEntries } = this;
+    const { world, random, keptEntries, release } = this;
+    this.log = [];
     const process = this.#process;
     process.start();
     const { name, clock } = process;
@@ -76,23 +82,24 @@ export class Server {
     const logger: NodeParts['logger'] = {
       log: (level, event, fields) => {
         world.trace(`${name} ${level} ${event} ${JSON.stringify(fields)}`);
+        this.log.push({ level, fields });
         if (event === 'history-ahead') this.alarms += 1;
         if (event !== 'internal-error') return;
         world.soon(() => raise(new Violation('a server throws nothing while it serves a client', String(fields['stack']))));
       },
     };
     const node = new Node({
-      name, app, clock, logger, dev: false, limits: { ...nodeLimits, historyMs, keptEntriesMax: keptEntries },
+      name, app: release, clock, logger, dev: false, limits: { ...nodeLimits, historyMs, keptEntriesMax: keptEntries },
       verifier: {
         warnings: [],
-        verify: (user = '', _replica, done) => clock.soon(() => done({ user, spaces: { '*': user === GUEST ? 'ask' : 'rw' } })),
+        verify: (user = '', _replica, done) => clock.soon(() => done({ user, spaces: { '*': user === GUEST ? 'ask' : user === BACKEND ? 'all' : 'rw' } })),
       },
     }, (host) => new PostgresEngine({
       clock, logger, monotonicMs: process.monotonic, isSynchronous: true,
       database: this.database.connect(process.bound((task) => task())),
       links: new MemoryNetwork(clock.soon, nodeChannels).links(name),
       randomText: () => random.uuid(), member: { node: name, address: name, clientUrl: '', version: 'simulated' },
-      settings: { app: app.name, together: [], historyMs }, kept: { entries: keptEntries, chars: nodeLimits.keptCharsMax },
+      settings: { app: release.name, together: [], historyMs }, kept: { entries: keptEntries, chars: nodeLimits.keptCharsMax },
     }, host), { ready: () => undefined, failed: (error) => world.soon(() => raise(error)) });
     node.start();
     return node;
