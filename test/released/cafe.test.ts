@@ -90,6 +90,13 @@ describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (
       expect(await bob.bar.read((tx) => tx.dish.all(), PATIENT)).toEqual([salad, SOUP]);
     });
 
+    test('an edit keeps the values of the row whose step has failed', async () => {
+      const { scene, of, node } = await reopen('cafe-migrated.gz', menus.corrected);
+      const { bar } = await scene.running(node.device(of.menus.corrected, 'ann', { of }));
+      await bar.mutate.rename({ id: 'soup', title: 'Stew' }).until('committed');
+      expect(await bar.read((tx) => tx.dish.get('soup'), PATIENT)).toMatchObject({ title: 'Stew', labels: 'hot, spicy' });
+    });
+
     test('a later release converts each row once, whichever release has migrated its space', async () => {
       const { scene, of, node } = await reopen('cafe-migrated.gz', menus.third);
       const { replica, bar } = await scene.running(node.device(of.menus.third, 'ann', { of }));

@@ -80,6 +80,12 @@ describe('a stored value that the schema refuses', () => {
     expect(updated(schema, stored, { state: 'done' })).toEqual({ ...stored, state: 'done' });
   });
 
+  test('lets no unknown field in if the schema names no value that it would accept', () => {
+    const odd = { ...stored, from: null };
+    expect(updated(schema, odd, { title: 'Roof' })).toEqual({ ...odd, title: 'Roof' });
+    expect(() => updated(schema, odd, { isAdmin: true })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+
   test.each([{ state: 'nonsense' }, { title: 5 }, { from: 3 }])('does not excuse the patch %o', (patch) => {
     expect(() => updated(schema, stored, patch)).toThrow(expect.objectContaining({ code: 'bad-row' }));
   });

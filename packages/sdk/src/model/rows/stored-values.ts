@@ -75,6 +75,11 @@ export class StoredValues {
     const again = judge(this.#schema, input, complaints);
     const places = new Set(complaints.map(({ place }) => place));
     if (again.complaints.some(({ place }) => !places.has(place))) return undefined;
+    // If there is still no output, nothing strips the fields that the write adds.
+    const isStray = (name: string): boolean => !(name in this.#row) && input[name] !== undefined
+      && !judge(this.#schema, { ...input, [name]: NaN }).complaints
+        .some(({ path }) => path[0] === name);
+    if (again.output === undefined && Object.keys(input).some(isStray)) return undefined;
     const row: Fields = { ...Object(this.restore(again.output ?? input, input)) };
     // Neither a stand-in nor anything that was derived from it may be stored.
     for (const name of Object.keys({ ...row, ...input })) {
@@ -102,11 +107,13 @@ function judge(
   const complaints = [...result.issues].flatMap((issue) => {
     const at = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
     // Zod names the unknown keys of a strict object in `keys`, and those of an enum in `values`.
-    const { keys, values }: { keys?: unknown; values?: unknown } = Object(issue);
+    // Valibot and ArkType quote the latter in `expected`.
+    const { keys, values, expected }: Fields = Object(issue);
+    const standIn = itemsOf(values)?.[0] ?? /"(.*?)"/.exec(String(expected))?.[1];
     const paths = Array.isArray(keys) ? keys.map((key) => [...at, String(key)]) : [at];
     return paths.map((path) => ({
       path, place: path.filter((part) => typeof part === 'string').join('.'),
-      value: valueAt(row, path), standIn: itemsOf(values)?.[0],
+      value: valueAt(row, path), standIn,
     }));
   });
   return { complaints };
