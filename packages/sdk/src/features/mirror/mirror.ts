@@ -1,6 +1,6 @@
 /**
  * `mirror` runs both directions. Each table has one owner, so the directions never meet, and each
- * has a lock of its own. From the database: forwarder.ts and comparison.ts. To it: copy.ts.
+ * has a lock of its own. From the database: forwarder.ts and comparison.ts. To it: write/.
  */
 import { mustBeOptions } from '../../api/arguments.js';
 import { INSIDES } from '../../api/insides.js';

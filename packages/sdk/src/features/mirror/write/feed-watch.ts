@@ -1,5 +1,5 @@
 /**
- * Connects the mirror's feed to a `Copy`. It also stores the feed's lag and failures for the
+ * Connects the mirror's feed to a `MirrorWriter`. It also stores the feed's lag and failures for the
  * status, and requests a comparison when an operator has changed a space past the mirror.
  */
 import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
@@ -8,7 +8,7 @@ import type { Backlog, FeedControl, FeedObserver, NewRound } from '../../backend
 import type { FeedCall } from '../../backend/feed/feed.js';
 import type { Place } from '../../backend/feed/space-reader.js';
 import { REFUSED } from './changes.js';
-import { Copy } from './copy.js';
+import { MirrorWriter } from './mirror-writer.js';
 import { entriesOf } from '../base/options.js';
 import { requestSql, type Run } from '../base/run.js';
 import { HEARTBEAT_MS, noteFailures } from '../base/status.js';
@@ -33,7 +33,7 @@ export class FeedWatch implements FeedObserver {
   #waiting: FeedControl | undefined;
   #round: NewRound = { history: '', isFamiliar: false };
   /** Each lease has its own. A mirror without `write` has none. */
-  #copy: Copy | undefined;
+  #writer: MirrorWriter | undefined;
   /** Undefined: there is no news, as in a process that stands by. */
   #backlog: Backlog | undefined;
   #unlisted: ReadonlyMap<string, OxbowError> = new Map();
@@ -51,7 +51,7 @@ export class FeedWatch implements FeedObserver {
 
   leads(control: FeedControl): void {
     if (!this.#writes) return control.beginAfter(undefined);
-    this.#copy = new Copy(this.#run, control, this.#oxbow);
+    this.#writer = new MirrorWriter(this.#run, control, this.#oxbow);
     this.#waiting = control;
   }
 
@@ -79,9 +79,9 @@ export class FeedWatch implements FeedObserver {
    * A round gives rows instead of the commits that the feed has missed, so it can hide a rewind.
    */
   async beginRound(listed: readonly string[], call: FeedCall): Promise<void> {
-    const [{ database }, copy] = [this.#run, this.#copy];
+    const [{ database }, writer] = [this.#run, this.#writer];
     if (this.#reads) await database.query(`${requestSql(database, 'read')} and compared >= planned`);
-    await copy?.beginRound(this.#round, listed, call);
+    await writer?.beginRound(this.#round, listed, call);
   }
 
   /**
@@ -89,7 +89,7 @@ export class FeedWatch implements FeedObserver {
    * requested only the first time, and once more when it succeeds, for what has happened since.
    */
   async write(change: AnyChange, call: FeedCall): Promise<void> {
-    const [{ database }, { space }, copy] = [this.#run, change, this.#copy];
+    const [{ database }, { space }, writer] = [this.#run, change, this.#writer];
     const entries = this.#entries.get(space) ?? [];
     this.#entries.delete(space);
     const wasRequested = this.#replaced.get(space);
@@ -98,7 +98,7 @@ export class FeedWatch implements FeedObserver {
       this.#replaced.set(space, true);
     }
     if (this.#place.isDue) await this.#place.store();
-    await copy?.write(change, entries, call);
+    await writer?.write(change, entries, call);
     if (wasRequested === true) await database.query(requestSql(database, 'read'));
     this.#replaced.delete(space);
   }
@@ -107,10 +107,10 @@ export class FeedWatch implements FeedObserver {
   async step(): Promise<number> {
     await this.#place.store();
     const waiting = this.#waiting;
-    if (waiting !== undefined) await this.#copy?.adoptCursors();
+    if (waiting !== undefined) await this.#writer?.adoptCursors();
     waiting?.beginAfter(await this.#place.load());
     if (this.#waiting === waiting) this.#waiting = undefined;
-    const waitedMs = await this.#copy?.step() ?? 0;
+    const waitedMs = await this.#writer?.step() ?? 0;
     const backlog = this.#backlog;
     this.#backlog = undefined;
     if (backlog === undefined) return STEP_MS;

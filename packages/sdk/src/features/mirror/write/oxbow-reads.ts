@@ -1,4 +1,4 @@
-/** What the copy reads from Oxbow besides its feed. */
+/** What the writer reads from Oxbow besides its feed. */
 import { INSIDES } from '../../../api/insides.js';
 import type { Replica } from '../../../api/replica.js';
 import { throwIfAborted } from '../../../host/closing.js';
@@ -8,7 +8,7 @@ import { SpaceReader, type Read } from '../../backend/feed/space-reader.js';
 import { called } from '../base/run.js';
 import type { ReadSpace } from './commit-log.js';
 import { Turns } from './turns.js';
-import type { SpacesWith } from './whereabouts.js';
+import type { SpacesWith } from './row-locator.js';
 
 /** Half of the time that the feed gives its handler. */
 const READ_MS = 30_000;

@@ -18,7 +18,7 @@ import type { Progress } from './progress.js';
 import {
   dueOf, recordOf, tabOf, versionOf, type Records, type RowRecord, type SpaceRecord,
 } from './records.js';
-import { blaming, type Writing } from './writing.js';
+import { blaming, type Writing } from './sql/writing.js';
 
 export interface ReviewParts {
   readonly run: Run;

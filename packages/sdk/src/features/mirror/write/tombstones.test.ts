@@ -9,58 +9,58 @@ function afterDeparture() {
     { space, csn, kind: 'commits' }, kinds.map((kind) => ({ table: 'order', id: '7', key: 7, parts: [7], csn, kind })), 0);
   const answer = (heads?: Record<string, number>) =>
     questions.shift()?.(heads && new Map(Object.entries(heads)));
-  const ripeness = (): boolean[] => {
+  const safety = (): boolean[] => {
     tombstones.advance();
-    return tombstones.of('a').map(({ isRipe }) => isRipe);
+    return tombstones.of('a').map(({ isSafeToDelete }) => isSafeToDelete);
   };
   see('a', 1, 'departure');
   tombstones.advance();
-  return { tombstones, questions, see, answer, ripeness };
+  return { tombstones, questions, see, answer, safety };
 }
 
 describe('a tombstone', () => {
   test('ripens when all spaces that were behind are seen, and asks only once however many they are', () => {
-    const { questions, see, answer, ripeness } = afterDeparture();
+    const { questions, see, answer, safety } = afterDeparture();
     const spaces = Array.from({ length: 50 }, (_, at) => `shop/${at}`);
     answer(Object.fromEntries(spaces.map((space) => [space, 2])));
     for (const space of spaces) {
       see(space, 1);
-      expect(ripeness()).toEqual([false]);
+      expect(safety()).toEqual([false]);
       see(space, 2);
     }
-    expect([ripeness(), questions]).toEqual([[true], []]);
+    expect([safety(), questions]).toEqual([[true], []]);
   });
 
   test('waits until the space that claims its row is written', () => {
-    const { tombstones, questions, see, answer, ripeness } = afterDeparture();
+    const { tombstones, questions, see, answer, safety } = afterDeparture();
     answer({ b: 1 });
     see('b', 1, 'put');
-    expect([ripeness(), questions]).toEqual([[false], []]);
+    expect([safety(), questions]).toEqual([[false], []]);
     tombstones.wrote('b', []);
     tombstones.advance();
     answer({});
-    expect(ripeness()).toEqual([true]);
+    expect(safety()).toEqual([true]);
   });
 
   test('follows its row through another space, and goes when the row comes back', () => {
-    const { see, answer, ripeness } = afterDeparture();
+    const { see, answer, safety } = afterDeparture();
     answer({ b: 1 });
     see('b', 2, 'departure');
-    expect(ripeness()).toEqual([false]);
+    expect(safety()).toEqual([false]);
     answer({ a: 2 });
-    expect(ripeness()).toEqual([false]);
+    expect(safety()).toEqual([false]);
     see('a', 2, 'put');
-    expect(ripeness()).toEqual([]);
+    expect(safety()).toEqual([]);
   });
 
   test('learns nothing from all rows of a space, or from a feed that cannot tell', () => {
-    const { tombstones, answer, ripeness } = afterDeparture();
+    const { tombstones, answer, safety } = afterDeparture();
     answer({ b: 1 });
     tombstones.see({ space: 'b', csn: 2, kind: 'rows' }, [], 0);
-    expect(ripeness()).toEqual([false]);
+    expect(safety()).toEqual([false]);
     answer(undefined);
-    expect(ripeness()).toEqual([false]);
+    expect(safety()).toEqual([false]);
     answer({});
-    expect(ripeness()).toEqual([true]);
+    expect(safety()).toEqual([true]);
   });
 });

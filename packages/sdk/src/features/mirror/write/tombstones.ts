@@ -20,7 +20,7 @@ import { isSameRow, type RowName } from './changes.js';
 export interface Tombstone extends RowName {
   readonly space: string;
   readonly since: number;
-  isRipe: boolean;
+  isSafeToDelete: boolean;
 }
 
 /** The last write of a key in a change. */
@@ -149,7 +149,7 @@ export class Tombstones {
     const byId = this.#all.get(space) ?? new Map<string, Tombstone[]>();
     const alike = byId.get(id) ?? [];
     if (alike.some((one) => keyText(one.key) === keyText(key))) return;
-    byId.set(id, [...alike, { id, table, key, parts, space, since, isRipe: false }]);
+    byId.set(id, [...alike, { id, table, key, parts, space, since, isSafeToDelete: false }]);
     this.#all.set(space, byId);
   }
 
@@ -189,13 +189,13 @@ export class Tombstones {
         if ((this.#seen.get(space)?.csn ?? 0) < head && !this.#feed.isPast(space, head)) return;
         awaited.delete(space);
       }
-      for (const tombstone of [...tombstones.values()].flat()) tombstone.isRipe = !isSpoiled;
+      for (const tombstone of [...tombstones.values()].flat()) tombstone.isSafeToDelete = !isSpoiled;
       this.#check = undefined;
       this.#forgetDestinations(hidden);
     }
     const check: Check = { tombstones: new Map(), isSpoiled: false };
     for (const one of this.all()) {
-      if (one.isRipe || this.claimantOf(one) !== undefined || hidden.has(one.id)) continue;
+      if (one.isSafeToDelete || this.claimantOf(one) !== undefined || hidden.has(one.id)) continue;
       check.tombstones.set(one.id, [...check.tombstones.get(one.id) ?? [], one]);
     }
     if (check.tombstones.size === 0) return;
@@ -209,7 +209,7 @@ export class Tombstones {
 
   /** A hidden row keeps its destinations, because a round may not have found it missing yet. */
   #forgetDestinations(hidden: ReadonlyMap<string, string>): void {
-    const waiting = new Set(this.all().filter(({ isRipe }) => !isRipe).map(({ id }) => id));
+    const waiting = new Set(this.all().filter(({ isSafeToDelete }) => !isSafeToDelete).map(({ id }) => id));
     for (const [destination, ids] of this.#expected) {
       for (const id of ids) if (!waiting.has(id) && !hidden.has(id)) ids.delete(id);
       if (ids.size === 0) this.#expected.delete(destination);

@@ -1,23 +1,23 @@
 /**
- * Writes the rows of one space to one of the team's tables, within a transaction of `Copy`. Users
+ * Writes the rows of one space to one of the team's tables, within a transaction of `MirrorWriter`. Users
  * choose the keys, so this checks that a key names no other row than its own: not one of another
  * space, not one of the team, and not one that a sequence of the team will make later.
  */
-import { keyText, type Key } from '../../../model/index.js';
-import { invariant } from '../../../protocol/index.js';
+import { keyText, type Key } from '../../../../model/index.js';
+import { invariant } from '../../../../protocol/index.js';
 import {
   canMove, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
-} from './changes.js';
+} from '../changes.js';
 import {
   attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, quoted,
   rowsOf, sqlStateOf, type Queries,
-} from '../base/database.js';
-import { columnsOf } from '../base/options.js';
+} from '../../base/database.js';
+import { columnsOf } from '../../base/options.js';
 import {
   flawOf, parkingValues, type Column, type Description, type ForeignKey,
 } from './target-columns.js';
-import { lostColumns, recordOf, type Due, type Records } from './records.js';
-import type { Whereabouts } from './whereabouts.js';
+import { lostColumns, recordOf, type Due, type Records } from '../records.js';
+import type { RowLocator } from '../row-locator.js';
 
 export interface TargetParts extends Description {
   readonly db: Queries;
@@ -29,7 +29,7 @@ export interface TargetParts extends Description {
   readonly due: ReadonlyMap<Entry, Due>;
   /** True: the table's keys come in more than one form, so two of them may name the same row. */
   readonly hasMixedKeys: boolean;
-  readonly whereabouts: Whereabouts;
+  readonly locator: RowLocator;
   readonly wasDeleted: (key: Key) => boolean;
   readonly isMirrored: (space: string) => boolean;
   /** If so, Oxbow's word that this other space lacks a row is not enough to take the row over. */
@@ -345,7 +345,7 @@ export class Target {
           && spellingsOf(entry).has(entry.key);
         if (isStored && !this.#hasTwin(entry)) gone.push(entry);
       }
-      this.#parts.whereabouts.mustKnow();
+      this.#parts.locator.mustKnow();
       await use(`${this.#inSpace} = $2 and ${this.#isGiven}`, [jsonOf(gone), space]);
       // No row has a key that the column's type refuses, so there is nothing to delete.
     }, async (entry) => await attempt(db, () => this.#find([entry])) !== undefined);
@@ -398,7 +398,7 @@ export class Target {
    * give the spaces of a moving row in any order, so Oxbow decides about a row of another space.
    */
   async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
-    const { work, whereabouts, isMirrored, isInDoubt, wasDeleted } = this.#parts;
+    const { work, locator, isMirrored, isInDoubt, wasDeleted } = this.#parts;
     const [added, edited] = [new Array<Entry>(), new Array<Entry>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
@@ -427,7 +427,7 @@ export class Target {
         if (space === null || !isMirrored(space)) throw refusal(taken);
         if (await isInDoubt(space)) throw this.#refusalOfKept(entry, space);
         if (work.transient?.has(keyText(entry.key)) === true) continue;
-        const owners = whereabouts.of([work.space, space], work.name, [...spellings.keys()]);
+        const owners = locator.of([work.space, space], work.name, [...spellings.keys()]);
         if (owners.includes(space) && owners.includes(work.space)) throw refusal(taken);
         // The row has moved on since this change, and the database has the later version.
         if (owners.includes(space)) continue;
@@ -435,12 +435,12 @@ export class Target {
       }
       // Since this change was read, the row may have moved on and been deleted in another space.
       const mayBeGone = !isHeld && canMove(work.table) && wasDeleted(entry.key);
-      if (mayBeGone && whereabouts.of([work.space], work.name, [entry.key]).length === 0) continue;
+      if (mayBeGone && locator.of([work.space], work.name, [entry.key]).length === 0) continue;
       this.#outdated.delete(entry);
       if (!isHeld) added.push(entry);
       else if (this.#dueColumns(entry).some((name) => differing.includes(name))) edited.push(entry);
     }
-    whereabouts.mustKnow();
+    locator.mustKnow();
     for (const from of [...this.#spaces].filter((space) => space !== work.space)) {
       await this.#noteArrivals(from, entries.filter((_, at) => found[at]?.space === from));
     }
@@ -457,10 +457,10 @@ export class Target {
   }
 
   #hasTwin(entry: Entry): boolean {
-    const { hasMixedKeys, whereabouts, work: { space, name } } = this.#parts;
+    const { hasMixedKeys, locator, work: { space, name } } = this.#parts;
     if (!hasMixedKeys) return false;
     const twins = [...spellingsOf(entry).keys()].filter((key) => key !== entry.key);
-    return whereabouts.of([space], name, twins).length > 0;
+    return locator.of([space], name, twins).length > 0;
   }
 
   async #find(entries: readonly Entry[], isUpsert = false): Promise<Found[]> {

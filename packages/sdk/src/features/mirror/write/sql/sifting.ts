@@ -3,8 +3,8 @@
  * space. Trying each row alone is not enough, because rows that swap a value or refer to each other
  * fit only together.
  */
-import { isAboutTable, type Queries } from '../base/database.js';
-import { only, Refusal, rowNameOf, textOf, type Entry, type RowName, type Work } from './changes.js';
+import { isAboutTable, type Queries } from '../../base/database.js';
+import { only, Refusal, rowNameOf, textOf, type Entry, type RowName, type Work } from '../changes.js';
 import { isConflict, type Target } from './target.js';
 import { blaming, type Writing } from './writing.js';
 

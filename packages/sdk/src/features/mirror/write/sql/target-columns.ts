@@ -1,6 +1,6 @@
 /** What the mirror must know about the columns and constraints of a table that it writes. */
-import { quoted, rowsOf, type Queries } from '../base/database.js';
-import { columnsOf, type WriteTable } from '../base/options.js';
+import { quoted, rowsOf, type Queries } from '../../base/database.js';
+import { columnsOf, type WriteTable } from '../../base/options.js';
 
 export interface Column {
   readonly name: string;

@@ -17,7 +17,7 @@ import { KEPT, rowsKept } from './kept-rows.js';
 import { isInPattern } from '../base/options.js';
 import { LOOK_MS, requestSql, type Run } from '../base/run.js';
 import { CONFIRMED, noteFailures, UNCHECKED } from '../base/status.js';
-import type { LeftOut } from './sifting.js';
+import type { LeftOut } from './sql/sifting.js';
 import { ANYWHERE, Tombstones, type Tombstone } from './tombstones.js';
 
 /** A retry reads the whole space, so the pauses of a large one grow beyond those of the feed. */
@@ -45,7 +45,7 @@ interface Repair {
   readonly pauseMs: number;
 }
 
-export class Leftovers {
+export class DeferredWrites {
   readonly tombstones: Tombstones;
   /** The spaces whose last change was refused. */
   readonly refused = new Set<string>();
@@ -223,7 +223,7 @@ export class Leftovers {
     }
     this.tombstones.advance();
     const all = this.tombstones.all();
-    const ripe = new Set(all.filter(({ isRipe }) => isRipe).map(({ space }) => space));
+    const ripe = new Set(all.filter(({ isSafeToDelete }) => isSafeToDelete).map(({ space }) => space));
     for (const space of ripe) this.#feed.deliver(space, 'commits');
     const hidden = this.tombstones.hidden();
     this.#lookAgainAt(all.filter(({ id }) => hidden.has(id)), now);

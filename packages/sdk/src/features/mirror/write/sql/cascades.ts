@@ -4,10 +4,10 @@
  * differ, and no commit would ever repair that. So the mirror refuses such a deletion, as
  * PostgreSQL would for a foreign key without an action.
  */
-import { invariant } from '../../../protocol/index.js';
-import { Refusal } from './changes.js';
-import { quoted, rowsOf, type Queries } from '../base/database.js';
-import type { WriteTable } from '../base/options.js';
+import { invariant } from '../../../../protocol/index.js';
+import { Refusal } from '../changes.js';
+import { quoted, rowsOf, type Queries } from '../../base/database.js';
+import type { WriteTable } from '../../base/options.js';
 import { addressOf, type Target } from './target.js';
 
 /** A foreign key on the way from a deletion to a table of `write`. */

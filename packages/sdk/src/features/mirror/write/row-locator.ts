@@ -18,17 +18,17 @@ const KEYS_AT_ONCE = 20_000;
 
 class Unanswered extends Error {}
 
-export class Whereabouts {
+export class RowLocator {
   readonly #questions = new Map<string, Question>();
   readonly #answers = new Map<string, readonly string[]>();
 
   /** Repeats `transact` until it has had all its answers. */
   static async around<R>(
-    spacesWith: SpacesWith, transact: (whereabouts: Whereabouts) => Promise<R>,
+    spacesWith: SpacesWith, transact: (locator: RowLocator) => Promise<R>,
   ): Promise<R> {
-    for (const whereabouts = new Whereabouts(); ; await whereabouts.#ask(spacesWith)) {
+    for (const locator = new RowLocator(); ; await locator.#ask(spacesWith)) {
       try {
-        return await transact(whereabouts);
+        return await transact(locator);
       } catch (error) {
         if (!(error instanceof Unanswered)) throw error;
       }

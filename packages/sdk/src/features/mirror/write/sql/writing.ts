@@ -1,5 +1,5 @@
 /**
- * Finds statements that write a change, within a transaction of `Copy`. The feed merges commits,
+ * Finds statements that write a change, within a transaction of `MirrorWriter`. The feed merges commits,
  * and the database can refuse the merged rows although it would take each commit. These are the
  * ways to write them, in the order in which they are tried:
  *
@@ -10,18 +10,18 @@
  * - One commit after the other, each in one of these ways.
  * - `parked`: like `reordered`, but rows in a cycle take an unused value in between.
  */
-import { keyText } from '../../../model/index.js';
+import { keyText } from '../../../../model/index.js';
 import { mustNotCascade } from './cascades.js';
-import { formsOf, Refusal, rowNameOf, type Entry, type Work } from './changes.js';
+import { formsOf, Refusal, rowNameOf, type Entry, type Work } from '../changes.js';
 import {
   attempt, isAboutRow, isAboutTable, isReference, rowsOf, sqlStateOf, type Queries,
-} from '../base/database.js';
-import { entriesOf, isInPattern } from '../base/options.js';
-import type { Run } from '../base/run.js';
-import { dueOf, recordOf, versionOf, type Due, type Records } from './records.js';
+} from '../../base/database.js';
+import { entriesOf, isInPattern } from '../../base/options.js';
+import type { Run } from '../../base/run.js';
+import { dueOf, recordOf, versionOf, type Due, type Records } from '../records.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Statement } from './target.js';
-import type { Whereabouts } from './whereabouts.js';
+import type { RowLocator } from '../row-locator.js';
 
 type Way = 'by table' | 'together' | 'reordered' | 'parked';
 
@@ -32,8 +32,8 @@ export interface WritingParts {
   readonly run: Run;
   readonly db: Queries;
   readonly isInDoubt: (space: string) => Promise<boolean>;
-  readonly whereabouts: Whereabouts;
-  /** The IDs of the rows that the copy has deleted lately. */
+  readonly locator: RowLocator;
+  /** The IDs of the rows that the writer has deleted lately. */
   readonly deleted: ReadonlySet<string>;
   readonly records: Records;
 }
@@ -137,7 +137,7 @@ export class Writing {
 
   /** The feed gives no earlier rows, so `state` remembers the forms of their keys. */
   async targetOf(work: Work, due: ReadonlyMap<Entry, Due> = new Map()): Promise<Target> {
-    const { db, whereabouts, records, run, run: { database: { schema } } } = this.#parts;
+    const { db, locator, records, run, run: { database: { schema } } } = this.#parts;
     const { name, table, kept, deleted } = work;
     const description = this.#described.get(name) ?? await describe(db, table);
     this.#described.set(name, description);
@@ -153,7 +153,7 @@ export class Writing {
       ) select fact from known`, [facts, `key ${name} `]);
     const forms = new Set([...known.map(({ fact }) => fact), ...facts, ...factsOf(deleted)]);
     return new Target({
-      ...description, db, work, whereabouts, records, due, version: versionOf(run, work),
+      ...description, db, work, locator, records, due, version: versionOf(run, work),
       hasMixedKeys: forms.size > 1,
       wasDeleted: (key) => this.#parts.deleted.has(rowNameOf(work, key).id),
       isMirrored: (space) => isInPattern(this.#parts.run.options.spaces, space),

@@ -9,7 +9,7 @@ import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
 import type { AnyChange, AnyWrite } from '../../backend/feed/change.js';
 import { FEEDS, PutOff, type FeedControl, type NewRound } from '../../backend/feed/delivery.js';
 import type { FeedCall } from '../../backend/feed/feed.js';
-import { CascadeRefusal } from './cascades.js';
+import { CascadeRefusal } from './sql/cascades.js';
 import {
   canMove, Refusal, REFUSED, rowNameOf, textOf, workOf, type RowName, type Work,
 } from './changes.js';
@@ -21,7 +21,7 @@ import {
 import {
   assumeOrigin, checkSpaces, holdSpace, isInDoubt, originOf, standingOf,
 } from './kept-rows.js';
-import { Leftovers } from './leftovers.js';
+import { DeferredWrites } from './deferred-writes.js';
 import { entriesOf, type WriteTable } from '../base/options.js';
 import { called, sleep, type Run } from '../base/run.js';
 import { CONFIRMED, noteFailures } from '../base/status.js';
@@ -29,20 +29,20 @@ import type { OxbowReads } from './oxbow-reads.js';
 import { progressOf, seenAfter, type Progress } from './progress.js';
 import { Records, tabOf, type SpaceRecord } from './records.js';
 import { adoptCursors, review } from './review.js';
-import { writeWhatFits, type LeftOut } from './sifting.js';
-import { describe, flawOf } from './target-columns.js';
-import { isConflict } from './target.js';
+import { writeWhatFits, type LeftOut } from './sql/sifting.js';
+import { describe, flawOf } from './sql/target-columns.js';
+import { isConflict } from './sql/target.js';
 import { ANYWHERE, type LastWrite, type Tombstones } from './tombstones.js';
 import { Turns } from './turns.js';
-import { Whereabouts, type SpacesWith } from './whereabouts.js';
-import { Writing } from './writing.js';
+import { RowLocator, type SpacesWith } from './row-locator.js';
+import { Writing } from './sql/writing.js';
 
 /** So long and at least so often, the mirror gives way before it lets the feed pause the space. */
-const BLOCKED = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
+const LOCK_RETRY = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
 /** While few spaces are behind, a change waits briefly for its tombstones, so as to stay whole. */
-const RIPENING = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
+const MOVE_WAIT = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
 /** Around a move, one space may need another's change first. It waits six seconds in silence. */
-const PASSING = { afterMoveMs: 10_000, attemptsMax: 6 };
+const PUT_OFF = { afterMoveMs: 10_000, attemptsMax: 6 };
 /** So many deletions are remembered, for the few changes that were read before them. */
 const DELETED_MAX = 100_000;
 
@@ -50,7 +50,7 @@ const DELETED_MAX = 100_000;
 interface Job {
   readonly change: AnyChange;
   readonly writes: readonly (LastWrite & AnyWrite)[];
-  readonly leftovers: Leftovers;
+  readonly deferred: DeferredWrites;
   readonly call: FeedCall;
   /** The space's record once the change is written. */
   readonly record: SpaceRecord;
@@ -63,7 +63,7 @@ interface Transaction {
   readonly doubts: (space: string) => Promise<boolean>;
 }
 
-export class Copy {
+export class MirrorWriter {
   readonly #run: Run;
   readonly #feed: FeedControl;
   readonly #spacesWith: SpacesWith;
@@ -76,7 +76,7 @@ export class Copy {
   /** The unlisted spaces whose deletion is confirmed, and how many rows the last attempt spared. */
   readonly #lost = new Map<string, { readonly job: Job; spared: number }>();
   #emptying: Promise<void> = Promise.resolve();
-  #leftovers: Promise<Leftovers> | undefined;
+  #deferred: Promise<DeferredWrites> | undefined;
   #movedAt = -Infinity;
 
   constructor(run: Run, feed: FeedControl, { spacesWith, readSpace }: OxbowReads) {
@@ -105,23 +105,23 @@ export class Copy {
     const { history } = round;
     this.#lost.clear();
     await Promise.allSettled([this.#emptying]);
-    const leftovers = new Leftovers(run, this.#feed);
-    this.#leftovers = Promise.resolve(leftovers);
+    const deferred = new DeferredWrites(run, this.#feed);
+    this.#deferred = Promise.resolve(deferred);
     await assumeOrigin(run, round);
     await this.#raiseToken();
-    await run.database.transaction('own', (db) => this.#fence(db).then(() => leftovers.clear(db)));
-    await this.#givingWay(call, () => this.#checkTables());
+    await run.database.transaction('own', (db) => this.#fence(db).then(() => deferred.clear(db)));
+    await this.#retryOnLock(call, () => this.#checkTables());
     const origin = originOf(run, history);
-    const lost = await this.#givingWay(call, () => checkSpaces(run, origin, listed));
-    await leftovers.load();
+    const lost = await this.#retryOnLock(call, () => checkSpaces(run, origin, listed));
+    await deferred.load();
     for (const space of lost) {
-      leftovers.confirmed.add(space);
+      deferred.confirmed.add(space);
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       const place = { history, csn: 0, at: 0, seen: {} };
       await this.#reportingRefusal(space, async () => {
         const progress = { change, place, commits: [], isComplete: false };
-        const job = await this.#reviewed({ change, writes: [], leftovers, call }, progress);
-        if (job) this.#lost.set(space, { job, spared: leftovers.tombstones.of(space).length });
+        const job = await this.#reviewed({ change, writes: [], deferred, call }, progress);
+        if (job) this.#lost.set(space, { job, spared: deferred.tombstones.of(space).length });
       });
     }
   }
@@ -137,8 +137,8 @@ export class Copy {
   /** The feed never gives these spaces, and a restore may have put their rows back into others. */
   async #emptyLostSpaces(): Promise<void> {
     for (const [space, lost] of this.#lost) {
-      const { tombstones } = lost.job.leftovers;
-      const waiting = tombstones.of(space).filter(({ isRipe }) => !isRipe);
+      const { tombstones } = lost.job.deferred;
+      const waiting = tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete);
       if (waiting.length > 0 && waiting.length === lost.spared) continue;
       await this.#reportingRefusal(space, () => this.#commit(lost.job, waiting));
       lost.spared = waiting.length;
@@ -160,11 +160,11 @@ export class Copy {
   async write(given: AnyChange, entries: readonly CommitEntry[], call: FeedCall): Promise<void> {
     const [{ database, home: { clock } }, { space }] = [this.#run, given];
     if (this.#lost.delete(space)) await Promise.allSettled([this.#emptying]);
-    const leftovers = await this.#takeOver();
-    const { tombstones } = leftovers;
+    const deferred = await this.#takeOver();
+    const { tombstones } = deferred;
     const isOfOtherTables = given.kind === 'commits'
       && !entries.some(({ effects }) => effects.some(({ table }) => this.#tables.has(table)));
-    if (isOfOtherTables && tombstones.isEmpty && !leftovers.isRetryDue(space)) return;
+    if (isOfOtherTables && tombstones.isEmpty && !deferred.isRetryDue(space)) return;
     const { before, isHeld } = await database.transaction('own', async (db) => {
       await this.#fence(db);
       const record = await (await Records.open(db, database.schema)).ofSpace(space);
@@ -172,7 +172,7 @@ export class Copy {
     });
     const log = new CommitLog(this.#run, given.history, this.#readSpace);
     // The feed gives new commits first, so a busy space would never get its retry.
-    const needsRows = given.kind === 'commits' && (!before || leftovers.isRetryDue(space));
+    const needsRows = given.kind === 'commits' && (!before || deferred.isRetryDue(space));
     const arrival = needsRows
       ? { change: (await log.whole(space)).change, entries: [] } : { change: given, entries };
     const progress = await progressOf(log, { ...arrival, before, isHeld });
@@ -184,7 +184,7 @@ export class Copy {
     tombstones.see(change, writes, clock.now());
     expectMoves(tombstones, progress, writes.filter(({ kind }) => kind === 'departure'));
     try {
-      const seen = { change, writes, leftovers, call };
+      const seen = { change, writes, deferred, call };
       const job = change.kind === 'commits' && before !== undefined
         ? { ...seen, record: { ...before, last: undefined, ...progress.place } }
         : await this.#reviewed(seen, progress);
@@ -194,21 +194,21 @@ export class Copy {
       if (job === undefined) tombstones.wrote(space, tombstones.of(space));
       else await this.#writeJob(job);
       this.#putOff.delete(space);
-      leftovers.refused.delete(space);
+      deferred.refused.delete(space);
     } catch (error) {
       tombstones.failed(space);
       if (!(error instanceof Refusal)) throw error;
-      leftovers.refused.add(space);
+      deferred.refused.add(space);
       throw await this.#noted(space, error);
     }
   }
 
   /** Keeps the change whole if it can, and otherwise leaves out the rows that are refused. */
   async #writeJob(job: Job): Promise<void> {
-    const { change: { space, kind }, leftovers, leftovers: { tombstones }, call } = job;
-    await this.#letRipen(tombstones, space, call);
-    const waiting = tombstones.of(space).filter(({ isRipe }) => !isRipe);
-    const isRetry = kind === 'rows' && leftovers.leftIn(space).size > 0;
+    const { change: { space, kind }, deferred, deferred: { tombstones }, call } = job;
+    await this.#awaitMoves(tombstones, space, call);
+    const waiting = tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete);
+    const isRetry = kind === 'rows' && deferred.leftIn(space).size > 0;
     if (isRetry) return this.#commit(job, waiting, 'what fits');
     try {
       await this.#commit(job, waiting).catch((error: unknown) => {
@@ -223,22 +223,22 @@ export class Copy {
       if (!(error instanceof Refusal)) throw error;
       const attempts = this.#putOff.get(space) ?? 0;
       const isNearMove = !tombstones.isEmpty
-        || this.#run.home.clock.now() - this.#movedAt < PASSING.afterMoveMs;
-      const mayPass = isNearMove && isAboutOtherRow(error) && attempts < PASSING.attemptsMax;
+        || this.#run.home.clock.now() - this.#movedAt < PUT_OFF.afterMoveMs;
+      const mayPass = isNearMove && isAboutOtherRow(error) && attempts < PUT_OFF.attemptsMax;
       if (mayPass && await this.#isOtherWorkDue(job)) {
         this.#putOff.set(space, attempts + 1);
         throw new PutOff();
       }
-      await this.#commit(job, tombstones.of(space).filter(({ isRipe }) => !isRipe), 'what fits');
+      await this.#commit(job, tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete), 'what fits');
     }
   }
 
-  async #isOtherWorkDue({ change, leftovers: { tombstones }, call }: Job): Promise<boolean> {
+  async #isOtherWorkDue({ change, deferred: { tombstones }, call }: Job): Promise<boolean> {
     const heads = await called<ReadonlyMap<string, number> | undefined>(
       call.signal, (done) => this.#feed.askDue(done));
     return [...heads?.keys() ?? []].some((space) => space !== change.space)
       || tombstones.all().some((one) =>
-        (one.space === change.space ? !one.isRipe : tombstones.claimantOf(one) === undefined));
+        (one.space === change.space ? !one.isSafeToDelete : tombstones.claimantOf(one) === undefined));
   }
 
   /** Tells of a table that can take no row, before a device has written one. */
@@ -256,11 +256,11 @@ export class Copy {
   }
 
   /** Once the token is raised, the last holder of the lock can store nothing more. */
-  #takeOver(): Promise<Leftovers> {
-    return this.#leftovers ??= this.#raiseToken()
-      .then(() => new Leftovers(this.#run, this.#feed).load())
+  #takeOver(): Promise<DeferredWrites> {
+    return this.#deferred ??= this.#raiseToken()
+      .then(() => new DeferredWrites(this.#run, this.#feed).load())
       .catch((error: unknown) => {
-        this.#leftovers = undefined;
+        this.#deferred = undefined;
         throw error;
       });
   }
@@ -289,13 +289,13 @@ export class Copy {
    */
   async #reviewed(job: Omit<Job, 'record'>, progress: Progress): Promise<Job | undefined> {
     const [run, { database: { schema }, home }] = [this.#run, this.#run];
-    const { change, change: { space }, writes, leftovers, leftovers: { tombstones } } = job;
-    const [works, left] = [this.#worksOf(change, writes), leftovers.leftIn(space)];
+    const { change, change: { space }, writes, deferred, deferred: { tombstones } } = job;
+    const [works, left] = [this.#worksOf(change, writes), deferred.leftIn(space)];
     const leftIds = new Set([...left.values()].map(({ id }) => id));
     const verdict = await this.#transact(job, writes.map(({ id }) => id), async (transaction) => {
       const { db, records, doubts } = transaction;
       const standing = await standingOf(db, schema, space);
-      const isConfirmed = standing.isConfirmed && leftovers.confirmed.has(space);
+      const isConfirmed = standing.isConfirmed && deferred.confirmed.has(space);
       const found = await review({
         ...transaction, run, progress, isConfirmed,
         before: await records.ofSpace(space), isDoubted: await doubts(space),
@@ -303,7 +303,7 @@ export class Copy {
       }, works);
       if (found.kind === 'current') return { ...found, isConfirmed };
       const tables = works.filter(({ name }) => found.differing.some((row) => row.table === name));
-      await leftovers.hold(db, space, found.differing);
+      await deferred.hold(db, space, found.differing);
       const error = await holdSpace(db, schema, space, tables.map(({ table }) => table.table));
       return { ...found, notices: standing.isHeld ? [] : [error] };
     });
@@ -316,7 +316,7 @@ export class Copy {
     const texts = new Set(missing.map(textOf));
     tombstones.dropArrived(tombstones.of(space).filter((one) => !texts.has(textOf(one))));
     for (const name of missing) tombstones.add(space, name, home.clock.now());
-    if (!leftovers.confirmed.has(space)) expectMoves(tombstones, progress, missing);
+    if (!deferred.confirmed.has(space)) expectMoves(tombstones, progress, missing);
     const deletions = verdict.lacking.filter((row) => !texts.has(textOf(row)))
       .map((row) => ({ ...row, row: null, csn: change.csn, kind: 'deletion' as const }));
     // After a confirmation, the database no longer has the lost work, so its replay is a change.
@@ -326,13 +326,13 @@ export class Copy {
     return { ...job, writes: [...writes, ...deletions], record };
   }
 
-  async #letRipen(tombstones: Tombstones, space: string, { signal }: FeedCall): Promise<void> {
+  async #awaitMoves(tombstones: Tombstones, space: string, { signal }: FeedCall): Promise<void> {
     const isUndecided = (): boolean =>
-      tombstones.of(space).some((one) => !one.isRipe && tombstones.claimantOf(one) === undefined);
-    for (let looks = 0; looks < RIPENING.looksMax && isUndecided(); looks++) {
-      if (looks > 0) await sleep(this.#run.home.clock, RIPENING.pauseMs, signal);
+      tombstones.of(space).some((one) => !one.isSafeToDelete && tombstones.claimantOf(one) === undefined);
+    for (let looks = 0; looks < MOVE_WAIT.looksMax && isUndecided(); looks++) {
+      if (looks > 0) await sleep(this.#run.home.clock, MOVE_WAIT.pauseMs, signal);
       tombstones.advance();
-      if (tombstones.awaitedSpaces > RIPENING.spacesMax) return;
+      if (tombstones.awaitedSpaces > MOVE_WAIT.spacesMax) return;
     }
   }
 
@@ -341,7 +341,7 @@ export class Copy {
     job: Job, waiting: readonly RowName[], how: 'whole' | 'what fits' = 'whole',
   ): Promise<void> {
     const { database: { schema }, home } = this.#run;
-    const { change, leftovers, leftovers: { tombstones }, call } = job;
+    const { change, deferred, deferred: { tombstones }, call } = job;
     const { space, kind } = change;
     const spared = new Set(waiting.map(textOf));
     const ripe = tombstones.of(space).filter((one) => !spared.has(textOf(one)));
@@ -363,16 +363,16 @@ export class Copy {
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
           and ($2 or direction = 'write' and code <> $3)`, [space, isSettled, CONFIRMED]);
       const outcome = { waiting, left, written: kind === 'rows' ? undefined : job.writes };
-      await leftovers.store(db, space, outcome);
+      await deferred.store(db, space, outcome);
       this.#remember(writes.filter(({ row }) => row === null));
       return outcome;
     });
     // After a timeout, a later call has the space.
     throwIfAborted(call.signal);
-    leftovers.stored(space, outcome, writes.length);
+    deferred.stored(space, outcome, writes.length);
     tombstones.wrote(space, ripe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
-    if (isSettled) leftovers.confirmed.delete(space);
+    if (isSettled) deferred.confirmed.delete(space);
   }
 
   #remember(deletions: readonly RowName[]): void {
@@ -415,28 +415,28 @@ export class Copy {
 
   /** `ids` are those of the rows that `use` writes. */
   #transact<R>(
-    { change: { history }, leftovers: { confirmed }, call }: Omit<Job, 'record'>,
+    { change: { history }, deferred: { confirmed }, call }: Omit<Job, 'record'>,
     ids: readonly string[], use: (transaction: Transaction) => Promise<R>,
   ): Promise<R> {
     const [run, origin] = [this.#run, originOf(this.#run, history)];
-    const once = (whereabouts: Whereabouts) => run.database.transaction('write', async (db) => {
+    const once = (locator: RowLocator) => run.database.transaction('write', async (db) => {
       await this.#fence(db);
       const doubts = (name: string) =>
         isInDoubt(db, run.database.schema, name, { origin, confirmed });
       const records = await Records.open(db, run.database.schema);
       const writing = new Writing(
-        { run, db, whereabouts, records, isInDoubt: doubts, deleted: this.#deleted });
+        { run, db, locator, records, isInDoubt: doubts, deleted: this.#deleted });
       const result = await use({ db, records, writing, doubts });
       throwIfAborted(call.signal);
       return result;
     });
     // The transaction that was in the way may be the mirror's own, for another space.
-    return this.#givingWay(call, (wasBlocked) =>
-      this.#turns.take(ids, wasBlocked, () => Whereabouts.around(this.#spacesWith, once)));
+    return this.#retryOnLock(call, (wasBlocked) =>
+      this.#turns.take(ids, wasBlocked, () => RowLocator.around(this.#spacesWith, once)));
   }
 
   /** The mirror gives back its locks instead of waiting (docs/internals/mirror.md, "Locks"). */
-  async #givingWay<R>(
+  async #retryOnLock<R>(
     { signal }: FeedCall, transact: (wasBlocked: boolean) => Promise<R>,
   ): Promise<R> {
     const { clock } = this.#run.home;
@@ -447,11 +447,11 @@ export class Copy {
         return await transact(attempts > 1);
       } catch (cause) {
         // PostgreSQL can report a lock timeout as a cancelled statement, if the lock comes with it.
-        if (!isBlocked(cause) && !(isTimeout(cause) && attempts < BLOCKED.attemptsMin)) throw cause;
-        if (attempts >= BLOCKED.attemptsMin && Math.abs(clock.now() - began) > BLOCKED.ms) {
+        if (!isBlocked(cause) && !(isTimeout(cause) && attempts < LOCK_RETRY.attemptsMin)) throw cause;
+        if (attempts >= LOCK_RETRY.attemptsMin && Math.abs(clock.now() - began) > LOCK_RETRY.ms) {
           throw new OxbowError('mirror-database-failed', `Another transaction holds the rows or their table: ${causeOf(cause)}.`, { cause });
         }
-        await sleep(clock, BLOCKED.pauseMs * attempts, signal);
+        await sleep(clock, LOCK_RETRY.pauseMs * attempts, signal);
       }
     }
   }
