@@ -47,6 +47,7 @@ export const HEARTBEAT_MS = 5_000;
 export const UNCHECKED = 'unchecked';
 /** The operator gives a failure this code to let the mirror go on. */
 export const CONFIRMED = 'confirmed';
+export const KEPT = 'mirror-rows-kept';
 
 /**
  * Reads the state of the mirror `name` from the database, even while no backend is running.
@@ -126,7 +127,7 @@ export class Trouble {
   }
 }
 
-/** The status shows all directions but `read` as `write`. */
+/** The status shows all directions but `read` as `write`. A confirmation is not overwritten. */
 export async function noteFailures(
   db: Queries, schema: string, failures: readonly Record<keyof MirrorFailure, string>[],
 ): Promise<void> {
@@ -135,6 +136,7 @@ export async function noteFailures(
   await db.query(`
     insert into ${schema}.failure (direction, space, tab, key, code, message)
     select distinct on (1, 2, 3, 4) * from unnest(${fields.map((_, at) => `$${at + 1}::text[]`).join()})
-    on conflict (direction, space, tab, key) do update set code = excluded.code, message = excluded.message`,
+    on conflict (direction, space, tab, key) do update set code = excluded.code, message = excluded.message
+    where (failure.code, excluded.code) <> ('${CONFIRMED}', '${KEPT}')`,
   fields.map((field) => failures.map((failure) => failure[field].replaceAll('\0', '\\0'))));
 }

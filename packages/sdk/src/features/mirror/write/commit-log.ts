@@ -13,7 +13,7 @@ import type { Read } from '../../backend/feed/space-reader.js';
 import { isInPattern } from '../base/options.js';
 import type { Run } from '../base/run.js';
 import { textOf } from './changes.js';
-import { ANYWHERE } from './tombstones.js';
+import { UNKNOWN, type Destination } from './tombstones.js';
 
 /** Without `after`, it reads all rows. */
 export type ReadSpace =
@@ -30,12 +30,19 @@ export interface Commit {
   readonly author: string;
   readonly seq: number;
   readonly isReissued: boolean;
+  readonly isMigration: boolean;
   /** Its rows by `textOf`, each with the spaces to which it may have moved. */
-  readonly rows: ReadonlyMap<string, readonly string[]>;
+  readonly rows: ReadonlyMap<string, readonly Destination[]>;
 }
 
 /** Many deletions add a job, and the mirror's token need not cover the queue. */
 const JOBS = 'jobs/';
+
+/** The server's own commits use this replica, whose numbers begin anew after a restore. */
+export const SERVER = 'lifter';
+
+export const isMigration = ({ id, body }: CommitEntry): boolean =>
+  id.replica === SERVER && body?.name === '.lift';
 
 export const authorOf = (home: string, replica: string): string => `${home} ${replica}`;
 
@@ -99,12 +106,15 @@ export class CommitLog {
       const destinationsOf = await this.#destinations(others);
       const rows = new Map(effects.map(({ table, key, row }) => {
         const text = textOf({ table, key: keyValue(key) });
-        return [text, row === null ? [...destinationsOf(text), ...own ? [] : [ANYWHERE]] : []];
+        return [text, row === null ? [...destinationsOf(text), ...own ? [] : [UNKNOWN]] : []];
       }));
       const [{ space: home, id }, formerly] = [of ?? { space, id: entry.id }, own?.body?.formerly];
       const { replica, seq } = formerly ?? id;
       const author = authorOf(home, replica);
-      commits.push({ csn, at, home, id, author, seq, rows, isReissued: formerly !== undefined });
+      commits.push({
+        csn, at, home, id, author, seq, rows,
+        isReissued: formerly !== undefined, isMigration: isMigration(entry),
+      });
     }
     return commits;
   }
@@ -116,8 +126,9 @@ export class CommitLog {
       if (isInPattern(this.#run.options.spaces, space)) arrivals.set(space, undefined);
       else if (!space.startsWith(JOBS)) arrivals.set(space, await this.#rowsPut(space, csn));
     }
-    return (text: string): string[] =>
-      [...arrivals].filter(([, rows]) => rows?.has(text) ?? true).map(([space]) => space);
+    return (text: string): Destination[] => parts
+      .filter(([space]) => arrivals.has(space) && (arrivals.get(space)?.has(text) ?? true))
+      .map(([space, csn]) => ({ space, csn }));
   }
 
   async #rowsPut(space: string, csn: number): Promise<Set<string> | undefined> {

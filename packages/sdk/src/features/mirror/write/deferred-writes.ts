@@ -3,8 +3,9 @@
  * The feed's cursor moves on, so they are stored in the change's transaction, as rows of `failure`:
  *
  * - `gone` has all tombstones of a space, as JSON in its message.
- * - `bound` has their destinations. It outlasts a round, which could not find them again.
- * - `moved` tells the operator of a row whose new space is refused or hidden.
+ * - `bound` has their destinations.
+ * - `gap` has the last commit of a space that was trimmed before the mirror had read it.
+ * - `moved` tells the operator of a row that is hidden, or whose new space is refused.
  * - `left` has all refused rows of a space as JSON, and `repair` tells the operator of one.
  * - `held` has the rows that wait in a space that has gone back.
  */
@@ -13,12 +14,13 @@ import { OxbowError, type KeyText } from '../../../protocol/index.js';
 import type { FeedControl } from '../../backend/feed/delivery.js';
 import { Refusal, REFUSED, rowNameOf, textOf, type RowName } from './changes.js';
 import { rowsOf, type Queries } from '../base/database.js';
-import { KEPT, rowsKept } from './kept-rows.js';
+import type { RefusedWrite } from './evidence.js';
+import { ACCEPTED, rowsKept } from './kept-rows.js';
 import { isInPattern } from '../base/options.js';
 import { LOOK_MS, requestSql, type Run } from '../base/run.js';
-import { CONFIRMED, noteFailures, UNCHECKED } from '../base/status.js';
+import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../base/status.js';
 import type { LeftOut } from './sql/sifting.js';
-import { ANYWHERE, Tombstones, type Tombstone } from './tombstones.js';
+import { Tombstones, type Expected, type Tombstone } from './tombstones.js';
 
 /** A retry reads the whole space, so the pauses of a large one grow beyond those of the feed. */
 const REPAIR_PAUSE_MS = { min: 1_000, usual: 30_000, perRow: 30, max: 3_600_000 };
@@ -28,18 +30,22 @@ const REPORTS_MAX = 10;
 const LISTING_MS = 5_000;
 const CURE = 'It stays in its old space until that one is copied, so look at the other failures';
 
+type StoredRow = readonly [table: string, key: KeyText, isPut?: boolean, isEdit?: boolean];
+
 interface Outcome {
   /** The deletions that must wait. */
   readonly waiting: readonly RowName[];
   /** Undefined if the change has had all rows of the space. */
   readonly written: readonly RowName[] | undefined;
-  readonly left: readonly LeftOut[];
+  readonly left: readonly (LeftOut & RefusedWrite)[];
+  /** The rows that have left the space. The table may still have them in an earlier one. */
+  readonly departed: readonly RowName[];
 }
 
 /** The refused rows of a space. */
 interface Repair {
   /** By `textOf`. */
-  readonly rows: ReadonlyMap<string, Omit<LeftOut, 'refusal'>>;
+  readonly rows: ReadonlyMap<string, RefusedWrite>;
   readonly since: number;
   readonly triedAt: number;
   readonly pauseMs: number;
@@ -47,10 +53,7 @@ interface Repair {
 
 export class DeferredWrites {
   readonly tombstones: Tombstones;
-  /** The spaces whose last change was refused. */
-  readonly refused = new Set<string>();
-  /** The spaces whose deletions were confirmed when the round began, until they are written. */
-  readonly confirmed = new Set<string>();
+  readonly #gaps = new Map<string, number>();
   /** The spaces in the tables that the same server no longer listed when the round began. */
   readonly #unlisted: string[] = [];
   readonly #run: Run;
@@ -60,42 +63,51 @@ export class DeferredWrites {
   /** When all rows of each space were last written. */
   readonly #comparedAt = new Map<string, number>();
   /** The messages of the rows `moved`. */
-  #told = '';
+  #told: string | undefined;
+  /** The spaces whose hidden rows an earlier holder of the lock, or round, has reported. */
+  readonly #reported = new Set<string>();
   #lookedAt = -Infinity;
   #hasAskedForRound = false;
 
   constructor(run: Run, feed: FeedControl) {
     this.#run = run;
     this.#feed = feed;
-    this.tombstones = new Tombstones(feed, (destination) => this.#hiddenAt(destination));
+    this.tombstones = new Tombstones(
+      feed, ({ space, csn }) => !feed.isListed(space) || csn <= (this.#gaps.get(space) ?? -1));
   }
 
   /** With a narrow token, there may be spaces that the mirror has never heard of. */
-  #hiddenAt(destination: string): string | undefined {
+  get seesAllSpaces(): boolean {
     const feed = this.#feed;
-    if (destination !== ANYWHERE) return feed.isListed(destination) ? undefined : destination;
-    return [...feed.unlisted(), ...this.#unlisted].find((space) => !feed.isListed(space))
-      ?? (feed.isPartial() ? this.#run.options.spaces : undefined);
+    return !feed.isPartial()
+      && [...feed.unlisted(), ...this.#unlisted].every((space) => feed.isListed(space));
+  }
+
+  /** Rows that have moved to this space up to `csn` may have moved on unseen. */
+  async noteGap(space: string, history: string, csn: number): Promise<void> {
+    const { database } = this.#run;
+    if (csn <= (this.#gaps.get(space) ?? 0)) return;
+    await noteFailures(database, database.schema, [{ direction: 'gap', space, table: '', key: history, code: UNCHECKED, message: String(csn) }]);
+    this.#gaps.set(space, csn);
   }
 
   /** Takes over from the last holder of the lock, or from the last round. */
   async load(): Promise<this> {
     const { database, options, home: { clock } } = this.#run;
     const found = await rowsOf<{ direction: string; space: string; json: string }>(database, `
-      with untold as (delete from ${database.schema}.failure where direction = 'moved' and code <> $1)
       select direction, space, message as json from ${database.schema}.failure
       where direction in ('gone', 'left', 'held')
       -- Version 0.6 has stored no list of its refused rows.
       union all select 'left', space, json_agg(json_build_array(tab, key, true))::text from ${database.schema}.failure
       where direction = 'repair' and key ~ '^[ -~]'
         and space not in (select space from ${database.schema}.failure where direction = 'left') group by space
-      order by direction desc`, [CONFIRMED]);
+      order by direction desc`);
     for (const { direction, space, json } of found) {
       // reason: `store` or `hold` has written this.
-      const rows = (JSON.parse(json) as [string, KeyText, boolean?][]).flatMap((stored) => {
-        const [name, key, isPut = false] = stored;
+      const rows = (JSON.parse(json) as StoredRow[]).flatMap((stored) => {
+        const [name, key, isPut = false, isEdit = true] = stored;
         const table = options.write?.[name];
-        return table ? { ...rowNameOf({ name, table, space }, keyValue(key)), isPut } : [];
+        return table ? { ...rowNameOf({ name, table, space }, keyValue(key)), isPut, isEdit } : [];
       });
       if (direction === 'left') this.#retry(space, rows, REPAIR_PAUSE_MS.min);
       else if (direction === 'held') this.tombstones.keepClaims(space, rows.map(({ id }) => id));
@@ -107,27 +119,39 @@ export class DeferredWrites {
 
   async #loadDestinations(): Promise<void> {
     const { database, database: { schema } } = this.#run;
-    const found = await rowsOf<{ space: string; json: string | null }>(database, `
-      select space, case direction when 'bound' then message end as json from ${schema}.failure
-      where direction = 'bound' or direction = 'write' and code = $1
+    const found = await rowsOf<{ direction: string; space: string; message: string }>(database, `
+      select direction, space, message from ${schema}.failure
+      where direction in ('bound', 'gap', 'moved') or direction = 'write' and code = $1
         and space not in (select space from ${schema}.failure where direction = 'doubt')`, [KEPT]);
-    for (const { space, json } of found) {
-      if (json === null) this.#unlisted.push(space);
-      // reason: `store` has written this.
-      const destinations = JSON.parse(json ?? '[]') as [string, string[]][];
-      for (const [destination, ids] of destinations) this.tombstones.expect(destination, ids);
+    for (const { direction, space, message } of found) {
+      if (direction === 'write') this.#unlisted.push(space);
+      if (direction === 'gap') this.#gaps.set(space, Number(message));
+      if (direction === 'moved') this.#reported.add(space);
+      for (const [to, ids, csns] of direction === 'bound' ? expectedIn(message) : []) {
+        ids.forEach((id, at) => this.tombstones.expect(id, { space: to, csn: csns?.[at] ?? 0 }));
+      }
     }
   }
 
-  /** A round gives all rows of each space, which shows again what is gone. */
-  async clear(db: Queries): Promise<void> {
+  /**
+   * Call this before `load` when a round begins. Hidden rows whose deletion is confirmed lose their
+   * destinations, so whichever backend goes on finds ordinary tombstones.
+   */
+  async beginRound(db: Queries, history: string): Promise<void> {
     const { schema } = this.#run.database;
-    const found = await rowsOf<{ space: string }>(db, `
-      with confirmed as (select space from ${schema}.failure where code = $1), cleared as (
-        delete from ${schema}.failure
-        where direction in ('gone', 'moved') or direction = 'bound' and space in (table confirmed)
-      ) table confirmed`, [CONFIRMED]);
-    for (const { space } of found) this.confirmed.add(space);
+    await db.query(`delete from ${schema}.failure where direction = 'gap' and key <> $1`, [history]);
+    const found = await rowsOf<{ space: string; json: string; confirmed: string | null }>(db, `
+      with confirmed as (delete from ${schema}.failure where direction = 'moved' and code = $1 returning space)
+      delete from ${schema}.failure where direction = 'bound' and exists (table confirmed)
+      returning space, message as json, case when space in (table confirmed) then message end as confirmed`, [CONFIRMED]);
+    const released = new Set(found.flatMap(({ confirmed }) => expectedIn(confirmed ?? '[]')).flatMap(([, ids]) => ids));
+    for (const { space, json } of found) {
+      const rest = expectedIn(json).map(([to, ids, csns]): Expected => {
+        const stays = (_: unknown, at: number): boolean => !released.has(ids[at] ?? '');
+        return [to, ids.filter(stays), csns?.filter(stays) ?? []];
+      });
+      await noteFailures(db, schema, listOf('bound', space, rest.filter(([, ids]) => ids.length > 0)));
+    }
   }
 
   /** The rows of the space that the database has refused, by `textOf`. */
@@ -136,7 +160,7 @@ export class DeferredWrites {
   }
 
   async store(db: Queries, space: string, outcome: Outcome): Promise<void> {
-    const [{ schema }, { waiting, written, left }] = [this.#run.database, outcome];
+    const [{ schema }, { waiting, written, left, departed }] = [this.#run.database, outcome];
     const names = this.#repairs.has(space) ? written ?? [] : [];
     await db.query(`
       delete from ${schema}.failure where direction in ('gone', 'bound', 'left', 'held', 'repair') and space = $1
@@ -145,8 +169,8 @@ export class DeferredWrites {
     const code = this.#isToReport(space, outcome) ? REFUSED : UNCHECKED;
     await noteFailures(db, schema, [
       ...listOf('gone', space, waiting.map(storedOf)),
-      ...listOf('bound', space, this.tombstones.destinationsOf(waiting)),
-      ...listOf('left', space, this.#leftAfter(space, outcome).map((row) => [...storedOf(row), row.isPut])),
+      ...listOf('bound', space, this.tombstones.destinationsOf([...waiting, ...departed])),
+      ...listOf('left', space, this.#leftAfter(space, outcome).map((row) => [...storedOf(row), row.isPut, row.isEdit])),
       ...left.map(({ table, key, refusal: { message } }) =>
         ({ direction: 'repair', space, table, key: String(key), code, message })),
     ]);
@@ -184,19 +208,23 @@ export class DeferredWrites {
     return written !== undefined || this.#repairs.has(space);
   }
 
-  #leftAfter(space: string, { written, left }: Outcome): Omit<LeftOut, 'refusal'>[] {
+  #leftAfter(space: string, { written, left }: Outcome): RefusedWrite[] {
     const rows = new Map(written === undefined ? [] : this.leftIn(space));
     for (const name of rows.size > 0 ? written ?? [] : []) rows.delete(textOf(name));
     return [...rows.values(), ...left];
   }
 
-  #retry(space: string, left: readonly Omit<LeftOut, 'refusal'>[], pauseMs: number): void {
+  #retry(space: string, left: readonly RefusedWrite[], pauseMs: number): void {
     this.tombstones.keepClaims(space, left.filter(({ isPut }) => isPut).map(({ id }) => id));
     if (left.length === 0) return void this.#repairs.delete(space);
     const triedAt = this.#run.home.clock.now();
     const since = this.#repairs.get(space)?.since ?? triedAt;
     const rows = new Map(left.map((row) => [textOf(row), row]));
     this.#repairs.set(space, { rows, since, triedAt, pauseMs });
+  }
+
+  wasCompared(space: string): boolean {
+    return this.#comparedAt.has(space);
   }
 
   /** Whether it is time to try the refused rows of the space again. */
@@ -206,7 +234,7 @@ export class DeferredWrites {
   }
 
   /** Asks the feed for the spaces that can go on. Returns how long the oldest row has waited. */
-  async step(): Promise<number> {
+  async step(isRefused: (space: string) => boolean): Promise<number> {
     const { database, home: { clock } } = this.#run;
     const now = clock.now();
     if (Math.abs(now - this.#lookedAt) >= LOOK_MS && !this.#hasAskedForRound) {
@@ -214,8 +242,8 @@ export class DeferredWrites {
       // A confirmation takes effect when a round begins.
       const { rows } = await database.query(`${requestSql(database, 'round')} and exists (
         select from ${database.schema}.failure
-        where direction in ('doubt', 'write', 'moved') and code = $1 and space <> all ($2)) returning 1`,
-      [CONFIRMED, [...this.confirmed]]);
+        where direction in ('doubt', 'write', 'moved') and code = $1 and message <> $2) returning 1`,
+      [CONFIRMED, ACCEPTED]);
       this.#hasAskedForRound = rows.length > 0;
     }
     for (const space of this.#repairs.keys()) {
@@ -223,18 +251,18 @@ export class DeferredWrites {
     }
     this.tombstones.advance();
     const all = this.tombstones.all();
-    const ripe = new Set(all.filter(({ isSafeToDelete }) => isSafeToDelete).map(({ space }) => space));
-    for (const space of ripe) this.#feed.deliver(space, 'commits');
+    const due = new Set(all.filter((one) => one.isSafeToDelete).map(({ space }) => space));
+    for (const space of due) this.#feed.deliver(space, 'commits');
     const hidden = this.tombstones.hidden();
     this.#lookAgainAt(all.filter(({ id }) => hidden.has(id)), now);
-    await this.#tellMoved(all, hidden);
+    await this.#tellMoved(all, hidden, isRefused);
     return [...all, ...this.#repairs.values()]
       .reduce((ageMs, { since }) => Math.max(ageMs, now - since), 0);
   }
 
   /**
    * A row that may be hidden may just as well have arrived in a space that the mirror copies. Its
-   * tombstone never ripens, but all rows of the old space show that the row has been taken over.
+   * tombstone stays until all rows of the old space show that the row has been taken over.
    */
   #lookAgainAt(tombstones: readonly Tombstone[], now: number): void {
     const { min, max } = REPAIR_PAUSE_MS;
@@ -248,26 +276,29 @@ export class DeferredWrites {
   /** Names one such row for each space. */
   async #tellMoved(
     tombstones: readonly Tombstone[], hidden: ReadonlyMap<string, string>,
+    isRefused: (space: string) => boolean,
   ): Promise<void> {
     const { database, options, home } = this.#run;
     const [refusals, kept] = [new Map<string, Refusal>(), new Map<string, OxbowError>()];
     for (const tombstone of tombstones) {
       const { space, table: name, key, id, since } = tombstone;
-      if (hidden.has(id) && !kept.has(space) && home.clock.now() - since >= LISTING_MS) {
-        const why = isInPattern(options.spaces, hidden.get(id) ?? '')
-          ? "to which the backend's token lacks the right" : "which is not one of the mirror's `spaces`";
-        kept.set(space, rowsKept(
-          database.schema, space, `some have left it. They may have moved to '${hidden.get(id)}', ${why}`));
+      const isDue = this.#reported.has(space) || home.clock.now() - since >= LISTING_MS;
+      if (hidden.has(id) && isDue && !kept.has(space)) {
+        kept.set(space, this.#errorOfHidden(tombstone, hidden.get(id) ?? ''));
       }
       const [to = '', table] = [this.tombstones.claimantOf(tombstone), options.write?.[name]];
-      const isRefused = this.refused.has(to) || this.#repairs.has(to);
-      if (!isRefused || refusals.has(space) || table === undefined) continue;
+      const isStuck = isRefused(to) || this.#repairs.has(to);
+      if (!isStuck || refusals.has(space) || table === undefined) continue;
       refusals.set(space, new Refusal({ name, table, space }, key, `it has moved to '${to}'`, CURE));
     }
+    for (const space of this.#reported) if (!kept.has(space)) this.#reported.delete(space);
     const told = [...refusals.values(), ...kept.values()].map(({ message }) => message).join();
     if (told === this.#told || this.#hasAskedForRound) return;
     await database.transaction('own', async (db) => {
-      await db.query(`delete from ${database.schema}.failure where direction = 'moved'`);
+      // An operator may be confirming a failure right now, so those that still hold stay in place.
+      await db.query(`
+        delete from ${database.schema}.failure where direction = 'moved' and code <> $1 and (code <> $2 or space <> all ($3))`,
+      [CONFIRMED, KEPT, [...kept.keys()]]);
       const failures = [...refusals].map(([space, { table, key, message }]) =>
         ({ direction: 'moved', space, table, key, code: REFUSED, message }));
       for (const [space, { code, message }] of kept) {
@@ -278,7 +309,23 @@ export class DeferredWrites {
     for (const error of [...kept.values()].slice(0, REPORTS_MAX)) home.report(error);
     this.#told = told;
   }
+
+  #errorOfHidden({ space, table, key }: Tombstone, destination: string): OxbowError {
+    const { database: { schema }, options } = this.#run;
+    const some = `some have left it, such as ${JSON.stringify(String(key))} of '${table}'`;
+    const keeping = `To keep one for good, set its ${options.write?.[table]?.spaceColumn} to null`;
+    if (destination === '' || this.#feed.isListed(destination)) {
+      return rowsKept(schema, space, `${some}. The mirror has no commit that shows whether they were deleted or moved`, keeping);
+    }
+    const moved = `${some}. They may have moved to '${destination}'`;
+    return isInPattern(options.spaces, destination)
+      ? rowsKept(schema, space, `${moved}, to which the backend's token lacks the right`)
+      : rowsKept(schema, space, `${moved}, which is not one of the mirror's \`spaces\``, keeping);
+  }
 }
+
+// reason: `store` has written this.
+const expectedIn = (json: string): Expected[] => JSON.parse(json) as Expected[];
 
 const storedOf = ({ table, key }: RowName) => [table, keyText(key)];
 

@@ -1,22 +1,36 @@
 /**
- * The mirror deletes a row of the team's table only on positive evidence: a commit has deleted it,
- * or the server that once had it now gives its space without it. That a server does not list a
- * space proves nothing, and neither do the rows of a restored, an empty or a wrong server.
+ * That a server does not list a space proves nothing about its rows, and neither do the rows of a
+ * restored, an empty or a wrong server.
  *
  * So the database remembers the *origin* of its rows. When the origin changes, each space in the
  * tables is in *doubt* until it is reviewed (review.ts). If it is missing or has gone back, its
  * rows are kept and reported until the operator confirms the server's version. A doubt is a row in
  * `failure` with the direction `doubt`.
  */
-import { OxbowError } from '../../../protocol/index.js';
+import { invariant, OxbowError } from '../../../protocol/index.js';
 import type { NewRound } from '../../backend/feed/delivery.js';
 import { isAboutTable, quoted, rowsOf, type Queries } from '../base/database.js';
 import { entriesOf, isInPattern } from '../base/options.js';
 import { scanInRanges } from '../base/ranges.js';
 import { requestSql, type Run } from '../base/run.js';
-import { CONFIRMED, noteFailures, UNCHECKED } from '../base/status.js';
+import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../base/status.js';
 
-export const KEPT = 'mirror-rows-kept';
+/**
+ * How far the server's version of a space counts. It is stored, so it outlasts a backend.
+ *
+ *     trusted ──new origin──► doubted ──has gone back──► held ──operator──► confirmed
+ *
+ * A trusted space can also go back, and each standing ends in `trusted` once all rows of the space
+ * are written. Nothing is written of a held space, and no other space may take over the rows of
+ * one that is doubted or held.
+ */
+export type Standing = 'trusted' | 'doubted' | 'held' | 'confirmed';
+
+/**
+ * A confirmation gets this message when a round begins, and counts only from then on, because all
+ * other spaces must get the chance to take their rows back.
+ */
+export const ACCEPTED = "The server's version of this space is confirmed, and is being copied.";
 
 const UNKNOWN = 'unknown';
 
@@ -50,10 +64,12 @@ export async function checkSpaces(
   const missing = spaces.filter((space) => !inOxbow.has(space));
   const { confirmed, errors } = await database.transaction('bulk', async (db) => {
     if (isComplete) await adopt(db, run, origin, { spaces, listed });
-    const found = await rowsOf<{ space: string }>(db, `select space from ${schema}.failure where code = $1`, [CONFIRMED]);
+    const found = await rowsOf<{ space: string }>(db, `
+      update ${schema}.failure set message = $2 where direction in ('doubt', 'write') and code = $1 returning space`, [CONFIRMED, ACCEPTED]);
     const confirmed = new Set(found.map(({ space }) => space));
     const errors = missing.filter((space) => !confirmed.has(space)).map((space) => [space, rowsKept(
       schema, space, "the server does not list this space. The backend's token may lack the right to it, or the server may be another one, or restored")] as const);
+    await db.query(`delete from ${schema}.failure where direction in ('gone', 'gap') and space not in (select unnest($1::text[]))`, [listed]);
     await db.query(`update ${schema}.failure set code = $1 where direction = 'doubt' and code = $2 and space = any ($3)`, [UNCHECKED, KEPT, missing]);
     await noteFailures(db, schema, errors.map(([space, { code, message }]) =>
       ({ direction: 'write', space, table: '', key: '', code, message })));
@@ -96,7 +112,10 @@ async function adopt(
     delete from ${schema}.failure where direction in ('write', 'doubt', 'repair', 'left', 'held', 'adopted')
       and space not in (select unnest($1::text[]))`, [[...spaces, ...listed]]);
   if (state?.basis === origin) return;
-  await db.query(`delete from ${schema}.failure where direction in ('doubt', 'bound', 'held') or code = $1`, [CONFIRMED]);
+  // Destinations may mean something else now. Their rows are found again, and then kept.
+  await db.query(`
+    delete from ${schema}.failure where direction in ('doubt', 'bound', 'held') or code = $1
+      or direction = 'gone' and space in (select space from ${schema}.failure where direction = 'bound')`, [CONFIRMED]);
   await db.query(`
     insert into ${schema}.failure (direction, space, tab, key, code, message)
     select 'doubt', unnest($1::text[]), '', '', $2, ''`, [spaces, UNCHECKED]);
@@ -105,33 +124,23 @@ async function adopt(
   if (state?.basis !== UNKNOWN) await db.query(requestSql(database, 'round'));
 }
 
-/**
- * Whether the server's word that a space lacks a row is not enough to delete or replace the row.
- * Only what was `confirmed` when the round began counts, because all other spaces must get the
- * chance to take their rows back.
- */
-export async function isInDoubt(
-  db: Queries, schema: string, space: string,
-  { origin, confirmed }: { readonly origin: string; readonly confirmed: ReadonlySet<string> },
-): Promise<boolean> {
-  const found = await rowsOf(db, `
-    select where not exists (select from ${schema}.failure where direction in ('doubt', 'write') and space = $2 and code = $3 and $4)
-      and (exists (select from ${schema}.failure where direction = 'doubt' and space = $2)
-        or not exists (select from ${schema}.state where direction = 'write' and basis = $1))`,
-  [origin, space, CONFIRMED, confirmed.has(space)]);
-  return found.length > 0;
+export async function standingOf(
+  db: Queries, schema: string, space: string, origin: string,
+): Promise<Standing> {
+  const [found] = await rowsOf<{ standing: Standing }>(db, `
+    select case
+      when bool_or(code = $3 and message = $4) then 'confirmed'
+      when bool_or(direction = 'doubt' and code in ($3, $5)) then 'held'
+      when bool_or(direction = 'doubt')
+        or not exists (select from ${schema}.state where direction = 'write' and basis = $2) then 'doubted'
+      else 'trusted' end as standing
+    from ${schema}.failure where direction in ('doubt', 'write') and space = $1`, [space, origin, CONFIRMED, ACCEPTED, KEPT]);
+  invariant(found !== undefined, 'an aggregate has one row');
+  return found.standing;
 }
 
-/** Whether the operator has been told that the space is held, or has confirmed its rows since. */
-export async function standingOf(db: Queries, schema: string, space: string) {
-  const found = await rowsOf<{ direction: string; code: string }>(db, `
-    select direction, code from ${schema}.failure
-    where direction in ('doubt', 'write') and space = $1 and code in ($2, $3)`, [space, KEPT, CONFIRMED]);
-  return {
-    isHeld: found.some(({ direction }) => direction === 'doubt'),
-    isConfirmed: found.some(({ code }) => code === CONFIRMED),
-  };
-}
+export const isInDoubt = (standing: Standing): boolean =>
+  standing === 'doubted' || standing === 'held';
 
 /** Notes that the server has an older version of the space. Returns the error to report. */
 export async function holdSpace(
@@ -148,9 +157,11 @@ export async function holdSpace(
   return error;
 }
 
-export const rowsKept = (schema: string, space: string, why: string): OxbowError => new OxbowError(
+export const rowsKept = (
+  schema: string, space: string, why: string, cure = 'Correct that',
+): OxbowError => new OxbowError(
   'mirror-rows-kept',
-  `The database keeps its rows of '${space}', although ${why}. Correct that. Or, to have these rows deleted, run: ${confirmSql(schema, space)}.`);
+  `The database keeps its rows of '${space}', although ${why}. ${cure}. Or, to have these rows deleted, run: ${confirmSql(schema, space)}.`);
 
 const confirmSql = (schema: string, space: string): string =>
   `update ${schema}.failure set code = '${CONFIRMED}' where code = '${KEPT}' and space = '${space.replaceAll("'", "''")}'`;

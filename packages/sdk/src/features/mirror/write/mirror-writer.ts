@@ -5,7 +5,7 @@
  */
 import { throwIfAborted } from '../../../host/closing.js';
 import { keyText, type Key } from '../../../model/index.js';
-import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
+import { invariant, OxbowError, type CommitEntry } from '../../../protocol/index.js';
 import type { AnyChange, AnyWrite } from '../../backend/feed/change.js';
 import { FEEDS, PutOff, type FeedControl, type NewRound } from '../../backend/feed/delivery.js';
 import type { FeedCall } from '../../backend/feed/feed.js';
@@ -13,31 +13,35 @@ import { CascadeRefusal } from './sql/cascades.js';
 import {
   canMove, Refusal, REFUSED, rowNameOf, textOf, workOf, type RowName, type Work,
 } from './changes.js';
-import { CommitLog, type ReadSpace } from './commit-log.js';
+import { CommitLog, isMigration, type ReadSpace } from './commit-log.js';
+import { decide } from './decision.js';
+import { Evidence } from './evidence.js';
 import {
   causeOf, cureOfTable, isAboutTable, isBlocked, isReference, isTimeout, rowsOf,
   type Queries,
 } from '../base/database.js';
 import {
-  assumeOrigin, checkSpaces, holdSpace, isInDoubt, originOf, standingOf,
+  ACCEPTED, assumeOrigin, checkSpaces, holdSpace, isInDoubt, originOf, standingOf,
 } from './kept-rows.js';
 import { DeferredWrites } from './deferred-writes.js';
 import { entriesOf, type WriteTable } from '../base/options.js';
-import { called, sleep, type Run } from '../base/run.js';
+import { called, requestSql, sleep, type Run } from '../base/run.js';
 import { CONFIRMED, noteFailures } from '../base/status.js';
 import type { OxbowReads } from './oxbow-reads.js';
 import { progressOf, seenAfter, type Progress } from './progress.js';
 import { Records, tabOf, type SpaceRecord } from './records.js';
+import { adoptTables } from './renamed-tables.js';
 import { adoptCursors, review } from './review.js';
 import { writeWhatFits, type LeftOut } from './sql/sifting.js';
 import { describe, flawOf } from './sql/target-columns.js';
 import { isConflict } from './sql/target.js';
-import { ANYWHERE, type LastWrite, type Tombstones } from './tombstones.js';
+import { UNKNOWN, type LastWrite, type Tombstones } from './tombstones.js';
 import { Turns } from './turns.js';
+import { VolatileColumns } from './volatile-columns.js';
 import { RowLocator, type SpacesWith } from './row-locator.js';
-import { Writing } from './sql/writing.js';
+import { NeedsReview, Writing } from './sql/writing.js';
 
-/** So long and at least so often, the mirror gives way before it lets the feed pause the space. */
+/** Minimum time and attempts for retrying a blocked transaction, before the space is paused. */
 const LOCK_RETRY = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
 /** While few spaces are behind, a change waits briefly for its tombstones, so as to stay whole. */
 const MOVE_WAIT = { looksMax: 20, pauseMs: 10, spacesMax: 4 };
@@ -51,6 +55,7 @@ interface Job {
   readonly change: AnyChange;
   readonly writes: readonly (LastWrite & AnyWrite)[];
   readonly deferred: DeferredWrites;
+  readonly evidence: Evidence;
   readonly call: FeedCall;
   /** The space's record once the change is written. */
   readonly record: SpaceRecord;
@@ -60,8 +65,20 @@ interface Transaction {
   readonly db: Queries;
   readonly records: Records;
   readonly writing: Writing;
-  readonly doubts: (space: string) => Promise<boolean>;
 }
+
+/**
+ * What this process is doing with a space whose last change is not written. Other spaces have no
+ * state here, and all that must outlast the process is in their `Standing`.
+ *
+ * 1. Only a space that is confirmed and not listed is `emptying`, so the feed never writes it.
+ * 2. A change is put off at most `PUT_OFF.attemptsMax` times, whatever happens in between.
+ */
+type SpaceState =
+  /** The change waits in silence for another space, or has been reported as refused. */
+  | { readonly kind: 'put off' | 'refused'; readonly putOffs: number }
+  /** Its rows are being deleted. The last attempt has `spared` some, which may have moved. */
+  | { readonly kind: 'emptying'; readonly job: Job; readonly spared: number };
 
 export class MirrorWriter {
   readonly #run: Run;
@@ -71,11 +88,9 @@ export class MirrorWriter {
   readonly #tables: ReadonlyMap<string, WriteTable>;
   readonly #turns = new Turns();
   readonly #deleted = new Set<string>();
-  /** How often in a row each space was put off. */
-  readonly #putOff = new Map<string, number>();
-  /** The unlisted spaces whose deletion is confirmed, and how many rows the last attempt spared. */
-  readonly #lost = new Map<string, { readonly job: Job; spared: number }>();
-  #emptying: Promise<void> = Promise.resolve();
+  readonly #states = new Map<string, SpaceState>();
+  readonly #volatile: VolatileColumns;
+  #stepping: Promise<number> | undefined;
   #deferred: Promise<DeferredWrites> | undefined;
   #movedAt = -Infinity;
 
@@ -84,8 +99,19 @@ export class MirrorWriter {
     this.#run = run;
     this.#feed = feed;
     this.#spacesWith = (spaces, table, keys) =>
-      spacesWith(spaces.filter((space) => !this.#lost.has(space)), table, keys);
+      spacesWith(spaces.filter((space) => !this.#is('emptying', space)), table, keys);
+    this.#volatile = new VolatileColumns(run.home.clock);
     this.#tables = new Map(entriesOf(run.options.write));
+  }
+
+  #is(kind: SpaceState['kind'], space: string): boolean {
+    return this.#states.get(space)?.kind === kind;
+  }
+
+  #putOffsOf(space: string): number {
+    const state = this.#states.get(space);
+    invariant(state?.kind !== 'emptying', 'the feed writes no space that is being emptied');
+    return state?.putOffs ?? 0;
   }
 
   /** Call this before the feed begins. */
@@ -103,48 +129,57 @@ export class MirrorWriter {
   async beginRound(round: NewRound, listed: readonly string[], call: FeedCall): Promise<void> {
     const run = this.#run;
     const { history } = round;
-    this.#lost.clear();
-    await Promise.allSettled([this.#emptying]);
+    await Promise.allSettled([this.#stepping]);
+    this.#states.clear();
     const deferred = new DeferredWrites(run, this.#feed);
     this.#deferred = Promise.resolve(deferred);
     await assumeOrigin(run, round);
     await this.#raiseToken();
-    await run.database.transaction('own', (db) => this.#fence(db).then(() => deferred.clear(db)));
+    await run.database.transaction('own', async (db) => {
+      await this.#fence(db);
+      await deferred.beginRound(db, history);
+      await adoptTables(db, run.database.schema);
+    });
     await this.#retryOnLock(call, () => this.#checkTables());
     const origin = originOf(run, history);
     const lost = await this.#retryOnLock(call, () => checkSpaces(run, origin, listed));
     await deferred.load();
     for (const space of lost) {
-      deferred.confirmed.add(space);
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       const place = { history, csn: 0, at: 0, seen: {} };
+      const progress = { change, place, commits: [], isComplete: false, gapCsn: 0, isErased: false };
+      const evidence = new Evidence(progress, deferred.leftIn(space));
       await this.#reportingRefusal(space, async () => {
-        const progress = { change, place, commits: [], isComplete: false };
-        const job = await this.#reviewed({ change, writes: [], deferred, call }, progress);
-        if (job) this.#lost.set(space, { job, spared: deferred.tombstones.of(space).length });
+        const job = await this.#reviewed({ change, writes: [], deferred, evidence, call }, progress);
+        const spared = deferred.tombstones.of(space).length;
+        if (job) this.#states.set(space, { kind: 'emptying', job, spared });
       });
     }
   }
 
   /** Call this regularly. Returns for how long the oldest deletion has waited. */
-  async step(): Promise<number> {
-    if (!this.#feed.isFollowing()) return 0;
-    const waitedMs = await (await this.#takeOver()).step();
-    await (this.#emptying = this.#emptyLostSpaces());
-    return waitedMs;
+  step(): Promise<number> {
+    if (!this.#feed.isFollowing()) return Promise.resolve(0);
+    return this.#stepping = this.#takeOver().then(async (deferred) => {
+      const waitedMs = await deferred.step((space) => this.#is('refused', space));
+      await this.#emptyLostSpaces();
+      return waitedMs;
+    });
   }
 
   /** The feed never gives these spaces, and a restore may have put their rows back into others. */
   async #emptyLostSpaces(): Promise<void> {
-    for (const [space, lost] of this.#lost) {
-      const { tombstones } = lost.job.deferred;
-      const waiting = tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete);
-      if (waiting.length > 0 && waiting.length === lost.spared) continue;
-      await this.#reportingRefusal(space, () => this.#commit(lost.job, waiting));
-      lost.spared = waiting.length;
+    for (const [space, state] of this.#states) {
+      if (state.kind !== 'emptying') continue;
+      const { tombstones } = state.job.deferred;
+      const waiting = tombstones.waitingIn(space);
+      if (waiting.length > 0 && waiting.length === state.spared) continue;
+      await this.#reportingRefusal(space, () => this.#commit(state.job, waiting));
+      if (this.#states.get(space) !== state) continue;
+      this.#states.set(space, { ...state, spared: waiting.length });
       if (waiting.length > 0) continue;
       tombstones.drop(tombstones.of(space));
-      this.#lost.delete(space);
+      this.#states.delete(space);
     }
   }
 
@@ -159,7 +194,10 @@ export class MirrorWriter {
   /** `entries` are those behind a change of the kind `commits`. */
   async write(given: AnyChange, entries: readonly CommitEntry[], call: FeedCall): Promise<void> {
     const [{ database, home: { clock } }, { space }] = [this.#run, given];
-    if (this.#lost.delete(space)) await Promise.allSettled([this.#emptying]);
+    if (this.#is('emptying', space)) {
+      this.#states.delete(space);
+      await Promise.allSettled([this.#stepping]);
+    }
     const deferred = await this.#takeOver();
     const { tombstones } = deferred;
     const isOfOtherTables = given.kind === 'commits'
@@ -168,23 +206,28 @@ export class MirrorWriter {
     const { before, isHeld } = await database.transaction('own', async (db) => {
       await this.#fence(db);
       const record = await (await Records.open(db, database.schema)).ofSpace(space);
-      return { before: record, ...await standingOf(db, database.schema, space) };
+      const origin = originOf(this.#run, given.history);
+      const standing = await standingOf(db, database.schema, space, origin);
+      return { before: record, isHeld: standing === 'held' || standing === 'confirmed' };
     });
     const log = new CommitLog(this.#run, given.history, this.#readSpace);
     // The feed gives new commits first, so a busy space would never get its retry.
-    const needsRows = given.kind === 'commits' && (!before || deferred.isRetryDue(space));
+    const needsRows = given.kind === 'commits'
+      && (!before || deferred.isRetryDue(space) || entries.some(isMigration));
     const arrival = needsRows
       ? { change: (await log.whole(space)).change, entries: [] } : { change: given, entries };
     const progress = await progressOf(log, { ...arrival, before, isHeld });
     const { change } = progress;
-    const writes = this.#lastWrites(progress);
+    const evidence = new Evidence(progress, deferred.leftIn(space));
+    const writes = this.#lastWrites(change, evidence);
+    await deferred.noteGap(space, change.history, progress.gapCsn);
     throwIfAborted(call.signal);
     const returned = new Set(writes.filter(({ kind }) => kind === 'put').map(textOf));
     tombstones.dropArrived(tombstones.of(space).filter((one) => returned.has(textOf(one))));
     tombstones.see(change, writes, clock.now());
-    expectMoves(tombstones, progress, writes.filter(({ kind }) => kind === 'departure'));
+    const seen = { change, writes, deferred, evidence, call };
+    this.#expectMoves(seen);
     try {
-      const seen = { change, writes, deferred, call };
       const job = change.kind === 'commits' && before !== undefined
         ? { ...seen, record: { ...before, last: undefined, ...progress.place } }
         : await this.#reviewed(seen, progress);
@@ -193,12 +236,12 @@ export class MirrorWriter {
       if (isShared || !tombstones.isEmpty) this.#movedAt = clock.now();
       if (job === undefined) tombstones.wrote(space, tombstones.of(space));
       else await this.#writeJob(job);
-      this.#putOff.delete(space);
-      deferred.refused.delete(space);
+      this.#states.delete(space);
     } catch (error) {
       tombstones.failed(space);
+      if (error instanceof NeedsReview) return this.write((await log.whole(space)).change, [], call);
       if (!(error instanceof Refusal)) throw error;
-      deferred.refused.add(space);
+      this.#states.set(space, { kind: 'refused', putOffs: this.#putOffsOf(space) });
       throw await this.#noted(space, error);
     }
   }
@@ -207,7 +250,7 @@ export class MirrorWriter {
   async #writeJob(job: Job): Promise<void> {
     const { change: { space, kind }, deferred, deferred: { tombstones }, call } = job;
     await this.#awaitMoves(tombstones, space, call);
-    const waiting = tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete);
+    const waiting = tombstones.waitingIn(space);
     const isRetry = kind === 'rows' && deferred.leftIn(space).size > 0;
     if (isRetry) return this.#commit(job, waiting, 'what fits');
     try {
@@ -221,15 +264,15 @@ export class MirrorWriter {
       });
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      const attempts = this.#putOff.get(space) ?? 0;
+      const attempts = this.#putOffsOf(space);
       const isNearMove = !tombstones.isEmpty
         || this.#run.home.clock.now() - this.#movedAt < PUT_OFF.afterMoveMs;
       const mayPass = isNearMove && isAboutOtherRow(error) && attempts < PUT_OFF.attemptsMax;
       if (mayPass && await this.#isOtherWorkDue(job)) {
-        this.#putOff.set(space, attempts + 1);
+        this.#states.set(space, { kind: 'put off', putOffs: attempts + 1 });
         throw new PutOff();
       }
-      await this.#commit(job, tombstones.of(space).filter(({ isSafeToDelete }) => !isSafeToDelete), 'what fits');
+      await this.#commit(job, tombstones.waitingIn(space), 'what fits');
     }
   }
 
@@ -237,8 +280,8 @@ export class MirrorWriter {
     const heads = await called<ReadonlyMap<string, number> | undefined>(
       call.signal, (done) => this.#feed.askDue(done));
     return [...heads?.keys() ?? []].some((space) => space !== change.space)
-      || tombstones.all().some((one) =>
-        (one.space === change.space ? !one.isSafeToDelete : tombstones.claimantOf(one) === undefined));
+      || tombstones.all().some((one) => (one.space === change.space
+        ? !one.isSafeToDelete : tombstones.claimantOf(one) === undefined));
   }
 
   /** Tells of a table that can take no row, before a device has written one. */
@@ -258,6 +301,7 @@ export class MirrorWriter {
   /** Once the token is raised, the last holder of the lock can store nothing more. */
   #takeOver(): Promise<DeferredWrites> {
     return this.#deferred ??= this.#raiseToken()
+      .then(() => this.#resumeEmptying())
       .then(() => new DeferredWrites(this.#run, this.#feed).load())
       .catch((error: unknown) => {
         this.#deferred = undefined;
@@ -265,59 +309,83 @@ export class MirrorWriter {
       });
   }
 
-  #lastWrites(progress: Progress): Job['writes'] {
-    const [{ change }, destinations] = [progress, destinationsIn(progress)];
+  /** Only a round empties an unlisted space, and the last holder may have left one unfinished. */
+  async #resumeEmptying(): Promise<void> {
+    const { database } = this.#run;
+    const confirmed = await rowsOf<{ space: string }>(database, `
+      select space from ${database.schema}.failure where direction in ('doubt', 'write') and message = $1`, [ACCEPTED]);
+    if (confirmed.every(({ space }) => this.#feed.isListed(space))) return;
+    await database.query(requestSql(database, 'round'));
+  }
+
+  #lastWrites(change: AnyChange, evidence: Evidence): Job['writes'] {
     const last = new Map<string, LastWrite & AnyWrite>();
     const commits = change.kind === 'rows' ? [{ csn: change.csn, writes: change.rows }] : change.commits;
     for (const { csn, writes } of commits) {
       for (const write of writes) {
         const [{ table: name, row }, table] = [write, this.#tables.get(write.table)];
         if (table === undefined) continue;
-        const mayHaveMoved = (destinations.get(textOf(write)) ?? []).length > 0;
-        const deletion = mayHaveMoved && canMove(table) ? 'departure' : 'deletion';
         // reason: the feed gives the keys of the app's table.
         const named = rowNameOf({ name, table, space: change.space }, write.key as Key);
-        last.set(textOf(write), { ...named, row, csn, kind: row === null ? deletion : 'put' });
+        const decision = row === null
+          && decide({ kind: 'absent', evidence: evidence.ofDeleted(named), isInTable: true, canMove: canMove(table) });
+        const kind = !decision ? 'put' : decision.action === 'delete' ? 'deletion' : 'departure';
+        last.set(textOf(write), { ...named, row, csn, kind });
       }
     }
     return [...last.values()];
   }
 
+  /** The rows that the commits may have moved, including those that have only passed through. */
+  #departedIn({ change: { space }, evidence }: Omit<Job, 'record'>): RowName[] {
+    return [...this.#tables].filter(([, table]) => canMove(table))
+      .flatMap(([name, table]) => evidence.editedIn({ name, table, space }))
+      .filter((row) => evidence.destinationsOf(row).length > 0);
+  }
+
+  #expectMoves(job: Omit<Job, 'record'>): void {
+    for (const row of this.#departedIn(job)) {
+      for (const to of job.evidence.destinationsOf(row)) job.deferred.tombstones.expect(row.id, to);
+    }
+  }
+
   /**
-   * Finds what a change with all rows of a space deletes. Returns undefined if the space has gone
-   * back. Any row that it lacks may have moved, and gets a tombstone.
+   * Decides about the rows that are missing from a change with all rows of a space. Returns
+   * undefined if the space has gone back.
    */
   async #reviewed(job: Omit<Job, 'record'>, progress: Progress): Promise<Job | undefined> {
     const [run, { database: { schema }, home }] = [this.#run, this.#run];
-    const { change, change: { space }, writes, deferred, deferred: { tombstones } } = job;
-    const [works, left] = [this.#worksOf(change, writes), deferred.leftIn(space)];
-    const leftIds = new Set([...left.values()].map(({ id }) => id));
+    const { change, change: { space }, writes, evidence, deferred, deferred: { tombstones } } = job;
+    const works = this.#worksOf(change, writes);
     const verdict = await this.#transact(job, writes.map(({ id }) => id), async (transaction) => {
-      const { db, records, doubts } = transaction;
-      const standing = await standingOf(db, schema, space);
-      const isConfirmed = standing.isConfirmed && deferred.confirmed.has(space);
+      const { db } = transaction;
+      const standing = await standingOf(db, schema, space, originOf(run, change.history));
       const found = await review({
-        ...transaction, run, progress, isConfirmed,
-        before: await records.ofSpace(space), isDoubted: await doubts(space),
-        isUnwritten: (row) => leftIds.has(row.id) || tombstones.isExpected(row),
+        ...transaction, run, progress, evidence, deferred, standing,
+        volatile: this.#volatile, signal: job.call.signal,
       }, works);
-      if (found.kind === 'current') return { ...found, isConfirmed };
+      if (found.kind === 'current') return { ...found, isConfirmed: standing === 'confirmed' };
+      invariant(standing !== 'confirmed', 'a confirmed space is never held');
       const tables = works.filter(({ name }) => found.differing.some((row) => row.table === name));
       await deferred.hold(db, space, found.differing);
       const error = await holdSpace(db, schema, space, tables.map(({ table }) => table.table));
-      return { ...found, notices: standing.isHeld ? [] : [error] };
+      return { ...found, notices: standing === 'held' ? [] : [error] };
     });
     for (const notice of verdict.notices) home.report(notice);
     if (verdict.kind === 'behind') return undefined;
 
-    const movable = new Set(works.filter(({ table }) => canMove(table)).map(({ name }) => name));
-    const missing = verdict.lacking.filter((row) =>
-      row.isHeld && movable.has(row.table) && left.get(textOf(row))?.isPut !== false);
-    const texts = new Set(missing.map(textOf));
+    const lacking = verdict.lacking.map((row) => ({ ...row, ...decide(row) }));
+    const staying = lacking.filter(({ action }) => action !== 'delete');
+    const texts = new Set(staying.map(textOf));
     tombstones.dropArrived(tombstones.of(space).filter((one) => !texts.has(textOf(one))));
-    for (const name of missing) tombstones.add(space, name, home.clock.now());
-    if (!deferred.confirmed.has(space)) expectMoves(tombstones, progress, missing);
-    const deletions = verdict.lacking.filter((row) => !texts.has(textOf(row)))
+    // The destinations of rows without a tombstone may have been forgotten during the review.
+    this.#expectMoves(job);
+    tombstones.stopExpecting(staying.filter((row) => row.evidence === 'operator'));
+    for (const row of staying) {
+      tombstones.add(space, row, home.clock.now());
+      if (row.action === 'keep') tombstones.expect(row.id, UNKNOWN);
+    }
+    const deletions = lacking.filter(({ action }) => action === 'delete')
       .map((row) => ({ ...row, row: null, csn: change.csn, kind: 'deletion' as const }));
     // After a confirmation, the database no longer has the lost work, so its replay is a change.
     const seen = verdict.isConfirmed ? seenAfter(undefined, progress.commits) : progress.place.seen;
@@ -328,7 +396,7 @@ export class MirrorWriter {
 
   async #awaitMoves(tombstones: Tombstones, space: string, { signal }: FeedCall): Promise<void> {
     const isUndecided = (): boolean =>
-      tombstones.of(space).some((one) => !one.isSafeToDelete && tombstones.claimantOf(one) === undefined);
+      tombstones.waitingIn(space).some((one) => tombstones.claimantOf(one) === undefined);
     for (let looks = 0; looks < MOVE_WAIT.looksMax && isUndecided(); looks++) {
       if (looks > 0) await sleep(this.#run.home.clock, MOVE_WAIT.pauseMs, signal);
       tombstones.advance();
@@ -344,14 +412,15 @@ export class MirrorWriter {
     const { change, deferred, deferred: { tombstones }, call } = job;
     const { space, kind } = change;
     const spared = new Set(waiting.map(textOf));
-    const ripe = tombstones.of(space).filter((one) => !spared.has(textOf(one)));
-    const writes = [...ripe.map((one) => ({ ...one, row: null, csn: 0 })), ...job.writes]
+    const safe = tombstones.of(space).filter((one) => !spared.has(textOf(one)));
+    invariant(safe.every((one) => one.isSafeToDelete), 'no row is deleted that may have moved');
+    const writes = [...safe.map((one) => ({ ...one, row: null, csn: 0 })), ...job.writes]
       .filter((write) => write.row !== null || !spared.has(textOf(write)));
     const works = this.#worksOf(change, writes);
-    if (works.length + job.writes.length === 0) return tombstones.wrote(space, ripe);
+    if (works.length + job.writes.length === 0) return tombstones.wrote(space, safe);
 
     // Only all rows of the space can end a doubt, or use up a confirmation.
-    const isSettled = kind === 'rows' && !(this.#lost.has(space) && waiting.length > 0);
+    const isSettled = kind === 'rows' && !(this.#is('emptying', space) && waiting.length > 0);
     const ids = writes.map(({ id }) => id);
     const outcome = await this.#transact(job, ids, async ({ db, records, writing }) => {
       await db.query('set constraints all deferred');
@@ -362,7 +431,11 @@ export class MirrorWriter {
       await db.query(`
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
           and ($2 or direction = 'write' and code <> $3)`, [space, isSettled, CONFIRMED]);
-      const outcome = { waiting, left, written: kind === 'rows' ? undefined : job.writes };
+      const outcome = {
+        waiting, departed: kind === 'rows' ? this.#departedIn(job) : [],
+        left: left.map((row) => ({ ...row, isEdit: job.evidence.ofPresent(row) === 'edit' })),
+        written: kind === 'rows' ? undefined : job.writes,
+      };
       await deferred.store(db, space, outcome);
       this.#remember(writes.filter(({ row }) => row === null));
       return outcome;
@@ -370,9 +443,8 @@ export class MirrorWriter {
     // After a timeout, a later call has the space.
     throwIfAborted(call.signal);
     deferred.stored(space, outcome, writes.length);
-    tombstones.wrote(space, ripe);
+    tombstones.wrote(space, safe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
-    if (isSettled) deferred.confirmed.delete(space);
   }
 
   #remember(deletions: readonly RowName[]): void {
@@ -415,18 +487,20 @@ export class MirrorWriter {
 
   /** `ids` are those of the rows that `use` writes. */
   #transact<R>(
-    { change: { history }, deferred: { confirmed }, call }: Omit<Job, 'record'>,
+    { change, deferred, evidence, call }: Omit<Job, 'record'>,
     ids: readonly string[], use: (transaction: Transaction) => Promise<R>,
   ): Promise<R> {
-    const [run, origin] = [this.#run, originOf(this.#run, history)];
+    const [run, origin] = [this.#run, originOf(this.#run, change.history)];
     const once = (locator: RowLocator) => run.database.transaction('write', async (db) => {
       await this.#fence(db);
-      const doubts = (name: string) =>
-        isInDoubt(db, run.database.schema, name, { origin, confirmed });
-      const records = await Records.open(db, run.database.schema);
-      const writing = new Writing(
-        { run, db, locator, records, isInDoubt: doubts, deleted: this.#deleted });
-      const result = await use({ db, records, writing, doubts });
+      const { schema } = run.database;
+      const records = await Records.open(db, schema);
+      const writing = new Writing({
+        run, db, locator, records, evidence, deleted: this.#deleted,
+        isReviewed: change.kind === 'rows' || deferred.wasCompared(change.space),
+        isInDoubt: async (space) => isInDoubt(await standingOf(db, schema, space, origin)),
+      });
+      const result = await use({ db, records, writing });
       throwIfAborted(call.signal);
       return result;
     });
@@ -474,17 +548,6 @@ export class MirrorWriter {
     const found = await rowsOf(
       db, `select from ${this.#run.database.schema}.state where direction = 'write' and token = $1 for share`, [this.#feed.lease.token]);
     if (found.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
-  }
-}
-
-/** Where the last write of each row may have taken it. */
-const destinationsIn = ({ commits }: Progress) => new Map(commits.flatMap(({ rows }) => [...rows]));
-
-function expectMoves(tombstones: Tombstones, progress: Progress, rows: readonly RowName[]): void {
-  const destinations = destinationsIn(progress);
-  for (const row of rows) {
-    const spaces = destinations.get(textOf(row)) ?? [ANYWHERE];
-    for (const space of spaces) tombstones.expect(space, [row.id]);
   }
 }
 

@@ -13,16 +13,7 @@ import { rowsOf, type Queries } from '../base/database.js';
 import type { Run } from '../base/run.js';
 import { UNCHECKED } from '../base/status.js';
 import type { Entry, Place } from './changes.js';
-
-export interface RowRecord {
-  readonly key: KeyText;
-  /** The hash of the row in Oxbow. If it is missing, the row is due whatever Oxbow has. */
-  readonly source?: string | undefined;
-  /** The hash of the function `row` and the app's version. */
-  readonly version?: string;
-  /** The hash of each value that `row` has returned. */
-  readonly columns: Readonly<Record<string, string>>;
-}
+import type { Hashes, RowRecord } from './decision.js';
 
 /** How far the database has a space. */
 export interface SpaceRecord {
@@ -42,18 +33,12 @@ export interface SpaceRecord {
   } | undefined;
 }
 
-/** What must be written of a row. */
-export interface Due {
-  readonly columns: readonly string[];
-  /** True: only the function `row` has changed, which brings back no row that the team deleted. */
-  readonly isBackfill: boolean;
-}
-
 const KEYS_AT_ONCE = 5_000;
 
 export const tabOf = ({ name, table }: Omit<Place, 'space'>): string => `${name} ${table.table}`;
 
-const hashOf = (value: unknown): string => sha256(JSON.stringify(value, inOneForm)).slice(0, 16);
+export const hashOf = (value: unknown): string =>
+  sha256(JSON.stringify(value, inOneForm)).slice(0, 16);
 
 /** The order of a row's fields depends on the way that it has taken. */
 function inOneForm(_: string, value: unknown): unknown {
@@ -63,37 +48,39 @@ function inOneForm(_: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
+/** Another version is a reason to compute the columns again, but proves no change of them. */
 export const versionOf = ({ app }: Run, { table }: Place): string =>
   hashOf([app.version, String(table.row), table.key, table.spaceColumn]);
 
-export function recordOf({ key, source, json }: Entry, version: string): RowRecord {
+/** A change asks for the hashes of an entry several times. */
+const hashed = new WeakMap<Entry, Pick<RowRecord, 'source' | 'columns'>>();
+
+export function recordOf(entry: Entry, version: string): RowRecord {
+  const hashes = hashed.get(entry) ?? { source: hashOf(entry.source), columns: hashesOf(entry) };
+  hashed.set(entry, hashes);
+  return { key: keyText(entry.key), version, ...hashes };
+}
+
+export const hashesOf = ({ json }: Entry): Hashes => Object.fromEntries(
   // reason: an entry's JSON is an object.
-  const columns = Object.entries(JSON.parse(json) as object)
-    .map(([name, value]) => [name, hashOf(value)] as const);
+  Object.entries(JSON.parse(json) as object).map(([name, value]) => [name, hashOf(value)]));
+
+/** Adds to `now` what must be remembered of `before`. `stored` has the columns just written. */
+export function recordAfter(
+  before: RowRecord | undefined, now: RowRecord, stored: Hashes = {},
+): RowRecord {
+  const those = (hashes: Hashes, isKept: (name: string, hash: string) => boolean) => {
+    const kept = Object.entries(hashes).filter(([name, hash]) => isKept(name, hash));
+    return kept.length === 0 ? undefined : Object.fromEntries(kept);
+  };
+  const { columns } = now;
   return {
-    key: keyText(key), source: hashOf(source), version, columns: Object.fromEntries(columns),
+    ...now,
+    former: those({ ...before?.former, ...before?.columns }, (name) => columns[name] === undefined),
+    stored: those({ ...before?.columns, ...before?.stored, ...stored },
+      (name, hash) => columns[name] !== undefined && columns[name] !== hash),
   };
 }
-
-/** Returns undefined if the record is up to date, and no columns if only the record must change. */
-export function dueOf(
-  entry: Entry, before: RowRecord | undefined, version: string,
-): Due | undefined {
-  if (before === undefined) return { columns: entry.columns, isBackfill: false };
-  const isSameRow = before.source === hashOf(entry.source);
-  if (isSameRow && before.version === version) return undefined;
-  const { columns } = recordOf(entry, version);
-  const changed = entry.columns.filter((name) => columns[name] !== before.columns[name]);
-  if (isSameRow) return { columns: changed, isBackfill: true };
-  const lost = lostColumns(entry, before, version);
-  const isDue = before.source === undefined || changed.length + lost.length > 0;
-  return { columns: isDue ? [...entry.columns, ...lost] : [], isBackfill: false };
-}
-
-/** Another version of `row` may leave a column to the team, so it resets none. */
-export const lostColumns = (entry: Entry, before: RowRecord | undefined, version: string) =>
-  Object.keys(before?.version === version ? before.columns : {})
-    .filter((name) => !entry.columns.includes(name));
 
 /** A key may be too long for an index, or have a character that PostgreSQL cannot store. */
 const slotOf = (key: KeyText): string => sha256(key).slice(0, 32);
@@ -143,6 +130,16 @@ export class Records {
       await this.#db.query(`delete from ${this.#those} and key = any ($3)`,
         [place.space, tabOf(place), part.map((key) => slotOf(keyText(key)))]);
     }
+  }
+
+  async deleteAll(place: Place): Promise<void> {
+    await this.#db.query(`delete from ${this.#those}`, [place.space, tabOf(place)]);
+  }
+
+  /** Files the records that a space has under `tab` under this place instead. */
+  async move(tab: string, place: Place): Promise<void> {
+    await this.putRows(place, await this.#load<RowRecord>(place.space, tab, undefined));
+    await this.#db.query(`delete from ${this.#those}`, [place.space, tab]);
   }
 
   get #those(): string {

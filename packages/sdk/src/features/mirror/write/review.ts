@@ -1,6 +1,6 @@
 /**
- * Compares all rows of a space with their records before the write. It changes only records,
- * so that the write needs just one rule: a row is due if it differs from its record.
+ * Compares all rows of a space with their records before the write, and finds what `decide` needs
+ * to know about them. It changes only records.
  *
  * - A space that has gone back is held.
  * - The rows of a table without records are adopted as they are.
@@ -13,11 +13,19 @@ import type { Lease } from '../../backend/locks/candidate.js';
 import { NO_TIMEOUT, rowsOf, type Queries } from '../base/database.js';
 import type { Run } from '../base/run.js';
 import { noteFailures } from '../base/status.js';
-import { lookUp, rowNameOf, textOf, type RowName, type Work } from './changes.js';
+import {
+  canMove, lookUp, rowNameOf, textOf, type Entry, type RowName, type Work,
+} from './changes.js';
+import { lostColumns, type AbsentRow, type RowRecord } from './decision.js';
+import type { DeferredWrites } from './deferred-writes.js';
+import type { Evidence } from './evidence.js';
+import { isInDoubt, type Standing } from './kept-rows.js';
 import type { Progress } from './progress.js';
 import {
-  dueOf, recordOf, tabOf, versionOf, type Records, type RowRecord, type SpaceRecord,
+  recordAfter, recordOf, tabOf, versionOf, type Records, type SpaceRecord,
 } from './records.js';
+import { followRename } from './renamed-tables.js';
+import type { VolatileColumns } from './volatile-columns.js';
 import { blaming, type Writing } from './sql/writing.js';
 
 export interface ReviewParts {
@@ -26,12 +34,11 @@ export interface ReviewParts {
   readonly records: Records;
   readonly writing: Writing;
   readonly progress: Progress;
-  readonly before: SpaceRecord | undefined;
-  readonly isDoubted: boolean;
-  /** True: the operator has confirmed that the server's rows count. */
-  readonly isConfirmed: boolean;
-  /** Whether a write of this row was refused, or its deletion waits. */
-  readonly isUnwritten: (row: RowName) => boolean;
+  readonly evidence: Evidence;
+  readonly deferred: DeferredWrites;
+  readonly standing: Standing;
+  readonly volatile: VolatileColumns;
+  readonly signal: AbortSignal;
 }
 
 export type Verdict =
@@ -39,8 +46,8 @@ export type Verdict =
   | { readonly kind: 'behind'; readonly differing: readonly RowName[] }
   | {
     readonly kind: 'current';
-    /** The recorded rows that the space lacks, and whether the table still has each one. */
-    readonly lacking: readonly (RowName & { readonly isHeld: boolean })[];
+    /** The recorded rows that the space lacks. */
+    readonly lacking: readonly (RowName & AbsentRow)[];
     readonly requests: number;
     readonly notices: readonly OxbowError[];
   };
@@ -67,9 +74,10 @@ export async function adoptCursors(
 }
 
 export async function review(parts: ReviewParts, works: readonly Work[]): Promise<Verdict> {
-  const { run, db, records, progress: { change: { space } }, before, isConfirmed } = parts;
+  const { run, db, records, progress: { change: { space }, isErased }, standing } = parts;
   const { schema } = run.database;
   await db.query(NO_TIMEOUT);
+  let before = await records.ofSpace(space);
   const [counts] = await rowsOf<{ now: string; first: string | null }>(db, `
     select requests::text as now, (select basis from ${schema}.state where direction = 'adopted') as first
     from ${schema}.state where direction = 'write'`);
@@ -78,12 +86,15 @@ export async function review(parts: ReviewParts, works: readonly Work[]): Promis
 
   const tables: TableReview[] = [];
   for (const work of works) {
-    tables.push(await blaming(work, () => reviewTable(parts, work, isRequested)));
+    await blaming(work, async () => {
+      before = await followRename(db, schema, records, work, before);
+      tables.push(await reviewTable(parts, work, before, isRequested));
+    });
   }
-  if (!isConfirmed && tables.some(({ isBehind }) => isBehind)) {
+  if (standing !== 'confirmed' && !isErased && tables.some(({ isBehind }) => isBehind)) {
     return { kind: 'behind', differing: tables.flatMap(({ differing }) => differing) };
   }
-  if (isRequested) await db.query(`delete from ${schema}.failure where direction = 'adopted' and space = $1`, [space]);
+  if (isRequested || isErased) await db.query(`delete from ${schema}.failure where direction = 'adopted' and space = $1`, [space]);
   const notices: OxbowError[] = [];
   for (const { work, replaced, unexplained } of tables) {
     await records.putRows(work, replaced);
@@ -100,7 +111,7 @@ interface TableReview {
   readonly work: Work;
   readonly isBehind: boolean;
   readonly differing: readonly RowName[];
-  readonly lacking: readonly (RowName & { readonly isHeld: boolean })[];
+  readonly lacking: readonly (RowName & AbsentRow)[];
   /** The records to store, unless the space is held. */
   readonly replaced: readonly RowRecord[];
   /** The adopted rows that differ, and that may have changed in Oxbow. */
@@ -108,10 +119,14 @@ interface TableReview {
 }
 
 async function reviewTable(
-  parts: ReviewParts, work: Work, isRequested: boolean,
+  parts: ReviewParts, work: Work, before: SpaceRecord | undefined, isRequested: boolean,
 ): Promise<TableReview> {
-  const { run, records, writing, progress, before, isDoubted, isConfirmed, isUnwritten } = parts;
-  const { restore, isComplete, commits } = progress;
+  const { run, records, writing, progress, evidence, standing, deferred } = parts;
+  const { restore, isComplete, isErased } = progress;
+  const isConfirmed = standing === 'confirmed';
+  const refusedIds = new Set([...evidence.refused.values()].map(({ id }) => id));
+  const isUnwritten = (row: RowName): boolean =>
+    refusedIds.has(row.id) || deferred.tombstones.has(work.space, row);
   const nameOf = ({ key }: Pick<RowName, 'key'>): RowName => rowNameOf(work, key);
   const [recorded, version] = [await records.ofRows(work), versionOf(run, work)];
   const isAdopting = before?.tables.includes(tabOf(work)) !== true;
@@ -132,32 +147,50 @@ async function reviewTable(
 
   const equal = new Set(standings.filter(([, isEqual]) => isEqual).map(([entry]) => entry));
   const changed = restore === undefined ? [] : work.kept.filter((entry) => {
-    const due = dueOf(entry, recorded.get(keyText(entry.key)), version);
-    return due?.isBackfill === false && due.columns.length > 0 && !equal.has(entry);
+    const record = recorded.get(keyText(entry.key));
+    return record?.source !== recordOf(entry, version).source && !equal.has(entry)
+      && evidence.decide(work, entry, record, version).action === 'write';
   });
   const differing = [
     ...changed.map(nameOf), ...gone.filter((one) => held.has(one)), ...isAdopting ? strangers : [],
   ];
   const isBehind = restore === undefined
-    ? isAdopting && isDoubted && !isComplete && strangers.length > 0
+    ? isAdopting && isInDoubt(standing) && !isComplete && strangers.length > 0
     : differing.some((name) =>
       !restore.isBack || !(restore.newWork.has(textOf(name)) || isUnwritten(name)));
 
-  const prefix = `${work.name} `;
-  const inCommits = lookUp((isAdopting && isComplete ? commits : [])
-    .flatMap(({ rows }) => [...rows.keys()].filter((text) => text.startsWith(prefix)))
-    .map((text) => rowNameOf(work, keyValue(text.slice(prefix.length)))));
-  const isDue = (name: RowName): boolean => isRequested || isConfirmed
+  const inCommits = lookUp(before === undefined ? [] : evidence.editedIn(work));
+  // Only a space that version 0.6 has copied has a record without tables.
+  const wasCopied = before?.tables.length === 0;
+  const isDue = (name: RowName): boolean => isRequested || isConfirmed || (isErased && wasCopied)
     || (isAdopting && (isUnwritten(name) || inCommits(name) !== undefined));
   const doomed = strangers.filter(isDue);
+
+  function evidenceOf(name: RowName): AbsentRow['evidence'] {
+    if (isConfirmed) return 'operator';
+    const deleted = inCommits(name);
+    if (deleted !== undefined) return evidence.ofDeleted(deleted);
+    if (isErased) return 'operator';
+    if (evidence.refused.get(textOf(name))?.isPut === false) return 'deletion';
+    if (deferred.tombstones.has(work.space, name)) return 'tombstone';
+    // A request removes the rows that Oxbow never had, but not those that may be in an archive.
+    const isStranger = recorded.get(keyText(name.key))?.version === undefined;
+    return isRequested && isStranger && deferred.seesAllSpaces ? 'operator' : 'none';
+  }
+  const absent = (name: RowName, isInTable: boolean): RowName & AbsentRow =>
+    ({ ...name, kind: 'absent', evidence: evidenceOf(name), isInTable, canMove: canMove(work.table) });
+
+  await findVolatile(parts, work, recorded);
+  const shortened = withoutDroppedColumns(parts, work, recorded, isRequested);
+  const requested = isRequested ? [...new Map([...recorded, ...shortened]).values()] : undefined;
   return {
     work, isBehind, differing,
     lacking: [
-      ...gone.map((name) => ({ ...name, isHeld: held.has(name) })),
-      ...doomed.map((name) => ({ ...name, isHeld: true })),
+      ...gone.map((name) => absent(name, held.has(name))),
+      ...doomed.map((name) => absent(name, true)),
     ],
     replaced: [
-      ...(isRequested ? [...recorded.values()] : []).map((one) => ({ ...one, source: undefined })),
+      ...requested?.map((one) => ({ ...one, source: undefined })) ?? shortened.values(),
       ...doomed.map(({ key }) => ({ key: keyText(key), columns: {} })),
       ...standings.filter(([one]) => !isDue(nameOf(one))).map(([one]) => recordOf(one, version)),
     ],
@@ -166,8 +199,51 @@ async function reviewTable(
   };
 }
 
+async function findVolatile(
+  { run, evidence, volatile, signal }: ReviewParts, work: Work,
+  recorded: ReadonlyMap<string, RowRecord>,
+): Promise<void> {
+  const [changed, version] = [new Map<Entry, string[]>(), versionOf(run, work)];
+  for (const entry of work.kept) {
+    evidence.volatile.delete(textOf({ table: work.name, key: entry.key }));
+    const before = recorded.get(keyText(entry.key));
+    const decision = before && evidence.decide(work, entry, before, version);
+    if (decision?.action !== 'write' || decision.cause !== 'release') continue;
+    changed.set(entry, decision.set.filter((name) => before?.columns[name] !== undefined));
+  }
+  for (const [{ key }, names] of await volatile.among(work, changed, signal)) {
+    evidence.volatile.set(textOf({ table: work.name, key }), names);
+  }
+}
+
+/**
+ * If no row has a column any more, and one has lost it without an edit, a release has left it to
+ * the team. Returns the records of the edited rows without it, so that it is not reset there.
+ */
+function withoutDroppedColumns(
+  { run, evidence }: ReviewParts, work: Work, recorded: ReadonlyMap<string, RowRecord>,
+  isRequested: boolean,
+): Map<string, RowRecord> {
+  const present = [...new Set(work.kept.flatMap(({ columns }) => columns))];
+  const version = versionOf(run, work);
+  const [dropped, resetting] = [new Set<string>(), new Array<RowRecord>()];
+  for (const entry of work.kept) {
+    const before = recorded.get(keyText(entry.key));
+    const lost = lostColumns(before, present);
+    if (before === undefined || lost.length === 0) continue;
+    const decision = evidence.decide(work, entry, before, version);
+    const resets = decision.action === 'write' && decision.reset.length > 0;
+    if (resets || isRequested) resetting.push(before);
+    if (!resets) for (const name of lost) dropped.add(name);
+  }
+  return new Map(resetting.map((before) => {
+    const columns = Object.entries(before.columns).filter(([name]) => !dropped.has(name));
+    return [before.key, recordAfter(before, { ...before, columns: Object.fromEntries(columns) })];
+  }));
+}
+
 const rowsDiffer = (
   schema: string, { space, table }: Work, rows: readonly RowName[],
 ): OxbowError => new OxbowError(
   'mirror-rows-differ',
-  `${table.table} differs from '${space}' in ${rows.length} of its rows, such as ${JSON.stringify(String(rows[0]?.key))}. The mirror has no record of which side has changed, so it leaves them alone. To keep your rows, run: delete from ${schema}.failure where code = 'mirror-rows-differ'. To replace them with those of Oxbow, run: update ${schema}.state set requests = requests + 1.`);
+  `${table.table} differs from '${space}' in ${rows.length} of its rows, such as ${JSON.stringify(String(rows[0]?.key))}. The mirror has no record of which side has changed, so it leaves them alone. To keep your rows, run: delete from ${schema}.failure where code = 'mirror-rows-differ'. To replace them with those of Oxbow, run: update ${schema}.state set requests = requests + 1 where direction = 'write'.`);

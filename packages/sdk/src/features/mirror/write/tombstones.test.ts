@@ -4,7 +4,7 @@ import { Tombstones, type LastWrite } from './tombstones.js';
 /** The row 7 has left the space `a`, and a check has asked which spaces are behind. */
 function afterDeparture() {
   const questions: ((heads: ReadonlyMap<string, number> | undefined) => void)[] = [];
-  const tombstones = new Tombstones({ askDue: (done) => questions.push(done), isPast: () => false }, () => undefined);
+  const tombstones = new Tombstones({ askDue: (done) => questions.push(done), isPast: () => false }, () => false);
   const see = (space: string, csn: number, ...kinds: LastWrite['kind'][]): void => tombstones.see(
     { space, csn, kind: 'commits' }, kinds.map((kind) => ({ table: 'order', id: '7', key: 7, parts: [7], csn, kind })), 0);
   const answer = (heads?: Record<string, number>) =>
@@ -19,7 +19,7 @@ function afterDeparture() {
 }
 
 describe('a tombstone', () => {
-  test('ripens when all spaces that were behind are seen, and asks only once however many they are', () => {
+  test('is safe to delete when all spaces that were behind are seen, and asks only once however many they are', () => {
     const { questions, see, answer, safety } = afterDeparture();
     const spaces = Array.from({ length: 50 }, (_, at) => `shop/${at}`);
     answer(Object.fromEntries(spaces.map((space) => [space, 2])));

@@ -7,10 +7,10 @@
  * 2. A *check* takes the tombstones without a claim, and asks the feed which spaces are behind. If
  *    a row still exists and has not been taken over, one of these spaces has it.
  * 3. Any write of the key takes a tombstone out of the check, because the row may have moved on.
- * 4. When all those spaces have been seen, the rest are *ripe*, and their rows are deleted. That
- *    names the old space, so it does nothing to a row that another space has taken over.
- * 5. The feed never sees a space that is *hidden* from the mirror's token. So a tombstone does not
- *    ripen while one of the *destinations* of its row is hidden.
+ * 4. When all those spaces have been seen, the rest are safe to delete. A deletion names the old
+ *    space, so it does nothing to a row that another space has taken over.
+ * 5. A row is *hidden*, and never safe to delete, if the mirror cannot follow it to one of its
+ *    *destinations*: that is unknown, or not listed, or the commit there has been trimmed.
  */
 import { keyText } from '../../../model/index.js';
 import type { AnyChange } from '../../backend/feed/change.js';
@@ -42,16 +42,24 @@ interface Check {
 /** Beyond this, a space that fails counts as unseen, so all tombstones wait for it. */
 const CLAIMS_MAX = 1_000_000;
 
-/** The destination of a row that may have moved to any space. */
-export const ANYWHERE = '';
+/** A space to which a row may have moved, and the commit that would have put it there. */
+export interface Destination {
+  readonly space: string;
+  readonly csn: number;
+}
 
-/** Returns the hidden space that a destination stands for, if there is one. */
-type HiddenAt = (destination: string) => string | undefined;
+/** The destination of a row that may have moved to any space. */
+export const UNKNOWN: Destination = { space: '', csn: 0 };
+
+/** The rows that may have moved to one space, with the commit of each. 0.7 has stored no `csns`. */
+export type Expected = readonly [space: string, ids: readonly string[], csns?: readonly number[]];
+
+type IsHidden = (destination: Destination) => boolean;
 
 export class Tombstones {
-  readonly #hiddenAt: HiddenAt;
-  /** The IDs of the rows that may have moved to each destination. */
-  readonly #expected = new Map<string, Set<string>>();
+  readonly #isHidden: IsHidden;
+  /** The IDs of the rows that may have moved to each space, with their commits there. */
+  readonly #expected = new Map<string, Map<string, number>>();
   readonly #feed: Pick<FeedControl, 'askDue' | 'isPast'>;
   /** By space, and then by the ID of their row. */
   readonly #all = new Map<string, Map<string, Tombstone[]>>();
@@ -63,8 +71,8 @@ export class Tombstones {
   readonly #unwritten = new Map<string, ReadonlySet<string>>();
   #check: Check | undefined;
 
-  constructor(feed: Pick<FeedControl, 'askDue' | 'isPast'>, hiddenAt: HiddenAt) {
-    this.#hiddenAt = hiddenAt;
+  constructor(feed: Pick<FeedControl, 'askDue' | 'isPast'>, isHidden: IsHidden) {
+    this.#isHidden = isHidden;
     this.#feed = feed;
   }
 
@@ -85,6 +93,11 @@ export class Tombstones {
     return [...this.#all.get(space)?.values() ?? []].flat();
   }
 
+  /** Those of the space whose rows must stay for now. */
+  waitingIn(space: string): Tombstone[] {
+    return this.of(space).filter((one) => !one.isSafeToDelete);
+  }
+
   claimantOf({ id }: RowName): string | undefined {
     return this.#claims.get(id)?.[0] ?? [...this.#unwritten].find(([, ids]) => ids.has(id))?.[0];
   }
@@ -95,31 +108,35 @@ export class Tombstones {
     else this.#unwritten.delete(space);
   }
 
-  isExpected({ id }: RowName): boolean {
-    return [...this.#expected.values()].some((ids) => ids.has(id));
+  has(space: string, row: RowName): boolean {
+    return this.#all.get(space)?.get(row.id)?.some((one) => isSameRow(one, row)) === true;
   }
 
-  expect(destination: string, ids: readonly string[]): void {
-    const expected = this.#expected.get(destination) ?? new Set();
-    for (const id of ids) this.#expected.set(destination, expected.add(id));
+  expect(id: string, { space, csn }: Destination): void {
+    const expected = this.#expected.get(space) ?? new Map<string, number>();
+    this.#expected.set(space, expected.set(id, Math.max(csn, expected.get(id) ?? 0)));
   }
 
-  /** Returns the destinations of these rows, as arguments for `expect`. */
-  destinationsOf(rows: readonly RowName[]): [string, string[]][] {
+  /** Call this when it no longer matters where these rows have gone. */
+  stopExpecting(rows: readonly RowName[]): void {
+    for (const [space, ids] of this.destinationsOf(rows)) {
+      for (const id of ids) this.#expected.get(space)?.delete(id);
+    }
+  }
+
+  destinationsOf(rows: readonly RowName[]): Expected[] {
     const ids = new Set(rows.map(({ id }) => id));
-    return (ids.size === 0 ? [] : [...this.#expected]).flatMap(([destination, expected]) => {
-      const common = [...ids.size < expected.size ? ids : expected]
+    return (ids.size === 0 ? [] : [...this.#expected]).flatMap(([space, expected]) => {
+      const common = [...ids.size < expected.size ? ids : expected.keys()]
         .filter((id) => ids.has(id) && expected.has(id));
-      return common.length === 0 ? [] : [[destination, common]];
+      return common.length === 0 ? [] : [[space, common, common.map((id) => expected.get(id) ?? 0)]];
     });
   }
 
-  /** Returns the IDs of the rows that may be in a hidden space, each with such a space. */
+  /** Returns the IDs of the hidden rows, each with the space in which the mirror lost its track. */
   hidden(): Map<string, string> {
-    return new Map([...this.#expected].flatMap(([destination, ids]) => {
-      const space = this.#hiddenAt(destination);
-      return space === undefined ? [] : [...ids].map((id) => [id, space] as const);
-    }));
+    return new Map([...this.#expected].flatMap(([space, expected]) => [...expected]
+      .filter(([, csn]) => this.#isHidden({ space, csn })).map(([id]) => [id, space] as const)));
   }
 
   /** Call this before each attempt to write a change. */
@@ -168,10 +185,7 @@ export class Tombstones {
     if (tombstones.length === 0) return;
     this.drop(tombstones);
     const waiting = new Set(this.all().map(({ id }) => id));
-    const arrived = tombstones.filter(({ id }) => !waiting.has(id));
-    for (const [destination, ids] of this.destinationsOf(arrived)) {
-      for (const id of ids) this.#expected.get(destination)?.delete(id);
-    }
+    this.stopExpecting(tombstones.filter(({ id }) => !waiting.has(id)));
   }
 
   failed(space: string): void {
@@ -189,7 +203,7 @@ export class Tombstones {
         if ((this.#seen.get(space)?.csn ?? 0) < head && !this.#feed.isPast(space, head)) return;
         awaited.delete(space);
       }
-      for (const tombstone of [...tombstones.values()].flat()) tombstone.isSafeToDelete = !isSpoiled;
+      for (const one of [...tombstones.values()].flat()) one.isSafeToDelete = !isSpoiled;
       this.#check = undefined;
       this.#forgetDestinations(hidden);
     }
@@ -209,9 +223,9 @@ export class Tombstones {
 
   /** A hidden row keeps its destinations, because a round may not have found it missing yet. */
   #forgetDestinations(hidden: ReadonlyMap<string, string>): void {
-    const waiting = new Set(this.all().filter(({ isSafeToDelete }) => !isSafeToDelete).map(({ id }) => id));
+    const waiting = new Set(this.all().filter((one) => !one.isSafeToDelete).map(({ id }) => id));
     for (const [destination, ids] of this.#expected) {
-      for (const id of ids) if (!waiting.has(id) && !hidden.has(id)) ids.delete(id);
+      for (const id of ids.keys()) if (!waiting.has(id) && !hidden.has(id)) ids.delete(id);
       if (ids.size === 0) this.#expected.delete(destination);
     }
   }

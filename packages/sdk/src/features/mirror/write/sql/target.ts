@@ -1,5 +1,5 @@
 /**
- * Writes the rows of one space to one of the team's tables, within a transaction of `MirrorWriter`. Users
+ * Writes the rows of one space to one of the team's tables, in the writer's transaction. Users
  * choose the keys, so this checks that a key names no other row than its own: not one of another
  * space, not one of the team, and not one that a sequence of the team will make later.
  */
@@ -16,8 +16,13 @@ import { columnsOf } from '../../base/options.js';
 import {
   flawOf, parkingValues, type Column, type Description, type ForeignKey,
 } from './target-columns.js';
-import { lostColumns, recordOf, type Due, type Records } from '../records.js';
+import { lostColumns, type RowRecord, type Write } from '../decision.js';
+import { hasHash, isAsWritten, storedHashOf, type HeldValue } from './held-values.js';
+import { recordAfter, recordOf, type Records } from '../records.js';
 import type { RowLocator } from '../row-locator.js';
+
+/** What must be written of a row, and its record so far. */
+export type Due = Write & { readonly before: RowRecord | undefined };
 
 export interface TargetParts extends Description {
   readonly db: Queries;
@@ -25,7 +30,7 @@ export interface TargetParts extends Description {
   readonly records: Records;
   /** As in `RowRecord`. */
   readonly version: string;
-  /** An entry that this lacks is written whole. */
+  /** It has all entries, unless the target is only read. */
   readonly due: ReadonlyMap<Entry, Due>;
   /** True: the table's keys come in more than one form, so two of them may name the same row. */
   readonly hasMixedKeys: boolean;
@@ -91,22 +96,34 @@ export class Target {
   readonly #columns: readonly string[];
   /** The entries whose rows have moved on, or are gone, since the change was read. */
   readonly #outdated = new Set<Entry>();
-  /** The entries that take over a row of another space, with the columns that it loses. */
-  readonly #arrivals = new Map<Entry, { readonly from: string; readonly lost: string[] }>();
+  /** The entries that take over a row of another space, and what is due given its record there. */
+  readonly #arrivals = new Map<Entry, Due & { readonly from: string }>();
+  /** Those columns of `fill` and `reset` that have no value of the team. */
+  readonly #replaceable = new Map<Entry, readonly string[]>();
+  readonly #parked = new Set<Entry>();
 
   constructor(parts: TargetParts) {
     this.#parts = parts;
     this.work = parts.work;
     this.#spaces = new Set([parts.work.space]);
-    this.#columns = [...new Set(this.work.kept
-      .flatMap((entry) => [...entry.columns, ...this.#dueColumns(entry)]))];
+    this.#columns = [...new Set(this.work.kept.flatMap((entry) =>
+      [...entry.columns, ...this.#existing(parts.due.get(entry)?.reset ?? [])]))];
   }
 
-  /** The columns that an update sets. One that only the record names may have been dropped. */
+  /** A column that only a record names may have been dropped. */
+  #existing(names: readonly string[]): string[] {
+    return names.filter((name) => this.#column(name) !== undefined);
+  }
+
+  #dueOf(entry: Entry): Due {
+    const due = this.#arrivals.get(entry) ?? this.#parts.due.get(entry);
+    invariant(due !== undefined, 'no row is written without a decision');
+    return due;
+  }
+
+  /** The columns that an update sets. */
   #dueColumns(entry: Entry): string[] {
-    const due = this.#parts.due.get(entry)?.columns ?? entry.columns;
-    return [...new Set([...due, ...this.#arrivals.get(entry)?.lost ?? []])]
-      .filter((name) => entry.columns.includes(name) || this.#column(name) !== undefined);
+    return [...this.#dueOf(entry).set, ...this.#replaceable.get(entry) ?? []];
   }
 
   /** Call this when the work is written. */
@@ -118,7 +135,15 @@ export class Target {
         : written.filter((entry) => this.#arrivals.get(entry)?.from === space);
       await records.deleteRows({ ...work, space }, gone.map(({ key }) => key));
     }
-    await records.putRows(work, written.map((entry) => recordOf(entry, version)));
+    const values = await this.#heldValues(written, (entry) => this.#dueColumns(entry));
+    await records.putRows(work, written.map((entry) => {
+      const now = recordOf(entry, version);
+      const stored = (values.get(entry) ?? []).map(([name, value]) => {
+        const hash = now.columns[name] ?? '';
+        return [name, hasHash(value, hash) ? hash : storedHashOf(value)] as const;
+      });
+      return recordAfter(this.#dueOf(entry).before, now, Object.fromEntries(stored));
+    }));
   }
 
   /** Throws a `Refusal` for the first row that the database refuses. */
@@ -399,13 +424,13 @@ export class Target {
    */
   async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
     const { work, locator, isMirrored, isInDoubt, wasDeleted } = this.#parts;
-    const [added, edited] = [new Array<Entry>(), new Array<Entry>()];
+    const [added, existing] = [new Array<Entry>(), new Map<Entry, readonly string[]>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
       const one = found[at];
       invariant(one !== undefined, 'a left join keeps each entry');
       const { given, held, isHeld, differing, space, counted } = one;
-      if (this.#parts.due.get(entry)?.isBackfill === true && space !== work.space) continue;
+      if (this.#dueOf(entry).cause !== 'edit' && space !== work.space) continue;
       const refusal = (why: string, cure?: string): Refusal =>
         new Refusal(work, entry.key, why, cure);
       const spellings = spellingsOf(entry);
@@ -438,21 +463,67 @@ export class Target {
       if (mayBeGone && locator.of([work.space], work.name, [entry.key]).length === 0) continue;
       this.#outdated.delete(entry);
       if (!isHeld) added.push(entry);
-      else if (this.#dueColumns(entry).some((name) => differing.includes(name))) edited.push(entry);
+      else existing.set(entry, differing);
     }
     locator.mustKnow();
     for (const from of [...this.#spaces].filter((space) => space !== work.space)) {
       await this.#noteArrivals(from, entries.filter((_, at) => found[at]?.space === from));
     }
+    await this.#findReplaceable([...existing.keys()].filter((entry) => !this.#parked.has(entry)));
+    const edited = [...existing.keys()].filter((entry) =>
+      this.#dueColumns(entry).some((name) => existing.get(entry)?.includes(name)));
     return { added, edited };
   }
 
+  async #findReplaceable(entries: readonly Entry[]): Promise<void> {
+    const namesOf = (entry: Entry) => [...this.#dueOf(entry).fill, ...this.#dueOf(entry).reset];
+    const found = await this.#heldValues(entries, namesOf, 'for no key update of held nowait');
+    for (const [entry, values] of found) {
+      const { fill, before } = this.#dueOf(entry);
+      invariant(before !== undefined, 'only a recorded row has columns to fill or reset');
+      const replaceable = values.filter(([name, value]) =>
+        (fill.includes(name) ? value[2] : isAsWritten(value, name, before)));
+      this.#replaceable.set(entry, replaceable.map(([name]) => name));
+    }
+  }
+
+  /** Reads some columns of each entry's row, apart from those of its key and space. */
+  async #heldValues(
+    given: readonly Entry[], namesOf: (entry: Entry) => readonly string[], lock = '',
+  ): Promise<Map<Entry, [string, HeldValue][]>> {
+    const { table, spaceColumn } = this.work.table;
+    const entries = given.filter((entry) => namesOf(entry).length > 0);
+    const names = this.#existing([...new Set(entries.flatMap(namesOf))])
+      .filter((name) => name !== spaceColumn && !this.#keys.includes(name));
+    const pairs = names.map((name) => {
+      const [column, held] = [this.#column(name), `held.${quoted(name)}`];
+      const blank = column?.hasConstantDefault === true ? `(${column.default})::${column.type}` : 'null';
+      return `json_build_array(${literal(name)}, json_build_array(
+        ${held}, ${held}::text, (${held} is null or ${held}::text = ${blank}::text) is true))`;
+    });
+    const values = new Map<Entry, [string, HeldValue][]>();
+    await this.#bisect(names.length === 0 ? [] : entries, async (part) => {
+      const found = await rowsOf<{ at: string; json: string }>(this.#parts.db, `
+        select "given at"::text as at, to_json(array[${pairs.join()}])::text as json
+        from ${this.#given(this.#keys)} join ${table} held on ${this.#hasKey} ${lock}`, [jsonOf(part)]);
+      for (const { at, json } of found) {
+        const entry = part[Number(at) - 1];
+        invariant(entry !== undefined, 'the statement returns the positions that it was given');
+        // reason: the statement builds these pairs.
+        const [all, wanted] = [JSON.parse(json) as [string, HeldValue][], namesOf(entry)];
+        values.set(entry, all.filter(([name]) => wanted.includes(name)));
+      }
+    }, () => false);
+    return values;
+  }
+
   async #noteArrivals(from: string, entries: readonly Entry[]): Promise<void> {
-    const { records, work, version } = this.#parts;
-    const before = await records.ofRows({ ...work, space: from }, entries.map(({ key }) => key));
+    const { records, work } = this.#parts;
+    const recorded = await records.ofRows({ ...work, space: from }, entries.map(({ key }) => key));
     for (const entry of entries) {
-      const lost = lostColumns(entry, before.get(keyText(entry.key)), version);
-      this.#arrivals.set(entry, { from, lost });
+      const [due, before] = [this.#dueOf(entry), recorded.get(keyText(entry.key))];
+      if (due.cause !== 'edit') continue;
+      this.#arrivals.set(entry, { ...due, from, before, reset: lostColumns(before, entry.columns) });
     }
   }
 
@@ -499,6 +570,7 @@ export class Target {
       && name !== spaceColumn && !this.#keys.includes(name));
     for (const column of movable) {
       const parked = entries.filter((entry) => this.#dueColumns(entry).includes(column.name));
+      for (const entry of parked) this.#parked.add(entry);
       for (const value of parkingValues(column, table, '"given at"')) {
         const failure = await attempt(db, () => db.query(`
           update ${table} held set ${quoted(column.name)} = ${value} from ${this.#given(this.#keys)}

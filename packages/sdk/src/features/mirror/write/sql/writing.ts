@@ -1,7 +1,7 @@
 /**
- * Finds statements that write a change, within a transaction of `MirrorWriter`. The feed merges commits,
- * and the database can refuse the merged rows although it would take each commit. These are the
- * ways to write them, in the order in which they are tried:
+ * Finds statements that write a change, in one of the writer's transactions. The feed merges
+ * commits, and the database can refuse the merged rows although it would take each commit. These
+ * are the ways to write them, in the order in which they are tried:
  *
  * - `by table`: the rows of one table after the other, and then the deletions in reverse.
  * - `together`: one statement for all rows, and one for all deletions. PostgreSQL checks foreign
@@ -18,15 +18,20 @@ import {
 } from '../../base/database.js';
 import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
-import { dueOf, recordOf, versionOf, type Due, type Records } from '../records.js';
+import type { RowRecord } from '../decision.js';
+import type { Evidence } from '../evidence.js';
+import { recordAfter, recordOf, versionOf, type Records } from '../records.js';
 import { describe, type Description } from './target-columns.js';
-import { isConflict, runTogether, Target, type Statement } from './target.js';
+import { isConflict, runTogether, Target, type Due, type Statement } from './target.js';
 import type { RowLocator } from '../row-locator.js';
 
 type Way = 'by table' | 'together' | 'reordered' | 'parked';
 
 /** A longer replay takes seconds, which a space that is stuck would spend again and again. */
 const FEW_COMMITS = 200;
+
+/** A row has lost a column, and only the space's other rows can show whether a release did that. */
+export class NeedsReview extends Error {}
 
 export interface WritingParts {
   readonly run: Run;
@@ -36,6 +41,9 @@ export interface WritingParts {
   /** The IDs of the rows that the writer has deleted lately. */
   readonly deleted: ReadonlySet<string>;
   readonly records: Records;
+  readonly evidence: Evidence;
+  /** Whether this process has run its `row` functions on all rows of the space. */
+  readonly isReviewed: boolean;
 }
 
 export class Writing {
@@ -116,18 +124,21 @@ export class Writing {
 
   /** Leaves out the rows that have not changed since the mirror last wrote them. */
   async dueTargets(works: readonly Work[]): Promise<Target[]> {
-    const { run, records } = this.#parts;
+    const { run, records, evidence, isReviewed } = this.#parts;
     const targets: Target[] = [];
     for (const work of works) {
       const recorded = await records.ofRows(work, work.kept.map(({ key }) => key));
       const [version, due] = [versionOf(run, work), new Map<Entry, Due>()];
-      const alike: Entry[] = [];
+      const alike: RowRecord[] = [];
       for (const entry of work.kept) {
-        const one = dueOf(entry, recorded.get(keyText(entry.key)), version);
-        if (one?.columns.length === 0) alike.push(entry);
-        else if (one !== undefined) due.set(entry, one);
+        const before = recorded.get(keyText(entry.key));
+        const decision = evidence.decide(work, entry, before, version);
+        if (decision.action === 'write') due.set(entry, { ...decision, before });
+        if (decision.action === 'record') alike.push(recordAfter(before, recordOf(entry, version)));
       }
-      await records.putRows(work, alike.map((entry) => recordOf(entry, version)));
+      const resets = [...due.values()].some(({ reset }) => reset.length > 0);
+      if (resets && !isReviewed) throw new NeedsReview();
+      await records.putRows(work, alike);
       if (due.size + work.deleted.length === 0) continue;
       const rest = { ...work, kept: [...due.keys()] };
       targets.push(await blaming(work, () => this.targetOf(rest, due)));

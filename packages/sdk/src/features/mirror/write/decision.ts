@@ -1,0 +1,112 @@
+/**
+ * Decides what happens to one row of the team's table. A row can differ from its record because of
+ * a migration, a new `row` function or a move out of sight, so a difference alone is never taken
+ * for a device's act. Without a commit of a device or a request of an operator:
+ *
+ * 1. No row is deleted.
+ * 2. No row is inserted a second time.
+ * 3. No column is set whose computed value is unchanged.
+ */
+import type { KeyText } from '../../../protocol/index.js';
+
+/** By the names of their columns. */
+export type Hashes = Readonly<Record<string, string>>;
+
+/** What the mirror has last computed for a row. */
+export interface RowRecord {
+  readonly key: KeyText;
+  /** The hash of the row in Oxbow. An operator's request removes it. */
+  readonly source?: string | undefined;
+  /** The hash of the app's version and the table's options (`versionOf`). */
+  readonly version?: string;
+  /** The values that `row` has returned. */
+  readonly columns: Hashes;
+  /** The values that a type or a trigger has stored in another form. */
+  readonly stored?: Hashes | undefined;
+  /** The last values of the columns that `row` no longer returns. */
+  readonly former?: Hashes | undefined;
+}
+
+/** A row that its space has. */
+export interface PresentRow {
+  readonly kind: 'present';
+  /** What has written the row since its record. An edit may also be an operator's rollback. */
+  readonly evidence: 'edit' | 'migration' | 'none';
+  readonly before: RowRecord | undefined;
+  readonly now: RowRecord;
+  /** The columns that get another value with each call of `row`. */
+  readonly volatile: readonly string[];
+}
+
+/** A row that its space no longer has. */
+export interface AbsentRow {
+  readonly kind: 'absent';
+  /**
+   * - `deletion`: a commit has deleted it, and has put it nowhere else.
+   * - `departure`: a commit has deleted it, and may have moved it to another space.
+   * - `operator`: an operator has deleted the space, or accepted the server's version of it.
+   * - `tombstone`: an earlier change has decided to await or keep it.
+   */
+  readonly evidence: 'deletion' | 'departure' | 'operator' | 'tombstone' | 'none';
+  /** False if the team has deleted the row, or another space has taken it over. */
+  readonly isInTable: boolean;
+  readonly canMove: boolean;
+}
+
+export interface Write {
+  readonly action: 'write';
+  /** Only an `edit` inserts a row. The cause is `unknown` if the server has trimmed the commit. */
+  readonly cause: 'edit' | 'release' | 'unknown';
+  readonly set: readonly string[];
+  /** These columns are set only if they are null or have their default. */
+  readonly fill: readonly string[];
+  /** These get their default, but only if they still have the value that the mirror has written. */
+  readonly reset: readonly string[];
+}
+
+/** `record` updates only the record, and `skip` not even that. */
+export type PresentDecision = Write | { readonly action: 'skip' | 'record' };
+
+/** `await` deletes the row unless it turns out to have moved. `keep` leaves that to an operator. */
+export interface AbsentDecision {
+  readonly action: 'delete' | 'await' | 'keep';
+}
+
+export function decide(row: PresentRow): PresentDecision;
+export function decide(row: AbsentRow): AbsentDecision;
+export function decide(row: PresentRow | AbsentRow): PresentDecision | AbsentDecision {
+  if (row.kind === 'absent') {
+    if (!row.isInTable || row.evidence === 'deletion') return { action: 'delete' };
+    if (row.evidence === 'none') return { action: 'keep' };
+    return { action: row.canMove || row.evidence === 'tombstone' ? 'await' : 'delete' };
+  }
+
+  const { evidence, before, now, volatile } = row;
+  const all = Object.keys(now.columns);
+  const lost = lostColumns(before, all);
+  const whole: Write = { action: 'write', cause: 'edit', set: all, fill: [], reset: lost };
+  if (before?.source === undefined) return whole;
+
+  const changed = all.filter((name) => now.columns[name] !== before.columns[name]);
+  const added = changed.filter((name) => before.columns[name] === undefined);
+  const isSameRow = before.source === now.source;
+  const isSameVersion = before.version === now.version;
+  // Between releases, other values can only come from outside the row, such as from today's date.
+  if (isSameRow && isSameVersion && added.length + lost.length === 0) return { action: 'skip' };
+  if (changed.length + lost.length === 0) return { action: 'record' };
+  if (!isSameRow && evidence === 'edit') return whole;
+  if (!isSameRow && evidence === 'none' && isSameVersion) {
+    return { action: 'write', cause: 'unknown', set: changed, fill: [], reset: lost };
+  }
+
+  // A column that was renamed, or left to the team for a while, only looks new.
+  const fill = added.filter((name) => now.columns[name] === before.former?.[name]
+    || lost.some((old) => now.columns[name] === before.columns[old]));
+  const set = changed.filter((name) => !(added.includes(name) ? fill : volatile).includes(name));
+  return set.length + fill.length === 0
+    ? { action: 'record' } : { action: 'write', cause: 'release', set, fill, reset: [] };
+}
+
+/** The recorded columns that are not among the `present` ones. */
+export const lostColumns = (before: RowRecord | undefined, present: readonly string[]): string[] =>
+  Object.keys(before?.columns ?? {}).filter((name) => !present.includes(name));

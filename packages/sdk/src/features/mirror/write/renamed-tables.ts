@@ -1,0 +1,64 @@
+/**
+ * Records are filed under the name of their SQL table, so they must follow when `table` changes.
+ * Otherwise the rows that the team has deleted would look as if they had never been copied. Only
+ * a *new* table, which is another relation and has no copied rows, gets a first copy instead.
+ *
+ * The first space that is copied makes a new table look used, so `state` remembers the answer.
+ */
+import { attempt, isAboutTable, quoted, rowsOf, type Queries } from '../base/database.js';
+import type { Place } from './changes.js';
+import { tabOf, type Records, type SpaceRecord } from './records.js';
+
+interface KnownTable {
+  readonly table: string;
+  readonly oid: string | null;
+  readonly isNew: boolean;
+}
+
+/** Version 0.7 has named its tables only in the origin, so call this before that is replaced. */
+export async function adoptTables(db: Queries, schema: string): Promise<void> {
+  // A name that the role cannot look up is reported when its table is written.
+  await attempt(db, () => db.query(`
+    insert into ${schema}.state (direction, basis)
+    select 'table ' || (one ->> 0), json_build_object('table', one ->> 1, 'isNew', false,
+      'oid', (select oid from pg_class where oid = to_regclass(one ->> 1) and relkind in ('r', 'p')))
+    from ${schema}.state, json_array_elements(case when direction = 'write' and basis like '[%' then basis::json -> 3 end) one
+    on conflict do nothing`), isAboutTable);
+}
+
+/** Returns the space's record, which no longer names a former table of this place. */
+export async function followRename(
+  db: Queries, schema: string, records: Records, place: Place, before: SpaceRecord | undefined,
+): Promise<SpaceRecord | undefined> {
+  const { isNew } = await identify(db, schema, place);
+  const former = before?.tables.find((tab) => tab.startsWith(`${place.name} `));
+  if (before === undefined || former === undefined || former === tabOf(place)) return before;
+  const tables = before.tables.filter((tab) => tab !== former);
+  // A table to which the mirror returns has missed some changes, and its own records say which.
+  if (isNew) await records.deleteAll(place);
+  else if ((await records.ofRows(place)).size === 0) {
+    await records.move(former, place);
+    tables.push(tabOf(place));
+  }
+  await records.putSpaces([[place.space, { ...before, tables }]]);
+  return { ...before, tables };
+}
+
+async function identify(db: Queries, schema: string, place: Place): Promise<KnownTable> {
+  const [{ table, spaceColumn }, direction] = [place.table, `table ${place.name}`];
+  const [found] = await rowsOf<{ oid: string; json: string | null }>(db, `
+    select $1::regclass::oid::text as oid, (select basis from ${schema}.state where direction = $2) as json`, [table, direction]);
+  // reason: only this file writes that row.
+  const known = JSON.parse(found?.json ?? 'null') as KnownTable | null;
+  const oid = found?.oid ?? null;
+  if (known?.table === table && known.oid === oid) return known;
+  const isOther = known !== null && known.oid !== null && known.oid !== oid;
+  const isNew = isOther && (await rowsOf(
+    db, `select from ${table} where ${quoted(spaceColumn)} is not null limit 1`)).length === 0;
+  await db.query(`
+    insert into ${schema}.state as stored (direction, basis) values ($1, $2)
+    on conflict (direction) do update set basis = $2 where stored.basis = $3`,
+  [direction, JSON.stringify({ table, oid, isNew }), found?.json]);
+  // Another space may have been faster.
+  return identify(db, schema, place);
+}
