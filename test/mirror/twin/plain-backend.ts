@@ -42,8 +42,12 @@ export class PlainBackend {
   #statementsOf({ table, space, row }: Placed): string[] {
     const values = new Map(Object.entries({ ...columnsOf(row), space })
       .map(([name, value]) => [name, value === null ? 'null' : pg.escapeLiteral(String(value))]));
-    const before = Object.keys(columnsOf(this.written.get(row.id)?.row ?? row));
-    const sets = [...new Set([...values.keys(), ...before])].map((name) => `${name} = ${values.get(name) ?? 'default'}`);
+    const lost = Object.entries(columnsOf(this.written.get(row.id)?.row ?? row)).filter(([name]) => !values.has(name));
+    const sets = [
+      ...[...values].map(([name, value]) => `${name} = ${value}`),
+      // Only `status` can be lost. It gets its default, unless the team has set it since.
+      ...lost.map(([name, value]) => `${name} = case ${name} when '${value}' then 'new' else ${name} end`),
+    ];
     return [
       `update ${table} set ${sets.join()} where id = '${row.id}'`,
       `insert into ${table} (${[...values.keys()].join()}) select ${[...values.values()].join()}

@@ -6,8 +6,8 @@
  * Only these differences are intended:
  *
  * 1. The edits that a row gets before the mirror has caught up may arrive as one. So between two
- *    such moments, an order is cancelled or reopened only once, and the team edits a column of the
- *    devices only before they do.
+ *    such moments, an order is cancelled only once or reopened by its first edit, and the team
+ *    edits a column of the devices only before they do.
  * 2. If a constraint refuses an update, the mirror writes the part that fits. The rows are compared
  *    again when the team has removed the cause and asked for a repair.
  * 3. The mirror reports what has happened to it, and that it waits for a lock.
@@ -77,7 +77,8 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
     const { table, id, row } = write;
     if (row === undefined) return write;
     const [was = 0, is = 0] = [copied, rows].map((some) => some.get(id)?.row.cancelled);
-    const flips = table === 'orders' && was === is && random.chance(0.25);
+    const flips = table === 'orders' && was === is && random.chance(0.25)
+      && (is === 0 || rows.get(id) === copied.get(id));
     return { ...write, row: { ...row, revision: ++revision, cancelled: flips ? 1 - Number(is) : is } };
   }
 
