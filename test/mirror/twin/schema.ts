@@ -12,7 +12,7 @@ export type Row = { readonly id: string } & Readonly<Record<string, string | num
 
 export interface Write {
   /** A row in `beats` shows how far the mirror has copied a space. `drafts` are not copied. */
-  readonly table: 'customers' | 'orders' | 'beats' | 'drafts';
+  readonly table: 'customers' | 'orders' | 'beats' | 'drafts' | 'tickets';
   readonly id: string;
   /** The row's space before and after the write. */
   readonly from?: string;
@@ -20,15 +20,19 @@ export interface Write {
   readonly row?: Row;
 }
 
+export type Step = (row: Row) => Row;
+
 const named = () => table({ key: 'id', schema: z.object({ id: z.number(), name: z.string() }) });
-const own = () => table<Row>()({ key: 'id' });
+const own = (steps: readonly Step[] = []) =>
+  table<Row>()({ key: 'id', migrate: Object.fromEntries(steps.map((step, at) => [at + 2, step])) });
 const outside = mirrored({ products: named(), prices: named() });
 
-export const app = defineApp({
-  name: 'twin', version: 1,
+export const appOf = (steps: readonly Step[]) => defineApp({
+  name: 'twin', version: steps.length + 1,
   tables: {
     ...coordination.tables, ...outside.tables,
-    customers: own(), orders: own(), beats: own(), drafts: own(),
+    customers: own(steps), orders: own(steps), tickets: own(steps), labels: own(),
+    beats: own(), drafts: own(),
   },
   mutations: {
     ...coordination.mutations, ...outside.mutations,
@@ -45,16 +49,18 @@ export const app = defineApp({
   },
 });
 
-/** The team sets `status`, except in an order that a device has cancelled. */
-export const columnsOf = ({ cancelled, ...row }: Row): Row =>
-  ({ ...row, ...(cancelled === 1 && { status: 'cancelled' }) });
+/** The team sets `status`, except in an order that a device has cancelled. Added fields are not copied. */
+export const columnsOf = ({ cancelled, ...row }: Row): Row => ({
+  ...Object.fromEntries(Object.entries(row).filter(([name]) => !name.startsWith('field_'))),
+  id: row.id, ...(cancelled === 1 && { status: 'cancelled' }),
+});
 
 export const SPACES = ['shop/0', 'shop/1', 'shop/2'];
 
 const read = { key: 'id', space: "'shop/' || shop", columns: 'name' };
 const write = (table: string) => ({ table, key: 'id', spaceColumn: 'space', row: columnsOf });
 
-export const OPTIONS: MirrorOptions<typeof app> = {
+export const OPTIONS: MirrorOptions<ReturnType<typeof appOf>> = {
   name: 'twin', spaces: 'shop/*',
   read: {
     products: { ...read, table: 'products' },
@@ -82,7 +88,15 @@ export function schemaFrom(random: Random): string {
     create table invoices (${key()}, order_id text ${to('orders')});
     create table beats (id text primary key, space text, count int);
     create table audit (operation text, id text, revision int, transaction bigint default txid_current(), at serial);
+    create table tickets (id text primary key, space text, title text, cents int, assignee text, copied_at timestamptz);
+    create table labels (id text primary key, space text);
+    create table ticket_audit (was jsonb, becomes jsonb);
 
+    create function audit_ticket() returns trigger language plpgsql security definer as $$ begin
+      insert into ticket_audit select to_jsonb(old), to_jsonb(new) where current_setting('application_name') = 'mirror';
+      return null;
+    end $$;
+    create trigger audit after insert or update or delete on tickets for each row execute function audit_ticket();
     create function audit() returns trigger language plpgsql security definer as $$ begin
       insert into audit select tg_op, coalesce(new.id, old.id), new.revision
       where current_setting('application_name') = 'mirror';
@@ -109,6 +123,6 @@ export const GRANTS = {
   team: `grant select, insert, update, delete on all tables in schema public to team;
     grant usage on all sequences in schema public to team;`,
   mirror: `grant usage on schema mirror_twin to mirror; grant select on products, prices to mirror;
-    grant select, insert, update, delete on customers, orders, beats to mirror;
+    grant select, insert, update, delete on customers, orders, beats, tickets, labels to mirror;
     grant select, insert, update, delete on all tables in schema mirror_twin to mirror;`,
 };

@@ -1,7 +1,7 @@
 /**
  * One seeded workload on two databases. One has the mirror, and the other gets each update of a
  * device as plain SQL. The team must see the same results, errors, `lastval()` and rows in both,
- * through restarts, restores of either side, and a stray backend on a second database.
+ * through restarts, releases, restores of either side, and a stray backend on a second database.
  *
  * Only these differences are intended:
  *
@@ -20,10 +20,12 @@ import type { TestContext } from 'vitest';
 import { Random } from '../../sim/world/random.js';
 import { auditFaults } from './audit.js';
 import { after, PlainBackend } from './plain-backend.js';
+import { nextRelease } from './releases.js';
 import { GRANTS, OPTIONS, schemaFrom, SPACES, type Write } from './schema.js';
 import {
   BILLING, CLEARING, migrationOf, statementAtAnyTime, statementOnCopies, statementOnOrder, updatesFrom,
 } from './steps.js';
+import { Tickets } from './tickets.js';
 import { openWorld } from './world.js';
 
 const BURSTS = 3;
@@ -38,8 +40,7 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
   const world = await openWorld(random, schema, version, context);
   const { stage, owners, teams, status } = world;
   const plain = new PlainBackend(owners);
-  const device = await stage.device('ann', { dev: false, onReport: (error) => world.reports.push(error) });
-  const shops = await Promise.all(SPACES.map((space) => device.open(space)));
+  let { device, shops } = await world.openDevice();
   await world.start();
 
   /** What the devices have, and what they had when the mirror last caught up. */
@@ -199,6 +200,51 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
     await catchUp();
   }
 
+  async function releases(): Promise<void> {
+    const tickets = new Tickets(random, owners, send, trace);
+    const audit = async (): Promise<void> => {
+      await beat();
+      await settle(() => tickets.missing());
+      await settle(async () => compared(
+        'the report of kept rows',
+        (await status()).failures.filter(({ code }) => code === 'mirror-rows-kept').map(({ space }) => space),
+        await tickets.keepingSpaces()));
+      differences.push(...await tickets.faults());
+    };
+    expected.push(/^mirror-rows-kept.*'tickets'/);
+    await tickets.add(16);
+    await audit();
+    for (let left = 2; left > 0 && !hasDiverged; left--) {
+      await tickets.editAsTeam();
+      await world.stop();
+      await tickets.editOnDevices();
+      const { release, sql } = nextRelease(random, tickets.release);
+      const trims = random.pick(['never', 'never', 'before', 'after']);
+      trace.push(`a release, with commits trimmed ${trims}: ${JSON.stringify(release)}`);
+      const trim = async (): Promise<void> => {
+        for (const space of SPACES) await stage.forgetHistory(space);
+        tickets.trimmed();
+      };
+      await device.close();
+      if (trims === 'before') await trim();
+      await world.deploy(release);
+      await both(owners, sql);
+      tickets.migrate(release);
+      ({ device, shops } = await world.openDevice());
+      await device.read(SPACES, () => undefined, { timeoutMs: PATIENCE_MS });
+      if (trims === 'after') await trim();
+      await tickets.editOnDevices();
+      await world.start();
+      await audit();
+    }
+    const stopSecond = random.chance(0.5) ? await world.startBackend('mirrored', world.reports) : undefined;
+    tickets.confirmed();
+    await owners.mirrored.query(CONFIRM, ['mirror-rows-kept']);
+    await audit();
+    await stopSecond?.();
+    await catchUp();
+  }
+
   async function restartPostgres(): Promise<void> {
     trace.push('PostgreSQL restarts');
     expected.push(/ECONN|EPIPE|onnection|database system is|database has restarted/);
@@ -260,18 +306,20 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
   }
 
   await burst();
+  const releaseStep = random.int(1, BURSTS);
   for (let step = 1; step < BURSTS && !hasDiverged; step++) {
     for (const text of [BILLING, statementOnCopies(random), statementOnCopies(random)]) await both(teams, text);
     const table = random.pick(['products', 'prices', 'customers', 'orders', 'orders']);
     if (random.chance(0.3)) await both(owners, migrationOf(random, table, step));
     else if (random.chance(0.12)) await widenKey();
     await settle(devicesDiffer);
+    if (step === releaseStep) await releases();
     await (random.chance(0.5) ? burst : random.pick([
       () => burstThatOxbowLoses(true), () => burstThatOxbowLoses(false),
       burstThatTheDatabaseLoses, burstBesideSecondDatabase,
     ]))();
   }
-  await catchUp();
+  await (releaseStep === BURSTS && !hasDiverged ? releases : catchUp)();
 
   const reported = new Set(world.reports.map(({ code, message }) => `${code}: ${message}`));
   differences.push(...[...reported].filter((line) => !expected.some((pattern) => pattern.test(line))));

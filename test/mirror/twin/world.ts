@@ -6,7 +6,8 @@ import type { TestContext } from 'vitest';
 import { PostgresServer } from '../../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import type { Random } from '../../sim/world/random.js';
 import { Stage } from '../../stage/stage.js';
-import { app, GRANTS, OPTIONS } from './schema.js';
+import { deploymentOf, FIRST_RELEASE, type Release } from './releases.js';
+import { GRANTS, OPTIONS, SPACES } from './schema.js';
 
 const DATABASES = ['plain', 'mirrored'] as const;
 
@@ -17,7 +18,9 @@ export async function openWorld(
 ) {
   const postgres = await PostgresServer.start({ version });
   onTestFinished(() => postgres.close());
-  const stage = await Stage.start(app, { onTestFinished, server: { limits: { recoveryWaitMs: 1_000 } } });
+  let { app, options } = deploymentOf(FIRST_RELEASE);
+  const server = { app, limits: { recoveryWaitMs: 1_000 } };
+  const stage = await Stage.start(app, { onTestFinished, server });
   await postgres.admin('create role team login; create role mirror login');
   const create = (name: string, template: string) =>
     postgres.admin(`create database ${name} owner oxbow template ${template} strategy file_copy`);
@@ -44,9 +47,9 @@ export async function openWorld(
   async function startBackend(database: string, reports: OxbowError[]): Promise<() => Promise<void>> {
     // A restart of PostgreSQL ends idle connections with an error.
     const pool = new pg.Pool({ ...configOf(database, mirrorRole), application_name: 'mirror' }).on('error', () => undefined);
-    const replica = await stage.device('backend', { dev: false, onReport: (error) => reports.push(error) });
+    const replica = await stage.device('backend', { app, dev: false, onReport: (error) => reports.push(error) });
     const end = new AbortController();
-    const ended = mirror(replica, pool, { ...OPTIONS, signal: end.signal })
+    const ended = mirror(replica, pool, { ...options, signal: end.signal })
       .finally(() => Promise.all([replica.close(), pool.end()]));
     const stop = () => (end.abort(), ended);
     onTestFinished(stop);
@@ -80,8 +83,21 @@ export async function openWorld(
     await start();
   }
 
+  /** Backends and devices get the release when they start next. */
+  async function deploy(release: Release): Promise<void> {
+    ({ app, options } = deploymentOf(release));
+    if (app.version === server.app.version) return;
+    server.app = app;
+    await stage.restart();
+  }
+
+  async function openDevice() {
+    const device = await stage.device('ann', { app, dev: false, onReport: (error) => reports.push(error) });
+    return { device, shops: await Promise.all(SPACES.map((space) => device.open(space))) };
+  }
+
   return {
-    stage, owners, teams, reports, start, stop, startBackend, connect, copyDatabases,
+    deploy, openDevice, stage, owners, teams, reports, start, stop, startBackend, connect, copyDatabases,
     status: () => mirrorStatus(owners.mirrored, OPTIONS.name),
     restartPostgres: () => withoutSessions(() => postgres.stop().then(() => postgres.start())),
     backUpDatabases: () => copyDatabases(DATABASES.map((name) => [name, `${name}_backup`])),

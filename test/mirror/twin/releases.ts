@@ -1,0 +1,67 @@
+/**
+ * Draws releases of the twin's app and backend. Each step migrates all of the devices' tables, but
+ * only `tickets` changes its table and columns, so that the team's other SQL can stay as it is.
+ */
+import type { MirrorOptions } from '@oxbow/sdk/mirror';
+import type { Random } from '../../sim/world/random.js';
+import { appOf, OPTIONS, type Row, type Step } from './schema.js';
+
+export interface Release {
+  readonly steps: readonly Step[];
+  readonly table: string;
+  readonly titleColumn: string;
+  /** The fields that steps have added, each with a column of its name. */
+  readonly fields: readonly string[];
+  readonly tax: number;
+  readonly copiesAssignee: boolean;
+  readonly copiesLabels: boolean;
+  /** Which of two source texts `row` has. */
+  readonly isReworded: boolean;
+}
+
+export const FIRST_RELEASE: Release = {
+  steps: [], table: 'tickets', titleColumn: 'title', fields: [], tax: 0,
+  copiesAssignee: true, copiesLabels: false, isReworded: false,
+};
+
+/** Returns the release with the SQL that the team runs for it. */
+export function nextRelease(random: Random, old: Release): { release: Release; sql: string } {
+  let [release, sql] = [old, ''];
+  const maybe = (change: Partial<Release>, text = ''): void => {
+    if (random.chance(0.35)) [release, sql] = [{ ...release, ...change }, sql + text];
+  };
+  const field = `field_${old.fields.length}`;
+  const [table, titleColumn] = [old.table === 'tickets' ? 'issues' : 'tickets', `${old.titleColumn}_new`];
+  maybe({ steps: [...old.steps, (row) => ({ ...row, [field]: 'none' })], fields: [...old.fields, field] },
+    `alter table ${old.table} add ${field} text;`);
+  maybe({ steps: [...release.steps, (row) => (Number(row.cents) % 2 === 0 ? { ...row, cents: Number(row.cents) * 10 } : row)] });
+  maybe({ titleColumn }, `alter table ${old.table} rename ${old.titleColumn} to ${titleColumn};`);
+  maybe({ table }, `alter table ${old.table} rename to ${table};`);
+  maybe({ copiesAssignee: false });
+  maybe({ copiesLabels: !old.copiesLabels });
+  maybe({ isReworded: !old.isReworded, tax: old.tax + random.int(0, 1) });
+  return { release, sql };
+}
+
+export const columnsAt = (release: Release, ticket: Row): Readonly<Record<string, unknown>> => ({
+  [release.titleColumn]: ticket.title,
+  cents: Number(ticket.cents) + release.tax,
+  ...Object.fromEntries(release.fields.map((field) => [field, ticket[field] ?? null])),
+  ...(release.copiesAssignee && ticket.assignee !== null && { assignee: ticket.assignee }),
+});
+
+export function deploymentOf(release: Release) {
+  const app = appOf(release.steps);
+  const row = release.isReworded
+    ? (one: Row) => ({ ...columnsAt(release, one), copied_at: new Date() })
+    : (ticket: Row) => ({ ...columnsAt(release, ticket), copied_at: new Date() });
+  const common = { key: 'id', spaceColumn: 'space' };
+  const options: MirrorOptions<typeof app> = {
+    ...OPTIONS,
+    write: {
+      ...OPTIONS.write, tickets: { ...common, table: release.table, row },
+      ...(release.copiesLabels && { labels: { ...common, table: 'labels', row: () => ({}) } }),
+    },
+  };
+  return { app, options };
+}

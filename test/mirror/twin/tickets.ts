@@ -1,0 +1,150 @@
+/**
+ * The rows that devices and the team both work on around a release. A trigger keeps each write of
+ * the mirror with the old and the new row, and this checks them against the rule: without a commit
+ * of a device or a confirmation, the mirror deletes no row, brings none back, and sets no column
+ * whose computed value is unchanged.
+ */
+import type pg from 'pg';
+import type { Random } from '../../sim/world/random.js';
+import { after, type Rows } from './plain-backend.js';
+import { columnsAt, FIRST_RELEASE, type Release } from './releases.js';
+import { SPACES, type Write } from './schema.js';
+
+type Columns = Readonly<Record<string, unknown>>;
+
+const ARCHIVE = 'archive/0';
+
+export class Tickets {
+  release = FIRST_RELEASE;
+  #rows: Rows = new Map();
+  /** The state of the last audit. */
+  #before = { rows: this.#rows, release: this.release };
+  /** The rows that devices have written since then, and whether the server still has a commit. */
+  readonly #edits = new Map<string, 'kept' | 'trimmed'>();
+  /** The rows that must stay in the table until an operator confirms their deletion. */
+  readonly #untraceable = new Set<string>();
+  /** The rows that have left the space in which the table has them, by a trimmed commit. */
+  readonly #strayed = new Set<string>();
+  #count = 0;
+
+  constructor(
+    readonly random: Random, readonly sessions: { readonly mirrored: pg.Client },
+    readonly send: (writes: readonly Write[]) => unknown, readonly trace: string[],
+  ) {}
+
+  async #write(write: Omit<Write, 'table'>): Promise<void> {
+    const writes = [{ ...write, table: 'tickets' } as const];
+    this.trace.push(JSON.stringify(writes));
+    await this.send(writes);
+    this.#edits.set(write.id, 'kept');
+    this.#rows = after(this.#rows, write.to === ARCHIVE ? [{ table: 'tickets', id: write.id }] : writes);
+    if (write.to === ARCHIVE || (write.to === undefined && this.#strayed.has(write.id))) this.#untraceable.add(write.id);
+  }
+
+  async add(count: number): Promise<void> {
+    for (let left = count; left > 0; left--) {
+      const id = `t${++this.#count}`;
+      await this.#write({ id, to: this.random.pick(SPACES), row: { id, title: id, cents: this.#count, assignee: 'ann' } });
+    }
+  }
+
+  async editOnDevices(): Promise<void> {
+    const { random } = this;
+    for (const [id, { space: from, row: old }] of this.#rows) {
+      if (!random.chance(0.25)) continue;
+      const row = { ...old, title: `edit ${++this.#count}`, assignee: random.pick([old.assignee ?? null, null]) };
+      const to = random.pick([from, from, random.pick(SPACES), random.pick(SPACES), ARCHIVE, 'deleted']);
+      await this.#write(to === 'deleted' ? { id, from } : { id, from, to, row });
+    }
+  }
+
+  async editAsTeam(): Promise<void> {
+    const { table, titleColumn } = this.release;
+    for (const id of this.#rows.keys()) {
+      const sets = [`${titleColumn} = 'ours'`, "assignee = 'ours'", "cents = -1, assignee = 'ours'", 'id = id'];
+      const text = `${this.random.pick([`delete from ${table}`, ...sets.map((set) => `update ${table} set ${set}`)])} where id = '${id}'`;
+      this.trace.push(text);
+      await this.sessions.mirrored.query(text);
+    }
+  }
+
+  migrate(release: Release): void {
+    for (const step of release.steps.slice(this.release.steps.length)) {
+      this.#rows = new Map([...this.#rows].map(([id, one]) => [id, { ...one, row: step(one.row) }]));
+    }
+    this.release = release;
+  }
+
+  /** Call this when the server has dropped all commits so far. */
+  trimmed(): void {
+    for (const id of this.#edits.keys()) {
+      this.#edits.set(id, 'trimmed');
+      if (!this.#rows.has(id)) this.#untraceable.add(id);
+      if (this.#rows.get(id)?.space !== this.#before.rows.get(id)?.space) this.#strayed.add(id);
+    }
+  }
+
+  confirmed(): void {
+    this.#untraceable.clear();
+  }
+
+  async #stored(): Promise<Map<string, Columns>> {
+    const { rows } = await this.sessions.mirrored.query<Columns>(`table ${this.release.table}`);
+    return new Map(rows.map((row) => [String(row.id), row]));
+  }
+
+  /** The spaces in which the table has rows that must be kept and reported. */
+  async keepingSpaces(): Promise<string[]> {
+    const kept = [...await this.#stored()].filter(([id]) => this.#untraceable.has(id));
+    return [...new Set(kept.map(([, { space }]) => String(space)))];
+  }
+
+  /** The values that are computed differently than at the last audit. */
+  #changedOf(id: string): Columns {
+    const [old, now] = [this.#before.rows.get(id), this.#rows.get(id)];
+    const { titleColumn } = this.release;
+    const was: Columns = old ? { ...columnsAt({ ...this.#before.release, titleColumn }, old.row), space: old.space } : {};
+    const is = now ? { ...columnsAt(this.release, now.row), space: now.space } : {};
+    return Object.fromEntries(Object.entries(is).filter(([name, value]) => was[name] !== value));
+  }
+
+  /** What the mirror has yet to do. */
+  async missing(): Promise<string[]> {
+    const stored = await this.#stored();
+    const missing = [...stored.keys()].filter((id) => !this.#rows.has(id) && !this.#untraceable.has(id))
+      .map((id) => `${id} is not deleted`);
+    for (const [id, { row: ticket }] of this.#rows) {
+      const [row, isEdited] = [stored.get(id), this.#edits.get(id) === 'kept'];
+      if (row === undefined && isEdited) missing.push(`${id} is not inserted`);
+      const due = { ...this.#changedOf(id), ...(isEdited && columnsAt(this.release, ticket)) };
+      for (const [name, value] of row ? Object.entries(due) : []) {
+        if (row?.[name] !== value) missing.push(`${id} has the ${name} ${String(row?.[name])} instead of ${String(value)}`);
+      }
+    }
+    return missing;
+  }
+
+  /** Empties the audit, and returns what the mirror should not have done. */
+  async faults(): Promise<string[]> {
+    const { rows: seen } = await this.sessions.mirrored.query<{ was: Columns | null; becomes: Columns | null }>(
+      'delete from ticket_audit returning was, becomes');
+    const faults: string[] = [];
+    for (const { was, becomes } of seen) {
+      const id = String((was ?? becomes)?.id);
+      const isEdited = this.#edits.has(id);
+      if (becomes === null) {
+        if (this.#rows.has(id) || this.#untraceable.has(id)) faults.push(`the mirror has deleted ${id} without a commit`);
+      } else if (was === null) {
+        if (!isEdited) faults.push(`the mirror has brought back ${id}`);
+      } else {
+        if (was.assignee === 'ours' && becomes.assignee === null) faults.push(`the mirror has reset the team's assignee of ${id}`);
+        const needless = Object.keys(was).filter((name) => was[name] !== becomes[name] && !(name in this.#changedOf(id)));
+        if (!isEdited && needless.length > 0) faults.push(`the mirror has set ${needless.join()} of ${id} without an edit`);
+      }
+    }
+    this.#before = { rows: this.#rows, release: this.release };
+    this.#edits.clear();
+    this.#strayed.clear();
+    return faults;
+  }
+}
