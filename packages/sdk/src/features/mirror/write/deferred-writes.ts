@@ -133,13 +133,17 @@ export class DeferredWrites {
     }
   }
 
+  /** Commits have other numbers in another history. */
+  async forgetOtherGaps(db: Queries, history: string): Promise<void> {
+    await db.query(`delete from ${this.#run.database.schema}.failure where direction = 'gap' and key <> $1`, [history]);
+  }
+
   /**
-   * Call this before `load` when a round begins. Hidden rows whose deletion is confirmed lose their
-   * destinations, so whichever backend goes on finds ordinary tombstones.
+   * Call this before `load`. Hidden rows whose deletion is confirmed lose their destinations, so
+   * whichever backend goes on finds ordinary tombstones.
    */
-  async beginRound(db: Queries, history: string): Promise<void> {
+  async releaseConfirmed(db: Queries): Promise<void> {
     const { schema } = this.#run.database;
-    await db.query(`delete from ${schema}.failure where direction = 'gap' and key <> $1`, [history]);
     const found = await rowsOf<{ space: string; json: string; confirmed: string | null }>(db, `
       with confirmed as (delete from ${schema}.failure where direction = 'moved' and code = $1 returning space)
       delete from ${schema}.failure where direction = 'bound' and exists (table confirmed)
@@ -315,7 +319,7 @@ export class DeferredWrites {
     const some = `some have left it, such as ${JSON.stringify(String(key))} of '${table}'`;
     const keeping = `To keep one for good, set its ${options.write?.[table]?.spaceColumn} to null`;
     if (destination === '' || this.#feed.isListed(destination)) {
-      return rowsKept(schema, space, `${some}. The mirror has no commit that shows whether they were deleted or moved`, keeping);
+      return rowsKept(schema, space, `${some}. The commit that shows whether they were deleted or moved is trimmed, or in a space that the backend's token cannot read`, keeping);
     }
     const moved = `${some}. They may have moved to '${destination}'`;
     return isInPattern(options.spaces, destination)

@@ -137,7 +137,8 @@ export class MirrorWriter {
     await this.#raiseToken();
     await run.database.transaction('own', async (db) => {
       await this.#fence(db);
-      await deferred.beginRound(db, history);
+      await deferred.forgetOtherGaps(db, history);
+      await deferred.releaseConfirmed(db);
       await adoptTables(db, run.database.schema);
     });
     await this.#retryOnLock(call, () => this.#checkTables());
@@ -301,8 +302,15 @@ export class MirrorWriter {
   /** Once the token is raised, the last holder of the lock can store nothing more. */
   #takeOver(): Promise<DeferredWrites> {
     return this.#deferred ??= this.#raiseToken()
-      .then(() => this.#resumeEmptying())
-      .then(() => new DeferredWrites(this.#run, this.#feed).load())
+      .then(async () => {
+        const deferred = new DeferredWrites(this.#run, this.#feed);
+        await this.#run.database.transaction('own', async (db) => {
+          await this.#fence(db);
+          await deferred.releaseConfirmed(db);
+        });
+        await this.#resumeEmptying();
+        return deferred.load();
+      })
       .catch((error: unknown) => {
         this.#deferred = undefined;
         throw error;
