@@ -21,11 +21,12 @@ const outside = mirrored({
   store: plain(), inventory: plain(), rental: plain(), payment: plain(),
 });
 
-export const appOf = (version: number) => defineApp({
+export const appOf = (version: number, step?: (order: Order) => Order) => defineApp({
   name: 'shop', version,
   tables: {
     ...coordination.tables, ...outside.tables,
-    order: table<Order>()({ key: 'id' }), item: table<{ id: string; text: string }>()({ key: 'id' }),
+    order: table<Order>()({ key: 'id', migrate: step ? { 2: step } : {} }),
+    item: table<{ id: string; text: string }>()({ key: 'id' }),
   },
   mutations: {
     ...coordination.mutations, ...outside.mutations,

@@ -1,54 +1,8 @@
 /** Restores, copies and deploys change none of the team's rows, in cases that the twin lacks. */
-import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
-import pg from 'pg';
-import { describe, test, type TestContext } from 'vitest';
-import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
-import { PATIENT, SERVER_KINDS, Stage, type StageOptions } from '../stage/stage.js';
-import app, { optionsFor, TABLES, type Options, type Order } from './app.js';
-import { SOME } from './prepare.js';
-
-const order = (id: string, amount = 1): Order => ({ id, product: 1, amount });
-const usual = optionsFor('shop');
-const AUDIT = `create table seen (at serial, what text);
-  create function see() returns trigger language plpgsql as $$ begin
-    insert into seen (what) values (concat(coalesce(new.id, '-' || old.id), new.amount)); return null; end $$;
-  create trigger see after insert or update or delete on orders for each row execute function see();`;
-
-async function open({ onTestFinished, expect }: TestContext, options: StageOptions = {}) {
-  const postgres = await PostgresServer.start();
-  onTestFinished(() => postgres.close());
-  const stage = await Stage.start(app, { onTestFinished, ...options });
-  const sql = (text: string, url = postgres.url) => query(url, text);
-  await sql(TABLES + SOME + AUDIT + mirrorSql(usual));
-  async function start(more: Partial<Options> = {}, url = postgres.url) {
-    // Stopping PostgreSQL ends idle connections with an error.
-    const pool = new pg.Pool({ connectionString: url }).on('error', () => undefined);
-    const [replica, end] = [await stage.device('backend', { dev: false }), new AbortController()];
-    const ended = mirror(replica, pool, { ...usual, ...more, signal: end.signal })
-      .finally(() => Promise.all([replica.close(), pool.end()]));
-    const stop = () => (end.abort(), ended);
-    onTestFinished(stop);
-    return stop;
-  }
-  const shopOf = async (user: string) => {
-    const device = await stage.device(user, { dev: false });
-    const shop = await device.open('shop/1');
-    const edit = (put: Order[], remove: string[] = []) => shop.mutate.edit({ put, remove }).until('committed');
-    return { device, shop, edit };
-  };
-  const status = (url = postgres.url) => {
-    const pool = new pg.Pool({ connectionString: url });
-    return mirrorStatus(pool, 'shop').finally(() => pool.end());
-  };
-  return {
-    postgres, stage, sql, start, status, shopOf, ...await shopOf('ann'),
-    /** Waits until the team's trigger has seen exactly these writes. */
-    sees: (all: string) =>
-      expect.poll(() => sql("select string_agg(what, ' ' order by at) as all from seen"), PATIENT).toEqual([{ all }]),
-    fails: (codes: string[], url?: string) =>
-      expect.poll(async () => (await status(url)).failures.map(({ code }) => code), PATIENT).toEqual(codes),
-  };
-}
+import { mirrorSql } from '@oxbow/sdk/mirror';
+import { describe, test } from 'vitest';
+import { PATIENT, SERVER_KINDS } from '../stage/stage.js';
+import { open, order, usual } from './audited-shop.js';
 
 describe.concurrent('after a restore of Oxbow', () => {
   test.for(SERVER_KINDS)('on %s, new work waits for the lost work, which the team does not see again', async (kind, context) => {

@@ -1,0 +1,174 @@
+/** Releases, outages and an operator's requests change only the rows that they must. */
+import { describe, test, type TestContext } from 'vitest';
+import { PATIENT, SERVER_KINDS, type StageOptions } from '../stage/stage.js';
+import { appOf, type Options, type Order } from './app.js';
+import { open, order, usual } from './audited-shop.js';
+
+const CONFIRM = "update mirror_shop.failure set code = 'confirmed' where code = 'mirror-rows-kept'";
+const ROUND = "update mirror_shop.state set requests = requests + 1 where direction = 'round'";
+
+const writing = (changes: Partial<NonNullable<NonNullable<Options['write']>['order']>>): Partial<Options> =>
+  ({ write: { order: { ...usual.write.order, ...changes } } });
+
+/** The mirror has copied the orders a, b and c, and is stopped. The audit is empty. */
+async function copied(context: TestContext, more = writing({}), options: StageOptions = {}) {
+  const shop = await open(context, options);
+  const { start, edit, sees, sql, device } = shop;
+  await sql('alter table orders add note text, add unique (id, space)');
+  const stop = await start(more);
+  await edit([order('a'), order('b'), order('c')]);
+  await sees('a1 b1 c1');
+  await stop();
+  await sql('truncate seen');
+  return {
+    ...shop,
+    has: (columns: string, all: string, table = 'orders') => context.expect.poll(
+      () => sql(`select string_agg(concat(id, ${columns}), ' ' order by id) as all from ${table}`), PATIENT).toEqual([{ all }]),
+    move: (id: string, from: string, to: string) => device.transact([from, to], { id: id + to, timeoutMs: PATIENT.timeout }, (tx) => {
+      tx.in(from).order.delete(id);
+      tx.in(to).order.put(order(id));
+    }),
+  };
+}
+
+const TEAM = "update orders set amount = 9 where id = 'a'; delete from orders where id = 'b'; truncate seen;";
+
+describe.concurrent('a release', () => {
+  test("fills a migration's new field, and keeps the team's edits and deletions", async (context) => {
+    const { sql, start, deploy, has } = await copied(context);
+    await sql(TEAM);
+    await deploy(appOf(2, (row) => ({ ...row, more: { note: '!' } })));
+    await start();
+    await has('amount, note', 'a9! c1!');
+  });
+
+  test.for([
+    ['renamed', 'alter table orders rename to sales', 'a9 c1 d1'],
+    ['emptied and renamed', 'delete from orders; alter table orders rename to sales', 'd1'],
+    ['copied', 'create table sales (like orders including all); insert into sales table orders', 'a9 c1 d1'],
+    ['replaced by a new one', 'create table sales (like orders including all); drop table orders cascade', 'a1 b1 c1 d1'],
+  ] as const)('goes on in a table that was %s', async ([, text, rows], context) => {
+    const { sql, start, edit, has, fails } = await copied(context);
+    await sql(TEAM + text);
+    await edit([order('d')]);
+    await start(writing({ table: 'sales' }));
+    await has('amount', rows, 'sales');
+    await fails([]);
+  });
+
+  test('leaves a column to the team when a helper drops it, and also after a rollback', async (context) => {
+    let helper = (): object => ({ note: 'Ann' });
+    const options = writing({ row: ({ product, amount }) => ({ product, amount, ...helper() }) });
+    const { sql, start, edit, has } = await copied(context, options);
+    helper = () => ({});
+    const stop = await start(options);
+    await sql("update orders set note = 'Bob' where id = 'a'");
+    await edit([order('a', 2), order('b', 2)]);
+    await has('amount, note', 'a2Bob b2Ann c1Ann');
+    await stop();
+    await edit([order('d')]);
+    await start(writing({ row: ({ product, amount }) => ({ product, amount, note: 'Ann' }) }));
+    await has('amount, note', 'a2Bob b2Ann c1Ann d1Ann');
+  });
+
+  test('rewrites no row because `row` reads the clock', async (context) => {
+    const clock = () => ({ product: Math.floor(performance.now() / 1_000), note: new Date() });
+    const { start, edit, sees } = await copied(context, writing({ row: (one) => ({ ...clock(), amount: one.amount }) }));
+    await edit([order('d')]);
+    await start(writing({ row: ({ amount }) => ({ ...clock(), amount }) }));
+    await sees('d1');
+  });
+});
+
+describe.concurrent('after the server has trimmed commits, the mirror', () => {
+  test.for([['id'], ['id', 'space']].map((key) => ({ key })))('keeps a missing row with the key $key until that is confirmed', async ({ key }, context) => {
+    const { stage, sql, start, edit, sees, fails } = await copied(context, writing({ key }));
+    await edit([], ['a']);
+    await stage.forgetHistory('shop/1');
+    await edit([], ['b']);
+    const stop = await start(writing({ key }));
+    await fails(['mirror-rows-kept']);
+    await sees('-b');
+    await stop();
+    // The confirmation is only about the rows that were kept by then.
+    await sql(CONFIRM);
+    await edit([], ['c']);
+    await stage.forgetHistory('shop/1');
+    await start(writing({ key }));
+    await sees('-b -a');
+    await fails(['mirror-rows-kept']);
+    await sql("update orders set space = null where id = 'c'");
+    await fails([]);
+    await sees('-b -a c1');
+  });
+
+  test.for(['shop/1', 'shop/2', 'archive'])('of %s keeps a row that has reached an archive through another space', async (space, context) => {
+    const { stage, sql, start, move, fails, has } = await copied(context);
+    await move('a', 'shop/1', 'shop/2');
+    await move('a', 'shop/2', 'archive');
+    await stage.forgetHistory(space);
+    await sql(ROUND);
+    await start(writing({}));
+    await fails(['mirror-rows-kept']);
+    await has('amount', 'a1 b1 c1');
+  });
+
+  test.for(SERVER_KINDS)('on %s erases the copies of a deleted space without a confirmation', async (kind, context) => {
+    const { stage, start, shopOf, has, fails } = await copied(context, writing({}), { kind });
+    await stage.deleteSpace('shop/1');
+    const bob = await shopOf('bob');
+    await bob.shop.read(() => undefined);
+    await bob.edit([order('d')]);
+    await stage.forgetHistory('shop/1');
+    await start();
+    await has('amount', 'd1');
+    await fails([]);
+  });
+});
+
+describe.concurrent('the mirror', () => {
+  test('keeps an archived row when `write` gets another table, and no change of backends loses the confirmation', async (context) => {
+    const { sql, start, move, fails, edit, sees } = await copied(context);
+    await move('a', 'shop/1', 'archive');
+    let stop = await start(writing({}));
+    await fails(['mirror-rows-kept']);
+    await stop();
+    stop = await start();
+    await edit([order('d')]);
+    await sees('d1');
+    await fails(['mirror-rows-kept']);
+    // The backend that takes up the confirmation cannot carry it out.
+    await sql(`alter table mirror_shop.written add constraint stuck check (false) not valid; ${CONFIRM}`);
+    await context.expect.poll(() => sql("select from mirror_shop.failure where code = 'confirmed'"), PATIENT).toEqual([]);
+    await stop();
+    await sees('d1');
+    await sql('alter table mirror_shop.written drop constraint stuck');
+    await Promise.all([start(), start()]);
+    await sees('d1 -a');
+    await fails([]);
+  });
+
+  test('resets its own values in whatever form they are stored, but none of the team', async (context) => {
+    const { sql, start, edit, has } = await copied(context);
+    await sql('alter table orders add price numeric(5, 1), add day date, add at timestamptz, add tags jsonb');
+    const more = { price: 1.26, day: '2020-01-02T12:00:00Z', at: '2020-01-02T12:00:00+05:00', tags: { b: [1], a: 2 }, note: 7 };
+    const detailed = (id: string): Order => ({ ...order(id), more });
+    await start();
+    await edit([detailed('a'), detailed('b')]);
+    await has('price', 'a1.3 b1.3 c');
+    await sql("update orders set price = 2 where id = 'b'");
+    await edit([order('a'), order('b')]);
+    await has('price, day, at, tags, note', 'a b2.0 c');
+  });
+
+  test("repairs the tables in `read` without touching the team's edits in `write`", async (context) => {
+    const { sql, start, shop, edit, sees, status } = await copied(context);
+    await start();
+    await context.expect.poll(() => status(), PATIENT).toMatchObject({ comparedAt: context.expect.any(Number), uncomparedSpaces: 0, waitingNotes: 0 });
+    await sql(`${TEAM} update products set cents = 77; delete from mirror_shop.note;
+      update mirror_shop.state set requests = requests + 1 where direction = 'read'`);
+    await context.expect.poll(() => shop.query((tx) => tx.product.get(1)?.cents), PATIENT).toBe(77);
+    await edit([order('d')]);
+    await sees('d1');
+  });
+});
