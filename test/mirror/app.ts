@@ -52,6 +52,13 @@ export const appOf = (version: number, step?: (order: Order) => Order) => define
         for (const id of remove) tx.order.delete(id);
       },
     }),
+    cancelAndMail: mutation({
+      args: z.string(), spaces: () => ['jobs/mail'],
+      apply: (tx, id) => {
+        tx.order.delete(id);
+        tx.in('jobs/mail').item.put({ id, text: 'cancelled' });
+      },
+    }),
     editItem: mutation({
       args: unchecked<{ id: string; text: string | null }>(),
       apply: (tx, { id, text }) => (text === null ? tx.item.delete(id) : tx.item.put({ id, text })),

@@ -140,16 +140,23 @@ describe.concurrent('the mirror', () => {
 
   test.for(['a commit', 'a comparison', 'a narrow token'])('keeps a row that has left `spaces`, as seen by %s', async (how, context) => {
     const narrow = { 'shop/*': 'all', 'feeds/*': 'all' } as const;
-    const { start, edit, sees, sql, fails, device } = await open(
+    const { start, edit, sees, sql, fails, device, shop } = await open(
       context, { rightsOf: (user) => (user === 'backend' && how === 'a narrow token' ? narrow : { '*': 'all' }) });
     const stop = await start();
     await edit([order('a'), order('b')]);
     await sees('a1 b1');
     await stop();
-    for (const [id, to, as] of [['a', 'archive', 'a'], ['b', how === 'a narrow token' ? 'jobs/mail' : 'log', 'other']] as const) {
-      await device.transact(['shop/1', to], { id, timeoutMs: PATIENT.timeout }, (tx) => {
-        tx.in('shop/1').order.delete(id);
-        tx.in(to).order.put(order(as));
+    // The commit in the queue is the only one that names all three spaces.
+    await device.transact(['jobs/mail', 'shop/1', 'vault'], { id: 'a', timeoutMs: PATIENT.timeout }, (tx) => {
+      tx.in('shop/1').order.delete('a');
+      tx.in('vault').order.put(order('a'));
+      tx.in('jobs/mail').item.put({ id: 'a', text: 'archived' });
+    });
+    if (how === 'a narrow token') await shop.mutate.cancelAndMail('b').until('committed');
+    else {
+      await device.transact(['shop/1', 'log'], { id: 'b', timeoutMs: PATIENT.timeout }, (tx) => {
+        tx.in('shop/1').order.delete('b');
+        tx.in('log').order.put(order('other'));
       });
     }
     if (how === 'a comparison') await sql('alter table orders add remark text');
