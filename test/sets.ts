@@ -22,7 +22,7 @@ export const LONG_IN_GATE: readonly string[] = [
   // A PostgreSQL that crashes or fails over.
   'test/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
   // The user's own database and files.
-  'test/mirror/{faults,harm,twin}.postgres.long.test.ts',
+  'test/mirror/{faults,harm,releases,twin}.postgres.long.test.ts',
   'test/{files/device,peers/photos}.long.test.ts',
   'packages/server/src/cli/files/{files,files.s3}.long.test.ts',
   // Restores and updates.

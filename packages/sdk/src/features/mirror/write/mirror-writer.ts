@@ -14,7 +14,7 @@ import {
   canMove, Refusal, REFUSED, rowNameOf, textOf, workOf, type RowName, type Work,
 } from './changes.js';
 import { CommitLog, isMigration, type ReadSpace } from './commit-log.js';
-import { decide } from './decision.js';
+import { decide, type AbsentRow } from './decision.js';
 import { Evidence } from './evidence.js';
 import {
   causeOf, cureOfTable, isAboutTable, isBlocked, isReference, isTimeout, rowsOf,
@@ -148,10 +148,13 @@ export class MirrorWriter {
     for (const space of lost) {
       const change = { kind: 'rows', space, rows: [], history, csn: 0 } as const;
       const place = { history, csn: 0, at: 0, seen: {} };
-      const progress = { change, place, commits: [], isComplete: false, gapCsn: 0, isErased: false };
+      const progress = {
+        change, place, commits: [], isComplete: false, gapCsn: 0, isErased: false,
+      };
       const evidence = new Evidence(progress, deferred.leftIn(space));
       await this.#reportingRefusal(space, async () => {
-        const job = await this.#reviewed({ change, writes: [], deferred, evidence, call }, progress);
+        const seen = { change, writes: [], deferred, evidence, call };
+        const job = await this.#reviewed(seen, progress);
         const spared = deferred.tombstones.of(space).length;
         if (job) this.#states.set(space, { kind: 'emptying', job, spared });
       });
@@ -240,7 +243,9 @@ export class MirrorWriter {
       this.#states.delete(space);
     } catch (error) {
       tombstones.failed(space);
-      if (error instanceof NeedsReview) return this.write((await log.whole(space)).change, [], call);
+      if (error instanceof NeedsReview) {
+        return this.write((await log.whole(space)).change, [], call);
+      }
       if (!(error instanceof Refusal)) throw error;
       this.#states.set(space, { kind: 'refused', putOffs: this.#putOffsOf(space) });
       throw await this.#noted(space, error);
@@ -335,9 +340,7 @@ export class MirrorWriter {
         if (table === undefined) continue;
         // reason: the feed gives the keys of the app's table.
         const named = rowNameOf({ name, table, space: change.space }, write.key as Key);
-        const decision = row === null
-          && decide({ kind: 'absent', evidence: evidence.ofDeleted(named), isInTable: true, canMove: canMove(table) });
-        const kind = !decision ? 'put' : decision.action === 'delete' ? 'deletion' : 'departure';
+        const kind = row === null ? kindOfDeletion(evidence.ofDeleted(named), table) : 'put';
         last.set(textOf(write), { ...named, row, csn, kind });
       }
     }
@@ -529,8 +532,9 @@ export class MirrorWriter {
         return await transact(attempts > 1);
       } catch (cause) {
         // PostgreSQL can report a lock timeout as a cancelled statement, if the lock comes with it.
-        if (!isBlocked(cause) && !(isTimeout(cause) && attempts < LOCK_RETRY.attemptsMin)) throw cause;
-        if (attempts >= LOCK_RETRY.attemptsMin && Math.abs(clock.now() - began) > LOCK_RETRY.ms) {
+        const isEarly = attempts < LOCK_RETRY.attemptsMin;
+        if (!isBlocked(cause) && !(isTimeout(cause) && isEarly)) throw cause;
+        if (!isEarly && Math.abs(clock.now() - began) > LOCK_RETRY.ms) {
           throw new OxbowError('mirror-database-failed', `Another transaction holds the rows or their table: ${causeOf(cause)}.`, { cause });
         }
         await sleep(clock, LOCK_RETRY.pauseMs * attempts, signal);
@@ -557,6 +561,12 @@ export class MirrorWriter {
       db, `select from ${this.#run.database.schema}.state where direction = 'write' and token = $1 for share`, [this.#feed.lease.token]);
     if (found.length === 0) throw new OxbowError('lock-lost', 'Another process has taken over the mirror.');
   }
+}
+
+function kindOfDeletion(evidence: AbsentRow['evidence'], table: WriteTable): LastWrite['kind'] {
+  const { action } = decide({ kind: 'absent', evidence, isInTable: true, canMove: canMove(table) });
+  invariant(action !== 'keep', 'a commit explains each of its deletions');
+  return action === 'delete' ? 'deletion' : 'departure';
 }
 
 const isAboutOtherRow = (error: unknown): boolean => error instanceof CascadeRefusal

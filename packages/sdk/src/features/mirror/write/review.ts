@@ -22,7 +22,7 @@ import type { Evidence } from './evidence.js';
 import { isInDoubt, type Standing } from './kept-rows.js';
 import type { Progress } from './progress.js';
 import {
-  recordAfter, recordOf, tabOf, versionOf, type Records, type SpaceRecord,
+  hashOf, recordAfter, recordOf, tabOf, versionOf, type Records, type SpaceRecord,
 } from './records.js';
 import { followRename } from './renamed-tables.js';
 import type { VolatileColumns } from './volatile-columns.js';
@@ -204,12 +204,14 @@ async function findVolatile(
   recorded: ReadonlyMap<string, RowRecord>,
 ): Promise<void> {
   const [changed, version] = [new Map<Entry, string[]>(), versionOf(run, work)];
+  const empty = hashOf(null);
   for (const entry of work.kept) {
     evidence.volatile.delete(textOf({ table: work.name, key: entry.key }));
     const before = recorded.get(keyText(entry.key));
     const decision = before && evidence.decide(work, entry, before, version);
     if (decision?.action !== 'write' || decision.cause !== 'release') continue;
-    changed.set(entry, decision.set.filter((name) => before?.columns[name] !== undefined));
+    // A column's first value is due even if it comes from the clock.
+    changed.set(entry, decision.set.filter((name) => (before?.columns[name] ?? empty) !== empty));
   }
   for (const [{ key }, names] of await volatile.among(work, changed, signal)) {
     evidence.volatile.set(textOf({ table: work.name, key }), names);

@@ -129,7 +129,8 @@ export class Tombstones {
     return (ids.size === 0 ? [] : [...this.#expected]).flatMap(([space, expected]) => {
       const common = [...ids.size < expected.size ? ids : expected.keys()]
         .filter((id) => ids.has(id) && expected.has(id));
-      return common.length === 0 ? [] : [[space, common, common.map((id) => expected.get(id) ?? 0)]];
+      const csns = common.map((id) => expected.get(id) ?? 0);
+      return common.length === 0 ? [] : [[space, common, csns]];
     });
   }
 

@@ -523,7 +523,8 @@ export class Target {
     for (const entry of entries) {
       const [due, before] = [this.#dueOf(entry), recorded.get(keyText(entry.key))];
       if (due.cause !== 'edit') continue;
-      this.#arrivals.set(entry, { ...due, from, before, reset: lostColumns(before, entry.columns) });
+      const reset = lostColumns(before, entry.columns);
+      this.#arrivals.set(entry, { ...due, from, before, reset });
     }
   }
 
