@@ -42,6 +42,23 @@ describe.concurrent('a release', () => {
     await has('amount, note', 'a9! c1!');
   });
 
+  test('leaves the rows that fail their step alone, and takes their late migration for no edit', async (context) => {
+    const { sql, start, deploy, edit, has, fails } = await copied(context);
+    const step = (row: Order): Order => ({ ...row, more: { count: row.amount } });
+    await sql(`${TEAM} update orders set amount = 9`);
+    await edit([{ ...order('c'), product: 2 }, order('d')]);
+    await deploy(appOf(2, (row) => {
+      if (row.id !== 'd') throw new Error('an odd row');
+      return step(row);
+    }));
+    await start(writing({ row: ({ product, more }) => ({ product, amount: more?.count ?? 0, note: '!' }) }));
+    await fails(['a', 'b', 'c'].map(() => 'mirror-row-refused'));
+    await has('amount, note', 'a9 c9 d1!');
+    await deploy(appOf(2, step));
+    await has('amount, note', 'a9! c1! d1!');
+    await fails([]);
+  });
+
   test.for([
     ['renamed', 'alter table orders rename to sales', 'a9 c1 d1'],
     ['emptied and renamed', 'delete from orders; alter table orders rename to sales', 'd1'],

@@ -8,6 +8,8 @@ import { appOf, OPTIONS, type Row, type Step } from './schema.js';
 
 export interface Release {
   readonly steps: readonly Step[];
+  /** True: the steps fail for the `ODD_TICKETS`. */
+  readonly isFaulty: boolean;
   readonly table: string;
   readonly titleColumn: string;
   /** The fields that steps have added, each with a column of its name. */
@@ -19,8 +21,10 @@ export interface Release {
   readonly isReworded: boolean;
 }
 
+export const ODD_TICKETS = ['t1', 't2', 't3'];
+
 export const FIRST_RELEASE: Release = {
-  steps: [], table: 'tickets', titleColumn: 'title', fields: [], tax: 0,
+  steps: [], isFaulty: false, table: 'tickets', titleColumn: 'title', fields: [], tax: 0,
   copiesAssignee: true, copiesLabels: false, isReworded: false,
 };
 
@@ -40,7 +44,8 @@ export function nextRelease(random: Random, old: Release): { release: Release; s
   maybe({ copiesAssignee: false });
   maybe({ copiesLabels: !old.copiesLabels });
   maybe({ isReworded: !old.isReworded, tax: old.tax + random.int(0, 1) });
-  return { release, sql };
+  const isFaulty = old === FIRST_RELEASE && release.steps.length > 0 && random.chance(0.5);
+  return { release: { ...release, isFaulty }, sql };
 }
 
 export const columnsAt = (release: Release, ticket: Row): Readonly<Record<string, unknown>> => ({
@@ -51,7 +56,10 @@ export const columnsAt = (release: Release, ticket: Row): Readonly<Record<string
 });
 
 export function deploymentOf(release: Release) {
-  const app = appOf(release.steps);
+  const app = appOf(release.steps.map((step) => (old) => {
+    if (release.isFaulty && ODD_TICKETS.includes(old.id)) throw new Error('an odd ticket');
+    return step(old);
+  }));
   const row = release.isReworded
     ? (one: Row) => ({ ...columnsAt(release, one), copied_at: new Date() })
     : (ticket: Row) => ({ ...columnsAt(release, ticket), copied_at: new Date() });

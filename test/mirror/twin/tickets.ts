@@ -7,8 +7,9 @@
 import type pg from 'pg';
 import type { Random } from '../../sim/world/random.js';
 import { after, type Rows } from './plain-backend.js';
-import { columnsAt, FIRST_RELEASE, type Release } from './releases.js';
+import { columnsAt, FIRST_RELEASE, ODD_TICKETS, type Release } from './releases.js';
 import { SPACES, type Write } from './schema.js';
+import type { Placed } from './steps.js';
 
 type Columns = Readonly<Record<string, unknown>>;
 
@@ -17,9 +18,9 @@ const ARCHIVE = 'archive/0';
 export class Tickets {
   release = FIRST_RELEASE;
   #rows: Rows = new Map();
-  /** The state of the last audit. */
-  #before = { rows: this.#rows, release: this.release };
-  /** The rows that devices have written since then, and whether the server still has a commit. */
+  /** Each row as the mirror has last been able to copy it. */
+  readonly #copied = new Map<string, Placed & { readonly release: Release }>();
+  /** The rows that devices have written since the audit, and whether the server still has a commit. */
   readonly #edits = new Map<string, 'kept' | 'trimmed'>();
   /** The rows that must stay in the table until an operator confirms their deletion. */
   readonly #untraceable = new Set<string>();
@@ -51,7 +52,7 @@ export class Tickets {
   async editOnDevices(): Promise<void> {
     const { random } = this;
     for (const [id, { space: from, row: old }] of this.#rows) {
-      if (!random.chance(0.25)) continue;
+      if (ODD_TICKETS.includes(id) || !random.chance(0.3)) continue;
       const row = { ...old, title: `edit ${++this.#count}`, assignee: random.pick([old.assignee ?? null, null]) };
       const to = random.pick([from, from, random.pick(SPACES), random.pick(SPACES), ARCHIVE, 'deleted']);
       await this.#write(to === 'deleted' ? { id, from } : { id, from, to, row });
@@ -80,7 +81,7 @@ export class Tickets {
     for (const id of this.#edits.keys()) {
       this.#edits.set(id, 'trimmed');
       if (!this.#rows.has(id)) this.#untraceable.add(id);
-      if (this.#rows.get(id)?.space !== this.#before.rows.get(id)?.space) this.#strayed.add(id);
+      if (this.#rows.get(id)?.space !== this.#copied.get(id)?.space) this.#strayed.add(id);
     }
   }
 
@@ -99,11 +100,17 @@ export class Tickets {
     return [...new Set(kept.map(([, { space }]) => String(space)))];
   }
 
-  /** The values that are computed differently than at the last audit. */
+  /** The rows that have failed their migration. */
+  get unmigrated(): string[] {
+    return this.release.isFaulty ? ODD_TICKETS : [];
+  }
+
+  /** The values that are computed differently than when the row was copied. */
   #changedOf(id: string): Columns {
-    const [old, now] = [this.#before.rows.get(id), this.#rows.get(id)];
+    if (this.unmigrated.includes(id)) return {};
+    const [old, now] = [this.#copied.get(id), this.#rows.get(id)];
     const { titleColumn } = this.release;
-    const was: Columns = old ? { ...columnsAt({ ...this.#before.release, titleColumn }, old.row), space: old.space } : {};
+    const was: Columns = old ? { ...columnsAt({ ...old.release, titleColumn }, old.row), space: old.space } : {};
     const is = now ? { ...columnsAt(this.release, now.row), space: now.space } : {};
     return Object.fromEntries(Object.entries(is).filter(([name, value]) => was[name] !== value));
   }
@@ -142,7 +149,9 @@ export class Tickets {
         if (!isEdited && needless.length > 0) faults.push(`the mirror has set ${needless.join()} of ${id} without an edit`);
       }
     }
-    this.#before = { rows: this.#rows, release: this.release };
+    for (const [id, one] of this.#rows) {
+      if (!this.unmigrated.includes(id)) this.#copied.set(id, { ...one, release: this.release });
+    }
     this.#edits.clear();
     this.#strayed.clear();
     return faults;

@@ -206,9 +206,8 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
       await beat();
       await settle(() => tickets.missing());
       await settle(async () => compared(
-        'the report of kept rows',
-        (await status()).failures.filter(({ code }) => code === 'mirror-rows-kept').map(({ space }) => space),
-        await tickets.keepingSpaces()));
+        'the status', (await status()).failures.map(({ code, space, key }) => (code === 'mirror-rows-kept' ? space : key)),
+        [...await tickets.keepingSpaces(), ...tickets.unmigrated]));
       differences.push(...await tickets.faults());
     };
     expected.push(/^mirror-rows-kept.*'tickets'/);
@@ -219,6 +218,7 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
       await world.stop();
       await tickets.editOnDevices();
       const { release, sql } = nextRelease(random, tickets.release);
+      if (release.isFaulty) expected.push(/^bad-migration|its migration has failed/);
       const trims = random.pick(['never', 'never', 'before', 'after']);
       trace.push(`a release, with commits trimmed ${trims}: ${JSON.stringify(release)}`);
       const trim = async (): Promise<void> => {

@@ -86,7 +86,7 @@ export async function openWorld(
   /** Backends and devices get the release when they start next. */
   async function deploy(release: Release): Promise<void> {
     ({ app, options } = deploymentOf(release));
-    if (app.version === server.app.version) return;
+    if (release.steps.length === 0) return;
     server.app = app;
     await stage.restart();
   }

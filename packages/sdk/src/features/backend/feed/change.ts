@@ -9,6 +9,9 @@ import {
   FORM_TABLE, formIn, FIRST_FORM, hasSteps, keyValue, type AppDefinition, type KeyOf, type RowOf,
   type TableName,
 } from '../../../model/index.js';
+import {
+  FAILED_KEY, failedRowsIn, failedVersion, MIGRATION_TABLE,
+} from '../../../model/rows/failed-rows.js';
 import type { CommitEntry, Effect, ReceivedBase } from '../../../protocol/index.js';
 import { coordination } from '../rows/coordination.js';
 
@@ -47,6 +50,8 @@ export interface AnyWrite {
   readonly table: string;
   readonly key: unknown;
   readonly row: Effect['row'];
+  /** Set among all rows of a space if this one has failed its migration, and has its old shape. */
+  readonly isUnmigrated?: true;
 }
 
 export type AnyChange = FeedChange<AnyWrite, AnyWrite>;
@@ -85,8 +90,14 @@ export const wasImported = ({ pages }: ReceivedBase): boolean =>
 export function rowsOf(
   app: AppDefinition, { pages }: ReceivedBase,
 ): readonly AnyWrite[] | 'older' | 'newer' {
+  const failed = failedRowsIn(pages.filter(({ table }) => table === MIGRATION_TABLE)
+    .flatMap(({ rows }) => rows).find(([key]) => key === FAILED_KEY)?.[1]);
+  const failedKeys = new Set(failed.map(([, key]) => key));
   const rows = pages.filter(({ table }) => isFed(app, table))
-    .flatMap(({ table, rows }) => rows.map(([key, row]) => ({ table, key: keyValue(key), row })));
+    .flatMap(({ table, rows }) => rows.map(([key, row]): AnyWrite => {
+      const isOld = failedKeys.has(key) && failedVersion(failed, table, key, row) !== undefined;
+      return { table, key: keyValue(key), row, ...(isOld && { isUnmigrated: true }) };
+    }));
   const { version, from = version } = formIn(pages.filter(({ table }) => table === FORM_TABLE)
     .flatMap(({ table, rows }) => rows.map(([key, row]) => ({ table, key, row })))) ?? FIRST_FORM;
   if (version > app.version) return 'newer';

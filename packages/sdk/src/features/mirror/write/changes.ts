@@ -92,6 +92,11 @@ export function workOf(place: Place, writes: readonly AnyWrite[]): Work {
   for (const { row, ...write } of last.values()) {
     // reason: the feed gives the keys and rows of the app's table.
     const [key, rowOf] = [write.key as Key, table.row as (row: Row) => object];
+    if (write.isUnmigrated) {
+      const cure = 'Correct the `migrate` step, or replace or delete the row on a device';
+      unfit.push({ key, refusal: new Refusal(place, key, 'its migration has failed', cure) });
+      continue;
+    }
     try {
       const parts = keyColumns.length === 1 ? [key] : arrayIn(key);
       if (parts?.length !== keyColumns.length) {

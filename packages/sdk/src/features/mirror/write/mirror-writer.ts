@@ -341,7 +341,7 @@ export class MirrorWriter {
         // reason: the feed gives the keys of the app's table.
         const named = rowNameOf({ name, table, space: change.space }, write.key as Key);
         const kind = row === null ? kindOfDeletion(evidence.ofDeleted(named), table) : 'put';
-        last.set(textOf(write), { ...named, row, csn, kind });
+        last.set(textOf(write), { ...write, ...named, csn, kind });
       }
     }
     return [...last.values()];
