@@ -67,6 +67,9 @@ export class Refusal extends Error {
   }
 }
 
+/** The row only waits for another space of the same round, so it is retried without a report. */
+export class PassingRefusal extends Refusal {}
+
 function cureOf(key: unknown, cause: unknown): string {
   const cure = isAboutTable(cause) || key === undefined
     ? cureOfTable(cause) : 'Correct or delete the row on a device, or change the database or `row` so that it fits';

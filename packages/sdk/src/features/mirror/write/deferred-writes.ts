@@ -12,7 +12,7 @@
 import { keyText, keyValue } from '../../../model/index.js';
 import { OxbowError, type KeyText } from '../../../protocol/index.js';
 import type { FeedControl } from '../../backend/feed/delivery.js';
-import { Refusal, REFUSED, rowNameOf, textOf, type RowName } from './changes.js';
+import { PassingRefusal, Refusal, REFUSED, rowNameOf, textOf, type RowName } from './changes.js';
 import { rowsOf, type Queries } from '../base/database.js';
 import type { RefusedWrite } from './evidence.js';
 import { ACCEPTED, rowsKept } from './kept-rows.js';
@@ -170,13 +170,15 @@ export class DeferredWrites {
       delete from ${schema}.failure where direction in ('gone', 'bound', 'left', 'held', 'repair') and space = $1
         and (direction <> 'repair' or $2 or (tab, key) in (select * from unnest($3::text[], $4::text[])))`,
     [space, written === undefined, names.map(({ table }) => table), names.map(({ key }) => String(key).replaceAll('\0', '\\0'))]);
-    const code = this.#isToReport(space, outcome) ? REFUSED : UNCHECKED;
+    const reported = new Set(this.#toReport(space, outcome));
     await noteFailures(db, schema, [
       ...listOf('gone', space, waiting.map(storedOf)),
       ...listOf('bound', space, this.tombstones.destinationsOf([...waiting, ...departed])),
       ...listOf('left', space, this.#leftAfter(space, outcome).map((row) => [...storedOf(row), row.isPut, row.isEdit])),
-      ...left.map(({ table, key, refusal: { message } }) =>
-        ({ direction: 'repair', space, table, key: String(key), code, message })),
+      ...left.map(({ table, key, refusal }) => ({
+        direction: 'repair', space, table, key: String(key),
+        code: reported.has(refusal) ? REFUSED : UNCHECKED, message: refusal.message,
+      })),
     ]);
   }
 
@@ -193,8 +195,7 @@ export class DeferredWrites {
   stored(space: string, outcome: Outcome, size: number): void {
     const { home } = this.#run;
     const { min, usual, perRow, max } = REPAIR_PAUSE_MS;
-    const reported = this.#isToReport(space, outcome) ? outcome.left.slice(0, REPORTS_MAX) : [];
-    for (const { refusal: { message, cause } } of reported) {
+    for (const { message, cause } of this.#toReport(space, outcome).slice(0, REPORTS_MAX)) {
       home.report(new OxbowError(REFUSED, `${message} The space's other rows are copied.`, { cause }));
     }
     const [before, rows] = [this.#repairs.get(space), this.#leftAfter(space, outcome)];
@@ -208,8 +209,9 @@ export class DeferredWrites {
   }
 
   /** At first, a row may only be waiting for another space of the same round. */
-  #isToReport(space: string, { written }: Outcome): boolean {
-    return written !== undefined || this.#repairs.has(space);
+  #toReport(space: string, { written, left }: Outcome): Refusal[] {
+    if (written === undefined && !this.#repairs.has(space)) return [];
+    return left.map(({ refusal }) => refusal).filter((one) => !(one instanceof PassingRefusal));
   }
 
   #leftAfter(space: string, { written, left }: Outcome): RefusedWrite[] {

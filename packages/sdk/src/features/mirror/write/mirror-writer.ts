@@ -21,7 +21,7 @@ import {
   type Queries,
 } from '../base/database.js';
 import {
-  ACCEPTED, assumeOrigin, checkSpaces, holdSpace, isInDoubt, originOf, standingOf,
+  ACCEPTED, assumeOrigin, checkSpaces, holdSpace, originOf, standingOf,
 } from './kept-rows.js';
 import { DeferredWrites } from './deferred-writes.js';
 import { entriesOf, type WriteTable } from '../base/options.js';
@@ -509,7 +509,8 @@ export class MirrorWriter {
       const writing = new Writing({
         run, db, locator, records, evidence, deleted: this.#deleted,
         isReviewed: change.kind === 'rows' || deferred.wasCompared(change.space),
-        isInDoubt: async (space) => isInDoubt(await standingOf(db, schema, space, origin)),
+        standingOf: (space) => standingOf(db, schema, space, origin),
+        isListed: (space) => this.#feed.isListed(space),
       });
       const result = await use({ db, records, writing });
       throwIfAborted(call.signal);

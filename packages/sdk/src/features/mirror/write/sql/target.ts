@@ -6,7 +6,7 @@
 import { keyText, type Key } from '../../../../model/index.js';
 import { invariant } from '../../../../protocol/index.js';
 import {
-  canMove, keyColumnsOf, Refusal, spellingsOf, survives, type Entry, type Work,
+  canMove, keyColumnsOf, PassingRefusal, Refusal, spellingsOf, survives, type Entry, type Work,
 } from '../changes.js';
 import {
   attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, quoted,
@@ -18,6 +18,7 @@ import {
 } from './target-columns.js';
 import { lostColumns, type RowRecord, type Write } from '../decision.js';
 import { hasHash, isAsWritten, storedHashOf, type HeldValue } from './held-values.js';
+import { isInDoubt, type Standing } from '../kept-rows.js';
 import { recordAfter, recordOf, type Records } from '../records.js';
 import type { RowLocator } from '../row-locator.js';
 
@@ -37,8 +38,8 @@ export interface TargetParts extends Description {
   readonly locator: RowLocator;
   readonly wasDeleted: (key: Key) => boolean;
   readonly isMirrored: (space: string) => boolean;
-  /** If so, Oxbow's word that this other space lacks a row is not enough to take the row over. */
-  readonly isInDoubt: (space: string) => Promise<boolean>;
+  readonly standingOf: (space: string) => Promise<Standing>;
+  readonly isListed: (space: string) => boolean;
 }
 
 /** An `insert`, `update` or `delete`. */
@@ -190,7 +191,10 @@ export class Target {
     return standings;
   }
 
-  #refusalOfKept({ key }: Entry, space: string): Refusal {
+  #refusalOfKept({ key }: Entry, space: string, standing: Standing): Refusal {
+    if (standing === 'doubted' && this.#parts.isListed(space)) {
+      return new PassingRefusal(this.work, key, `a row of ${space} has this key`, 'Wait until that space is compared');
+    }
     return new Refusal(
       this.work, key, `a row of ${space} has this key, and is kept because the server is restored or another one`,
       `If it is the same row, confirm the failure mirror-rows-kept of '${space}', and the row moves here with your own columns. Otherwise, give it another key on a device`);
@@ -423,7 +427,7 @@ export class Target {
    * give the spaces of a moving row in any order, so Oxbow decides about a row of another space.
    */
   async #check(entries: readonly Entry[]): Promise<{ added: Entry[]; edited: Entry[] }> {
-    const { work, locator, isMirrored, isInDoubt, wasDeleted } = this.#parts;
+    const { work, locator, isMirrored, standingOf, wasDeleted } = this.#parts;
     const [added, existing] = [new Array<Entry>(), new Map<Entry, readonly string[]>()];
     const found = await this.#find(entries, true);
     for (const [at, entry] of entries.entries()) {
@@ -450,7 +454,8 @@ export class Target {
       if (isHeld && space !== work.space) {
         const taken = `a row of ${space ?? 'another program'} has this key`;
         if (space === null || !isMirrored(space)) throw refusal(taken);
-        if (await isInDoubt(space)) throw this.#refusalOfKept(entry, space);
+        const standing = await standingOf(space);
+        if (isInDoubt(standing)) throw this.#refusalOfKept(entry, space, standing);
         if (work.transient?.has(keyText(entry.key)) === true) continue;
         const owners = locator.of([work.space, space], work.name, [...spellings.keys()]);
         if (owners.includes(space) && owners.includes(work.space)) throw refusal(taken);

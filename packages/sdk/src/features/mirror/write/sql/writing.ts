@@ -20,6 +20,7 @@ import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
 import type { RowRecord } from '../decision.js';
 import type { Evidence } from '../evidence.js';
+import type { Standing } from '../kept-rows.js';
 import { recordAfter, recordOf, versionOf, type Records } from '../records.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Due, type Statement } from './target.js';
@@ -36,7 +37,8 @@ export class NeedsReview extends Error {}
 export interface WritingParts {
   readonly run: Run;
   readonly db: Queries;
-  readonly isInDoubt: (space: string) => Promise<boolean>;
+  readonly standingOf: (space: string) => Promise<Standing>;
+  readonly isListed: (space: string) => boolean;
   readonly locator: RowLocator;
   /** The IDs of the rows that the writer has deleted lately. */
   readonly deleted: ReadonlySet<string>;
@@ -49,7 +51,7 @@ export interface WritingParts {
 export class Writing {
   readonly #parts: WritingParts;
   readonly #described = new Map<string, Description>();
-  readonly #doubts = new Map<string, boolean>();
+  readonly #standings = new Map<string, Standing>();
 
   constructor(parts: WritingParts) {
     this.#parts = parts;
@@ -168,14 +170,14 @@ export class Writing {
       hasMixedKeys: forms.size > 1,
       wasDeleted: (key) => this.#parts.deleted.has(rowNameOf(work, key).id),
       isMirrored: (space) => isInPattern(this.#parts.run.options.spaces, space),
-      isInDoubt: (space) => this.#isInDoubt(space),
+      standingOf: (space) => this.#standingOf(space), isListed: this.#parts.isListed,
     });
   }
 
-  async #isInDoubt(space: string): Promise<boolean> {
-    const isDoubted = this.#doubts.get(space) ?? await this.#parts.isInDoubt(space);
-    this.#doubts.set(space, isDoubted);
-    return isDoubted;
+  async #standingOf(space: string): Promise<Standing> {
+    const standing = this.#standings.get(space) ?? await this.#parts.standingOf(space);
+    this.#standings.set(space, standing);
+    return standing;
   }
 }
 
