@@ -303,7 +303,7 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     for (const [space, { entries, histories }] of this.#setting.truths) {
-      if (!histories.some(({ wasErased }) => wasErased)) this.#setting.shown.check(space, entries, this.#coverage);
+      this.#setting.shown.check(space, entries, this.#coverage, new Set(histories.flatMap(({ erasedEntries }) => erasedEntries)));
     }
     if (swarm.serverless?.moves === true) this.#moveToServer();
     // The primary of a group does lose commits when its power fails.

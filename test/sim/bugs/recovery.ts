@@ -102,6 +102,15 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     put: "? undefined : 'result'",
   },
   {
+    name: 'alternative-moves-unsaid',
+    what: 'an update that had an alternative gets another one without a new conflict',
+    breaks: STAYS, home: after({ straggler: 'never' }),
+    file: `${sdk}/replica/identity/history-change.ts`,
+    find: "if (remark === 'result' || remark === 'order') return remark;",
+    put: `if (update.context.was?.outcome?.kind === 'alternative') return 'same';
+    if (remark === 'result' || remark === 'order') return remark;`,
+  },
+  {
     name: 'reads-have-no-place',
     what: 'a commit follows only the spaces to which it has written',
     breaks: 'with new work held, everything comes back exactly', home: after({ holds: true }),

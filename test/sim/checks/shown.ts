@@ -5,6 +5,7 @@
  */
 import { updateKey, type CommitEntry, type Effect, type Update } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
+import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { canonical, Violation } from './checkers.js';
 import { count, type Coverage } from './coverage.js';
@@ -12,6 +13,8 @@ import { count, type Coverage } from './coverage.js';
 export const STAYS = 'a confirmed result stays';
 export const FOLLOWS = 'an update follows what its author saw';
 const GONE = 'its device is gone, or has forgotten the space';
+const ERASED = 'its commit was erased';
+const UNVERIFIED = 'its author was told that it could not be compared';
 
 /** A space as one device shows it. */
 export interface Screen {
@@ -31,9 +34,16 @@ interface Made {
   readonly attempt: readonly string[];
   /** The commits with which it was shown as committed, each in its list of commits. */
   readonly confirmed: Map<readonly CommitEntry[], CommitEntry>;
-  /** The ids under which its device has listed it as a conflict. */
-  readonly conflicts: Set<string>;
+  readonly conflicts: Map<string, Listed>;
   isForgotten: boolean;
+}
+
+/** A conflict, with what the device knew when it first listed it. */
+interface Listed {
+  readonly record: ConflictRecord;
+  readonly commits: readonly CommitEntry[];
+  /** The confirmed commits that were lost by then. It cannot be news about any other. */
+  readonly revokes: readonly CommitEntry[];
 }
 
 export class ShownChecks {
@@ -42,6 +52,13 @@ export class ShownChecks {
   /** Conflicts name their updates by the ids that these had last. */
   readonly #byId = new Map<string, Made>();
   readonly #looked = new WeakMap<object, { commits: unknown; csn: number; conflicts: unknown }>();
+  readonly #unverified = new Set<string>();
+  readonly #partsOf: (entry: CommitEntry) => readonly Effect[];
+
+  /** `partsOf` returns what the update of a commit has written to other spaces. */
+  constructor(partsOf: (entry: CommitEntry) => readonly Effect[] = () => []) {
+    this.#partsOf = partsOf;
+  }
 
   /** Call it right after `mutate`. */
   wrote({ device, space, replica, commits }: Screen, { id }: Receipt): void {
@@ -54,7 +71,7 @@ export class ShownChecks {
     const pending = names.filter((_, at) => shown[at]?.own === false && shown[at].effects.length > 0);
     const made: Made = {
       name, device, saw: { commits, csn: replica.isLoaded ? replica.csn : 0, pending }, attempt: rowsIn(shown[index]?.effects ?? []),
-      confirmed: new Map(), conflicts: new Set(), isForgotten: false,
+      confirmed: new Map(), conflicts: new Map(), isForgotten: false,
     };
     this.#in(space).set(name, made);
   }
@@ -79,10 +96,19 @@ export class ShownChecks {
       if (made?.device === device && (made.confirmed.get(commits)?.csn ?? 0) > csn) made.confirmed.delete(commits);
     }
     if (before?.conflicts === conflicts && before.csn === csn) return;
-    for (const { id, firstId = id, name, askedAt: at } of conflicts) {
+    for (const record of conflicts) {
+      const { id, firstId = id, name, askedAt: at } = record;
       const made = this.#byId.get(`${space} ${updateKey(id)} ${at}`) ?? this.#in(space).get(nameOf({ id: firstId, name, at }));
-      made?.conflicts.add(updateKey(id));
+      const key = `${updateKey(id)} ${record.csn} ${record.outcome.kind}`;
+      if (made === undefined || made.conflicts.has(key)) continue;
+      const revokes = [...made.confirmed.values()].filter((one) => !commits.includes(one) && !isAbout(record, one));
+      made.conflicts.set(key, { record, commits, revokes });
     }
+  }
+
+  /** The device has reported `recovery-unverified`. */
+  unverified(device: string, space: string): void {
+    this.#unverified.add(`${device} ${space}`);
   }
 
   /** The device is gone or has lost its store, or the app has made it forget this space. */
@@ -93,20 +119,24 @@ export class ShownChecks {
   }
 
   /** Call it with the server's commits when all devices have looked at them. */
-  check(space: string, commits: readonly CommitEntry[], coverage: Coverage): void {
+  check(space: string, commits: readonly CommitEntry[], coverage: Coverage, erased: ReadonlySet<CommitEntry | undefined> = new Set()): void {
     const finals = firstCommits(commits);
     for (const made of this.#in(space).values()) {
       const final = finals.get(made.name);
       const confirmed = [...made.confirmed.values()].filter(hasApplied);
-      const entry = confirmed.find((one) => resultOf(one) !== resultOf(final) && made.conflicts.size === 0);
-      if (confirmed.length > 0) count(coverage[STAYS], entry && GONE);
-      if (entry !== undefined && !made.isForgotten) {
-        throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${resultOf(entry)}, and is ${resultOf(final)}`);
-      }
+      const revoked = [...made.conflicts.values()].flatMap(({ revokes }) => revokes);
+      const entry = confirmed.findLast((one) => !revoked.includes(one) && this.#wholeResultOf(one) !== this.#wholeResultOf(final));
+      if (entry === undefined) {
+        if (confirmed.length > 0) count(coverage[STAYS], undefined);
+      } else if (made.isForgotten) count(coverage[STAYS], GONE);
+      else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
+      else if (resultOf(entry) === resultOf(final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
+      else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
-    for (const { earlier, later, row } of this.#overwrites(space, commits)) {
+    for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
       if (earlier.isForgotten) count(coverage[FOLLOWS], GONE);
-      else if (earlier.conflicts.size === 0) {
+      else if (erased.has(ofLater)) count(coverage[FOLLOWS], ERASED);
+      else if (![...earlier.conflicts.values()].some((one) => warnsOfOrder(one, ofEarlier))) {
         throw new Violation(FOLLOWS, `${later.name} of ${later.device} saw ${earlier.name} of ${earlier.device}, which then overwrote ${row} in ${space}`);
       }
     }
@@ -129,7 +159,7 @@ export class ShownChecks {
       // The commits of one space do not show what has changed in another.
       if (first === undefined || final === undefined || final.parts || late.has(made)) continue;
       const isSame = [final, ...others].every((one) => resultOf(one) === resultOf(first));
-      const isListedAgain = final !== first && made.conflicts.has(updateKey(final.id));
+      const isListedAgain = final !== first && [...made.conflicts.values()].some(({ record }) => updateKey(record.id) === updateKey(final.id));
       if (isSame && isListedAgain) throw new Violation(STAYS, `${made.name} in ${space} is a conflict, although it is still ${resultOf(final)}`);
     }
   }
@@ -139,7 +169,7 @@ export class ShownChecks {
     const finals = firstCommits(commits);
     return [...this.#in(space).values()].flatMap(({ name, confirmed }) => {
       const [first] = confirmed.values();
-      return first && hasApplied(first) && resultOf(first) !== resultOf(finals.get(name)) ? name : [];
+      return first && hasApplied(first) && this.#wholeResultOf(first) !== this.#wholeResultOf(finals.get(name)) ? name : [];
     });
   }
 
@@ -170,6 +200,10 @@ export class ShownChecks {
     }
   }
 
+  #wholeResultOf(entry: CommitEntry | undefined): string {
+    return resultOf(entry) + (entry ? canonical(ofUsers(this.#partsOf(entry))) : '');
+  }
+
   #in(space: string): Map<string, Made> {
     const all = this.#made.get(space) ?? new Map<string, Made>();
     this.#made.set(space, all);
@@ -193,6 +227,12 @@ const nameIn = ({ id, body }: CommitEntry): string => (body ? nameOf({ id, forme
 /** Later commits of the same call only repeat the outcome of the first. */
 const firstCommits = (commits: readonly CommitEntry[]): Map<string, CommitEntry> =>
   new Map(commits.toReversed().map((entry) => [nameIn(entry), entry]));
+
+const isAbout = ({ id, csn }: ConflictRecord, entry: CommitEntry): boolean => csn === entry.csn && updateKey(id) === updateKey(entry.id);
+
+/** An alternative says nothing about the order. A user who retries a lost update knows that it is late. */
+const warnsOfOrder = ({ record: { changed, outcome }, commits }: Listed, late: CommitEntry): boolean =>
+  outcome.kind === 'rolled-back' || ((changed !== undefined || outcome.kind === 'unknown') && commits.includes(late));
 
 const hasApplied = ({ outcome }: CommitEntry): boolean => outcome.kind !== 'rejected';
 const ofUsers = (effects: readonly Effect[]): Effect[] => effects.filter(({ table }) => !/^(\.|oxbowJob)/.test(table));
