@@ -108,7 +108,7 @@ const bugs: readonly ListedBug[] = [
     faults: { ...onlyBackends({ roles: ['jobs'], leaseMs: 4_000 }), turmoilMs: 2_000 },
     file: `${folder}/jobs/worker.ts`,
     find: 'this.#running.set(key, abort);',
-    put: 'this.#running.set(key, abort); this.#done.push({ key, history, workReturns: false });',
+    put: 'this.#running.set(key, abort); this.#done.push({ key, history });',
   },
   {
     name: 'key-for-each-attempt',

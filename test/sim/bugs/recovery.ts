@@ -118,12 +118,4 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     find: 'named ?? []);',
     put: '[]);',
   },
-  {
-    name: 'job-end-stays-lost',
-    what: 'the work of a job returns without its end',
-    breaks: 'the work of a job is done once', home: after({ hasJobs: true }),
-    file: `${sdk}/replica/identity/own-commits.ts`,
-    find: '.workReturns === true',
-    put: '.never === true',
-  },
 ];

@@ -75,7 +75,13 @@ export const app = defineApp({
       args: unchecked<Cell>(), check: (tx, { id }) => !tx.cell.has(id), apply: (tx, cell) => tx.cell.put(cell),
       alternatives: ({ id, value }) => [1, 2, 3].map((next) => ({ id: `${id} ${next}`, value })),
     }),
-    order: define({ args: unchecked<string>(), spaces: () => [JOBS], apply: (tx, id) => enqueue(tx.in(JOBS), 'count', id) }),
+    order: define({
+      args: unchecked<string>(), spaces: () => [JOBS],
+      apply: (tx, id) => {
+        tx.cell.put({ id, value: 0 });
+        enqueue(tx.in(JOBS), 'deliver', id);
+      },
+    }),
     say: define({
       args: unchecked<Word>(),
       check: (tx, { needs, unless }) => (needs === undefined || tx.word.has(needs)) && !tx.word.has(unless ?? ''),
@@ -268,17 +274,19 @@ interface Tab {
 /** A browser whose tabs run what `openReplica` runs in a page. Each opens only the user's home. */
 export class Device {
   readonly user: string;
+  readonly #name: string;
   readonly #scenery: Scenery;
   readonly #disk: ProfileDisk;
   readonly #drivers = new MemoryTabs();
   #tabs: Tab[] = [];
   #count = 0;
 
-  constructor(user: string, scenery: Scenery) {
+  constructor(user: string, scenery: Scenery, name = user) {
     this.user = user;
+    this.#name = name;
     this.#scenery = scenery;
     const faults = { meanMs: 2, slow: 0, tears: false, broken: 0 };
-    this.#disk = new ProfileDisk(user, scenery.world, { random: scenery.random.fork(`disk of ${user}`), faults });
+    this.#disk = new ProfileDisk(name, scenery.world, { random: scenery.random.fork(`disk of ${name}`), faults });
   }
 
   get hosts(): readonly TabHost<typeof app>[] {
@@ -314,7 +322,7 @@ export class Device {
 
   #openTab(): void {
     const { world, network, random } = this.#scenery;
-    const process = new Process(world, `${this.user}+${++this.#count}`, 0);
+    const process = new Process(world, `${this.#name}+${++this.#count}`, 0);
     process.start();
     const ids = random.fork(process.name);
     const storage = this.#disk.storageFor(process);

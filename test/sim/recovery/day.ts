@@ -17,7 +17,7 @@ import { Network, QUIET_NETWORK } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { EPOCH_MS, type World } from '../world/world.js';
 import { checkJobs, startBackend } from './backend.js';
-import { Device, PRICES, Server, type app, type Word, type WordRow } from './cast.js';
+import { Device, PRICES, Server, type app, type Scenery, type Word, type WordRow } from './cast.js';
 import { STEPS, type Disaster } from './draw.js';
 
 const WORKSPACE = workspaceId('home/ann', 'nonce');
@@ -50,6 +50,8 @@ export class LostDay {
   readonly #orders = new Map<string, readonly string[]>();
   readonly #shown = new ShownChecks();
   readonly #watched = new WeakSet<object>();
+  readonly #scenery: Scenery;
+  readonly #backend: Device | undefined;
   #restores = 0;
 
   constructor(world: World, random: Random, disaster: Disaster) {
@@ -57,11 +59,11 @@ export class LostDay {
     this.#random = random.fork('day');
     this.#disaster = disaster;
     this.#network = new Network(world, { random: random.fork('network'), faults: QUIET_NETWORK });
-    const scenery = { world, random, disaster, network: this.#network };
+    const scenery = this.#scenery = { world, random, disaster, network: this.#network };
     this.#server = new Server(scenery);
     this.#devices = [new Device('ann', scenery), new Device('bob', scenery), new Device('cid', scenery)];
     this.#newcomer = new Device('dan', scenery);
-    if (disaster.hasJobs) startBackend(scenery);
+    if (disaster.hasJobs) this.#backend = startBackend(scenery, 'backend');
   }
 
   play(coverage: Coverage): void {
@@ -84,6 +86,10 @@ export class LostDay {
       device.switchOn();
       if (isEager && device === order[0]) this.#workEagerly();
       this.#suffer();
+      if (this.#backend?.isOn && this.#random.chance(0.3)) {
+        this.#backend.switchOff();
+        startBackend(this.#scenery, 'next backend');
+      }
       if (again === 'no' || device !== againAfter) continue;
       const backup = again === 'recovering' ? this.#server.backUp() : backups[again];
       this.#suffer();
@@ -107,7 +113,7 @@ export class LostDay {
     this.#checkShown(coverage, hasGaps);
     if (hasJobs) {
       this.#pass(60_000);
-      checkJobs(this.#server);
+      checkJobs(this.#server, OPEN);
     }
     if (away !== undefined || isDeaf) return;
     const after = this.#rows(offline);

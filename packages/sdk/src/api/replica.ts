@@ -23,7 +23,6 @@ import { promised } from '../host/promised.js';
 import type { Page } from '../host/page.js';
 import { refusalWatch } from './refusal-watch.js';
 import { Space, type WriteListener } from './space.js';
-import { writeWatch } from './write-watch.js';
 
 export interface ReplicaParts<A extends AppDefinition> {
   readonly app: A;
@@ -288,7 +287,6 @@ export class Replica<A extends AppDefinition> {
   async transact<R>(
     names: readonly string[], options: TransactOptions, fn: (tx: SpacesTx<Tx<A>>) => R,
   ): Promise<Transacted<Exclude<R, Rejection>>> {
-    writeWatch.note?.('transaction');
     const { transact } = await this.#parts.features.acrossSpaces();
     return transact(this.#callParts(), names, options, fn);
   }

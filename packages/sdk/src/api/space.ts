@@ -25,7 +25,6 @@ import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
 import { unread } from './unanswered.js';
-import { writeWatch } from './write-watch.js';
 
 /** The type of `space.mutate`, which has one function for each of the app's mutations. */
 export type Mutate<A> = {
@@ -138,7 +137,6 @@ export class Space<A extends AppDefinition> {
       onRefused: parts.onRefused,
     };
     const calls = [...parts.app.definitions].map(([name, definition]) => [name, (args: Value) => {
-      writeWatch.note?.('mutation');
       if (definition.endsAccessTo) parts.closing.writeDrafts();
       return this.#write((now) => parts.replica.mutate(name, args, now));
     }] as const);

@@ -12,7 +12,8 @@ import { seenSpacesMax } from '../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
 import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
 import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
-import { isSentAgain, ownIn, ruleOf } from '../../replica/identity/own-commits.js';
+import { mayReturn } from '../../protocol/wire/returning.js';
+import { ownIn, ruleOf } from '../../replica/identity/own-commits.js';
 import type { Extension } from '../../replica/extensions.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { readSummaries } from './stored.js';
@@ -51,7 +52,7 @@ export class Recovery<A extends AppDefinition> implements Extension {
     const known = this.#counts.get(state);
     if (known?.recoverableCommits === recoverableCommits && known.csn === csn) return known.count;
     const own = [...recoverableCommits, ...ownIn(state, kept.entries())];
-    const count = own.filter(isSentAgain).length;
+    const count = own.filter(mayReturn).length;
     this.#counts.set(state, { recoverableCommits, csn, count });
     return count;
   }

@@ -9,14 +9,14 @@ import { byReplica, highest, isRecoveringHistory, realHistory } from '../../prot
 import type {
   CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
-import { isSameOutcome, remarkKey } from '../../protocol/wire/returning.js';
+import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returning.js';
 import type { ReplicaChanges } from '../disk/changes.js';
 import type { Layers } from '../log/layers.js';
 import { Ledger } from '../log/ledger.js';
 import type { ConflictRecord, Conflicts, FinalOutcome } from '../outcomes/conflict.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import {
-  isLost, isSentAgain, lastToReturn, priorAt, withinRoom, withoutRows, withPlace, type Committer,
+  isLost, lastToReturn, priorAt, withinRoom, withoutRows, withPlace, type Committer,
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
@@ -102,7 +102,7 @@ export class HistoryChange {
     const { ledger: after, layers: { base: tables }, user, ids, history } = this.#state;
     return rolledBack({
       before, after, tables, user, kept: own, isOwn: (replica) => ids.wasOurs(replica),
-      returns: isRecoveringHistory(history) ? isSentAgain : undefined,
+      returns: isRecoveringHistory(history) ? mayReturn : undefined,
     });
   }
 

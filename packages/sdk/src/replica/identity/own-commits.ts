@@ -27,13 +27,6 @@ export interface Committer {
   readonly runner: { readonly app: AppDefinition };
 }
 
-/**
- * The end of a job is sent again if the handler's work is (jobs/work.ts), so that the job does not
- * run a second time. It has no place in the old order, and nobody waits for it.
- */
-export const isSentAgain = (entry: CommitEntry): boolean => mayReturn(entry)
-  || (entry.body?.name === 'oxbowEndJobs' && Object(entry.body.args).workReturns === true);
-
 /** The last commit up to `csn` that may return, as far as the recent log can tell. */
 export function lastToReturn({ kept }: Pick<Committer, 'kept'>, csn: number): number {
   while (isKnownToStayLost(kept, csn)) csn--;
@@ -77,9 +70,7 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
   const was = entry.body?.context.was;
   const isRecent = seen !== undefined || kept.at(csn) === entry;
   const isPlaced = was?.csns && (!isRecent || (was.later?.at(-1) ?? was).history === history);
-  if (isPlaced || !isSentAgain(entry)) return entry;
-  const time = { at: entry.at, us: timeUsOf(entry) };
-  if (!mayReturn(entry)) return withPlace(entry, { ...time, history, after: {}, csns: {} });
+  if (isPlaced || !mayReturn(entry)) return entry;
   // A commit without rows may only repeat the outcome of another copy of its update.
   const isRepeat = entry.body?.formerly && !entry.parts && !entry.effects.some(isShownTable);
   const rows = isRecent && !isRepeat
@@ -95,7 +86,7 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
     return withPlace(entry, { ...was, later, rows });
   }
   const prior = priorAt(state, last, entry.id.replica);
-  return withPlace(entry, { ...place, ...time, prior, rows });
+  return withPlace(entry, { ...place, at: entry.at, us: timeUsOf(entry), prior, rows });
 }
 
 export const ownIn = ({ ids, user }: Committer, entries: readonly CommitEntry[]): CommitEntry[] =>
@@ -132,8 +123,7 @@ export function lastSurplus({ runner, at }: Committer, own: readonly CommitEntry
  * which must not push out the work that it would have to send again.
  */
 export function withinRoom(state: Committer, own: readonly CommitEntry[]): CommitEntry[] {
-  const isWork = (entry: CommitEntry): boolean =>
-    !isCoordination(entry.body?.name ?? '') || isSentAgain(entry);
+  const isWork = (entry: CommitEntry): boolean => !isCoordination(entry.body?.name ?? '');
   const [ofAll, ofWork] = [lastSurplus(state, own), lastSurplus(state, own.filter(isWork))];
   return own.filter((entry) => entry.csn > (isWork(entry) ? ofWork : ofAll));
 }

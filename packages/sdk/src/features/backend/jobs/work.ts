@@ -7,9 +7,8 @@ import { untilClosed } from '../backend-space.js';
 import { LEASE_MS } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
 import { NOT_FAILED } from '../rows/jobs.js';
-import { runWatched } from './handler-writes.js';
 import { Timetable, type Schedule } from './timetable.js';
-import { Worker, type BegunJob, type JobEnd } from './worker.js';
+import { Worker, type BegunJob } from './worker.js';
 
 /** What a handler gets besides the arguments. */
 export interface Job {
@@ -111,25 +110,23 @@ export async function work<A extends AppDefinition>(
 
 function run(
   handler: Handler | undefined, { key, kind, args, attempt, lease }: BegunJob,
-  done: JobEnd,
+  done: (error?: OxbowError) => void,
 ): (reason: unknown) => void {
   const end = new AbortController();
   const { signal } = end;
-  let workReturns = false;
   const handle = async (): Promise<OxbowError | undefined> => {
     if (handler === undefined) {
       return new OxbowError('job-unknown', `No handler is named '${kind}'. Add it to \`work\`.`);
     }
     try {
-      const job = { key, attempt, signal, lock: lockOf(lease, signal) };
-      workReturns = await runWatched(() => handler(args, job));
+      await handler(args, { key, attempt, signal, lock: lockOf(lease, signal) });
       return undefined;
     } catch (cause) {
       return new OxbowError('job-failed', `The job '${kind}' threw: ${errorMessage(cause)}`, { cause });
     }
   };
   // The handler must not run inside a listener of the replica.
-  void Promise.resolve().then(handle).then((error) => done(error, workReturns));
+  void Promise.resolve().then(handle).then(done);
   return (reason) => end.abort(reason);
 }
 

@@ -9,9 +9,7 @@
  * The jobs of one turn share one update for each step.
  */
 import { copyValue } from '../../../model/index.js';
-import {
-  errorMessage, isRecoveringHistory, OxbowError, type Value,
-} from '../../../protocol/index.js';
+import { errorMessage, OxbowError, type Value } from '../../../protocol/index.js';
 import type { FinalOutcome } from '../../../replica/log/receipt.js';
 import { seededRandom } from '../../../replica/primitives/backoff.js';
 import { mustBeWithin, type BackendSpace } from '../backend-space.js';
@@ -50,19 +48,10 @@ export interface BegunJob {
 }
 
 type Abort = (reason: unknown) => void;
-/** `workReturns`: see handler-writes.ts. */
-export type JobEnd = (error?: OxbowError, workReturns?: boolean) => void;
-
-interface Success {
-  readonly key: string;
-  /** The history in which the attempt began. */
-  readonly history: string;
-  readonly workReturns: boolean;
-}
 
 export interface WorkerEvents {
   /** Starts the handler, and calls `done` in a later turn. Returns how to abort it. */
-  run(job: BegunJob, done: JobEnd): Abort;
+  run(job: BegunJob, done: (error?: OxbowError) => void): Abort;
   elected?(lease: Lease): void;
   deposed?(error: OxbowError): void;
   /** The server will never let this process work. Call `abandon`. */
@@ -82,12 +71,10 @@ export class Worker {
   readonly #busy = new Map<string, Company>();
   readonly #running = new Map<string, Abort>();
   readonly #busyTimetables = new Set<Timetable>();
-  /** The successes that are not sent yet. */
-  readonly #done: Success[] = [];
+  /** The successes that are not sent yet, each with the history in which its attempt began. */
+  readonly #done: { readonly key: string; readonly history: string }[] = [];
   readonly #failures: Failure[] = [];
   #beginning = 0;
-  /** The last recovery at whose beginning this worker has rested. */
-  #restedIn: string | undefined;
   #lease: Lease | undefined;
   #cancelWake: (() => void) | undefined;
   #isTurnAsked = false;
@@ -159,7 +146,8 @@ export class Worker {
     const lease = this.#lease;
     const onStopped = this.#onStopped;
     this.#cancelWake?.();
-    if (lease !== undefined) this.#maybeRestForRecovery();
+    // While a recovery holds new work, a handler would wait for its commits until it times out.
+    if (lease !== undefined && this.#space.recovery?.holdsNewWork === true) this.#rest();
     if (onStopped === undefined && lease?.isHeld === true && !this.#isResting) {
       const now = this.#space.clock.now();
       const wakeAt = Math.min(this.#schedule(lease, now), this.#pick(lease, now));
@@ -172,18 +160,6 @@ export class Worker {
     if (onStopped === undefined || !isIdle) return;
     this.#end();
     this.#candidate.stop(onStopped);
-  }
-
-  /**
-   * Another backend may have done these jobs before a restore, and needs a moment to say so. And
-   * while the server holds new work, a handler would only wait for its commits until it times out.
-   */
-  #maybeRestForRecovery(): void {
-    const { recovery, history } = this.#space;
-    if (recovery === undefined || this.#isResting) return;
-    if (recovery.holdsNewWork) this.#rest(REFUSED_MS);
-    else if (this.#restedIn !== history) this.#rest(this.#options.leaseMs);
-    this.#restedIn = history;
   }
 
   /** Makes the jobs of the schedules that are due. Returns when the next one is. */
@@ -243,12 +219,12 @@ export class Worker {
     const { history } = this.#space;
     const args = copyValue(this.#space.query((tx) => tx.oxbowJobArgs.get(key)?.args));
     let isOver = false;
-    const end: JobEnd = (error, workReturns = false) => {
+    const end = (error?: OxbowError): void => {
       if (isOver || this.#isEnded) return;
       isOver = true;
       cancel();
       this.#running.delete(key);
-      if (error === undefined) this.#done.push({ key, history, workReturns });
+      if (error === undefined) this.#done.push({ key, history });
       // Another job may have blocked the thread, and so ended the lease.
       else this.#fail(job, lease.isHeld ? error : interrupted(job, error));
       this.#turnSoon();
@@ -284,17 +260,13 @@ export class Worker {
 
   /** Successes go by themselves, because even a full space takes an update that only deletes. */
   #sendEnds(): void {
-    const { history } = this.#space;
-    const ended = this.#done.splice(0).filter((one) => {
-      const isWhole = one.history === history || (one.workReturns && isRecoveringHistory(history));
-      if (!isWhole) this.#repeat(one.key);
-      return isWhole;
-    });
-    for (const workReturns of [false, true]) {
-      const keys = ended.filter((one) => one.workReturns === workReturns).map(({ key }) => key);
-      if (keys.length === 0) continue;
-      this.#space.call('oxbowEndJobs', { keys, workReturns }, (outcome) =>
-        this.#release(keys, outcome));
+    const keys: string[] = [];
+    for (const { key, history } of this.#done.splice(0)) {
+      if (history === this.#space.history) keys.push(key);
+      else this.#repeat(key);
+    }
+    if (keys.length > 0) {
+      this.#space.call('oxbowEndJobs', { keys }, (outcome) => this.#release(keys, outcome));
     }
     const failures = this.#failures;
     while (failures.length > 0) this.#sendFailures(failures.splice(0, FAILURES_AT_ONCE));
@@ -326,12 +298,13 @@ export class Worker {
     this.#turnSoon();
     if (outcome.kind !== 'rejected' || this.#isResting) return;
     if (outcome.code !== LOCK_LOST) this.#space.report(this.#space.refused(outcome.code));
-    this.#rest(REFUSED_MS);
+    this.#rest();
   }
 
-  #rest(ms: number): void {
+  #rest(): void {
+    if (this.#isResting) return;
     this.#isResting = true;
-    this.#timers.after(ms, () => {
+    this.#timers.after(REFUSED_MS, () => {
       this.#isResting = false;
       this.#turnSoon();
     });

@@ -8,9 +8,7 @@ import type { Invocation } from '../../../model/run/execution.js';
 import type { Call } from '../../../model/rows/transaction.js';
 import type { TxCore } from '../../../model/rows/tx.js';
 import { Chance } from '../../../model/rows/chance.js';
-import {
-  calledAt, isRecoveringHistory, OxbowError, type ReplicaId, type Value,
-} from '../../../protocol/index.js';
+import { calledAt, OxbowError, type ReplicaId, type Value } from '../../../protocol/index.js';
 import { backendMutation } from './backend-mutation.js';
 import { holds, LOCK_LOST, type TicketTables } from './tickets.js';
 
@@ -54,7 +52,7 @@ export const jobTables = {
   oxbowJobArgs: table<{
     readonly key: string;
     readonly args?: Value;
-    /** True if the end of the job has come back in a recovery, and the job has not yet. */
+    /** @deprecated Only version 0.7 writes it, and it is ignored. */
     readonly isDone?: boolean;
   }>()({ key: 'key' }),
   oxbowSchedule: table<ScheduleRow>()({ key: 'kind' }),
@@ -90,19 +88,16 @@ export const jobMutations = {
   }),
   /**
    * It needs no lock: a job is done even if its worker has lost the lock meanwhile. But a reissued
-   * update ends no job, because a restored server may have lost what the handlers had committed,
-   * unless that work returns in a recovery. It can then arrive before the job itself.
+   * update ends no job, because a restored server may have lost what the handlers had committed.
    */
-  oxbowEndJobs: define<{ keys: readonly string[]; workReturns?: boolean }>(
-    (tx, { keys, workReturns = false }, { history = '' }) => {
-      const isRecovered = workReturns && isRecoveringHistory(history);
-      if (callOf(tx).update.formerly !== undefined && !isRecovered) return;
-      for (const key of keys) {
-        if (isRecovered && !tx.oxbowJob.has(key)) tx.oxbowJobArgs.put({ key, isDone: true });
-        else remove(tx, key);
-      }
-    },
-  ),
+  oxbowEndJobs: define<{
+    keys: readonly string[];
+    /** @deprecated Only version 0.7 sends it, and it is ignored. */
+    workReturns?: boolean;
+  }>((tx, { keys }) => {
+    if (callOf(tx).update.formerly !== undefined) return;
+    for (const key of keys) remove(tx, key);
+  }),
   oxbowFailJobs: define<{ jobs: readonly Failure[] }>((tx, { jobs }, { serverNow }) => {
     for (const { key, attempt, dueAt, error } of jobs) {
       const job = tx.oxbowJob.get(key);
@@ -196,7 +191,6 @@ export const isKind = (kind: unknown): boolean =>
   typeof kind === 'string' && kind !== '' && kind.length <= KIND_CHARS_MAX;
 
 function add(tx: JobsTx, job: Omit<JobRow, 'attempts' | 'error'>, args: Value): void {
-  if (tx.oxbowJobArgs.get(job.key)?.isDone) return tx.oxbowJobArgs.delete(job.key);
   tx.oxbowJob.put({ ...job, attempts: 0, error: null });
   tx.oxbowJobArgs.put({ key: job.key, args });
 }
