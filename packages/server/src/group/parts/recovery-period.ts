@@ -1,4 +1,5 @@
 /** What the groups of a node share during a recovery: its waiting period, and the counts. */
+import type { RecoveryInfo } from '@oxbow/sdk/internal';
 import type { CommitEntry, FormerPlace } from '@oxbow/sdk/protocol';
 import { TOO_LATE } from '../../space/decision.js';
 import { begunMs, holdsNewWork } from '../../space/history-ids.js';
@@ -9,6 +10,11 @@ export interface RecoveryEnd {
   readonly history: string;
   readonly at: number;
 }
+
+/** A device whose update waits asks again within this time. */
+const ASKING_MS = 6_000;
+/** After the period, how long new work may still wait in a space in which lost commits do. */
+const SPACE_DRAIN_MS = 600_000;
 
 export class RecoveryPeriod {
   readonly history: string;
@@ -29,6 +35,18 @@ export class RecoveryPeriod {
     this.history = history;
     this.endsAt = Math.min(begunMs(history) ?? now, now) + waitMs;
     this.holdsNewWork = holdsNewWork(history);
+  }
+
+  /** After the period, the lost updates that have waited go first. */
+  isHolding(now: number): boolean {
+    const drainedAt = Math.min(this.askedAt + ASKING_MS, this.endsAt + SPACE_DRAIN_MS);
+    return this.holdsNewWork && now < Math.max(this.endsAt, drainedAt);
+  }
+
+  /** What clients are told. Returns undefined once the recovery is over. */
+  infoAt(now: number): RecoveryInfo | undefined {
+    if (now >= this.endsAt && !this.isHolding(now)) return undefined;
+    return { endsAt: Math.trunc(this.endsAt), holdsNewWork: this.holdsNewWork };
   }
 
   /** Counts the commit of a lost update, and returns a description unless it is as before. */

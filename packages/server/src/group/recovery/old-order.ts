@@ -271,7 +271,7 @@ export class OldOrder {
   /** Locks and the mirror go on, because lost updates may need the rows that the mirror brings. */
   #isHeld(home: SpaceId, { id, formerly = id, name, context }: Update): boolean {
     const { config, turn: { elapsedMs } } = this.#node;
-    if (!this.#isHolding || isCoordination(name) || isMap(home, config)) return false;
+    if (!this.#period.isHolding(this.#node.turn.now) || isCoordination(name) || isMap(home, config)) return false;
     if (context.was === undefined) return true;
     // A pending update may have had a commit of which only other devices have heard.
     return ![...this.#line.waiters(elapsedMs, home)].some((waiter) => {
@@ -280,14 +280,6 @@ export class OldOrder {
       return waiter.space === home && awaited?.replica === formerly.replica
         && awaited.seq >= formerly.seq;
     });
-  }
-
-  /** After the period, the lost updates that have waited go first. */
-  get #isHolding(): boolean {
-    const { now } = this.#node.turn;
-    const { holdsNewWork, endsAt, askedAt } = this.#period;
-    const drainedAt = Math.min(askedAt + RETRY_MS_MAX + ANSWER_MS, endsAt + OVERTIME_MS);
-    return holdsNewWork && now < Math.max(endsAt, drainedAt);
   }
 
   #held({ name }: Update): Refusal {
@@ -301,20 +293,16 @@ export class OldOrder {
 
   /** What the clients of a space are told. `wake` names the space when that has changed. */
   infoFor(space: SpaceId): RecoveryInfo | undefined {
-    if (!this.#isUnderWay) return undefined;
-    this.#informed.add(space);
-    return { endsAt: Math.trunc(this.#period.endsAt), holdsNewWork: this.#period.holdsNewWork };
-  }
-
-  get #isUnderWay(): boolean {
-    return this.#node.turn.now < this.#period.endsAt || this.#isHolding;
+    const info = this.#period.infoAt(this.#node.turn.now);
+    if (info !== undefined) this.#informed.add(space);
+    return info;
   }
 
   // After a commit.
 
   /** Call it before a commit changes the rows. */
   changing(space: SpaceId, effects: readonly Effect[], rows: Reader): void {
-    if (this.#isHolding) this.earlierRows.note(space, effects, rows);
+    if (this.#period.isHolding(this.#node.turn.now)) this.earlierRows.note(space, effects, rows);
   }
 
   /** Call it for each executed update. Its device keeps a place in the line for its next one. */
@@ -354,7 +342,7 @@ export class OldOrder {
       }
     }
     this.#moved.clear();
-    if (this.#informed.size === 0 || this.#isUnderWay) return this.#woken.splice(0);
+    if (this.#informed.size === 0 || this.#period.infoAt(this.#node.turn.now)) return this.#woken.splice(0);
     const spaces = [...this.#woken.splice(0), ...this.#informed];
     this.#informed.clear();
     return spaces;
@@ -436,7 +424,7 @@ export class OldOrder {
   told(): void {
     const { elapsedMs } = this.#node.turn;
     while ((this.#deadlines[0] ?? Infinity) <= elapsedMs) this.#deadlines.shift();
-    if (!this.#isHolding) this.earlierRows.forget();
+    if (!this.#period.isHolding(this.#node.turn.now)) this.earlierRows.forget();
   }
 
   get dueMs(): number {
