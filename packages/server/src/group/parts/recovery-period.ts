@@ -1,4 +1,7 @@
-/** What the groups of a node share during a recovery: its waiting period, and the counts. */
+/**
+ * What the groups of a node share during a recovery: its waiting period, the hold on new work, and
+ * the counts. When the period ends, the hold drains: the lost commits that have waited go first.
+ */
 import type { RecoveryInfo } from '@oxbow/sdk/internal';
 import type { CommitEntry, FormerPlace } from '@oxbow/sdk/protocol';
 import { TOO_LATE } from '../../space/decision.js';
@@ -13,22 +16,31 @@ export interface RecoveryEnd {
 
 /** A device whose update waits asks again within this time. */
 const ASKING_MS = 6_000;
-/** After the period, how long new work may still wait in a space in which lost commits do. */
+/** How long the hold may drain on the whole node, because devices reveal their spaces in turn. */
+const NODE_DRAIN_MS = 20_000;
+/** How long it may drain in a space in which lost commits keep asking. */
 const SPACE_DRAIN_MS = 600_000;
+const DRAINING_MAX = 100_000;
 
+/**
+ * 1. Only a lost commit prolongs the hold, because all other work waits for the hold itself.
+ * 2. Only a hold that is on can be prolonged, so one that has ended stays ended.
+ */
 export class RecoveryPeriod {
   readonly history: string;
   /** In milliseconds since 1970. */
   endsAt: number;
   readonly holdsNewWork: boolean;
-  /** When a lost update has last asked for its turn, and when one has last run. */
-  askedAt = 0;
+  /** When a lost commit has last come back. */
   progressAt = 0;
   returned = 0;
   rejected = 0;
   changed = 0;
   unverified = 0;
   readonly differences: Difference[] = [];
+  /** When a lost commit has last asked for its turn under the hold, anywhere and by space. */
+  #askedAt = 0;
+  readonly #askedAtIn = new Map<string, number>();
 
   /** The id has the beginning, so all nodes agree on the end, and a restart does not move it. */
   constructor(history: string, now: number, waitMs: number) {
@@ -37,15 +49,28 @@ export class RecoveryPeriod {
     this.holdsNewWork = holdsNewWork(history);
   }
 
-  /** After the period, the lost updates that have waited go first. */
-  isHolding(now: number): boolean {
-    const drainedAt = Math.min(this.askedAt + ASKING_MS, this.endsAt + SPACE_DRAIN_MS);
+  /** Call it when a lost commit asks for its turn in a space to which it writes. */
+  prolongHold(space: string, now: number): void {
+    if (!this.holds(space, now)) return;
+    this.#askedAt = now;
+    const hasRoom = this.#askedAtIn.size < DRAINING_MAX;
+    if (now >= this.endsAt && hasRoom) this.#askedAtIn.set(space, now);
+  }
+
+  /** True while new work has to wait in this space. */
+  holds(space: string, now: number): boolean {
+    if (!this.holdsAnywhere(now)) return false;
+    return now < this.endsAt + NODE_DRAIN_MS || now < (this.#askedAtIn.get(space) ?? 0) + ASKING_MS;
+  }
+
+  holdsAnywhere(now: number): boolean {
+    const drainedAt = Math.min(this.#askedAt + ASKING_MS, this.endsAt + SPACE_DRAIN_MS);
     return this.holdsNewWork && now < Math.max(this.endsAt, drainedAt);
   }
 
-  /** What clients are told. Returns undefined once the recovery is over. */
-  infoAt(now: number): RecoveryInfo | undefined {
-    if (now >= this.endsAt && !this.isHolding(now)) return undefined;
+  /** What the clients of a space are told. Returns undefined once the recovery is over for them. */
+  infoFor(space: string, now: number): RecoveryInfo | undefined {
+    if (now >= this.endsAt && !this.holds(space, now)) return undefined;
     return { endsAt: Math.trunc(this.endsAt), holdsNewWork: this.holdsNewWork };
   }
 

@@ -128,7 +128,7 @@ export class OldOrder {
     const idleMs = Math.min(this.#overtimeMs(waiter.sinceMs), now - this.#period.progressAt);
     if (idleMs >= OVERTIME_MS) this.#givenUp.add(waiter);
     if (isDoomed || this.#givenUp.has(waiter)) return READY;
-    if (was.csns !== undefined) this.#period.askedAt = now;
+    if (was.csns !== undefined) this.#period.prolongHold(actor.space, now);
     return this.#askSpaces(waiter, asking, author) ?? this.#ready(actor.space, asking);
   }
 
@@ -215,7 +215,7 @@ export class OldOrder {
     const waiter = this.#line.enter(space, whoOf(home, id), elapsedMs);
     const isTurn = this.#mayRun(waiter, question);
     if (isAhead && waiter.us !== us) this.#moved.add(space);
-    if (writes && space !== home) this.#period.askedAt = now;
+    if (writes && !isAhead && space !== home) this.#period.prolongHold(space, now);
     waiter.us = writes ? us : Infinity;
     waiter.after = after;
     waiter.isAhead = isAhead;
@@ -270,8 +270,8 @@ export class OldOrder {
 
   /** Locks and the mirror go on, because lost updates may need the rows that the mirror brings. */
   #isHeld(home: SpaceId, { id, formerly = id, name, context }: Update): boolean {
-    const { config, turn: { elapsedMs } } = this.#node;
-    if (!this.#period.isHolding(this.#node.turn.now) || isCoordination(name) || isMap(home, config)) return false;
+    const { config, turn: { now, elapsedMs } } = this.#node;
+    if (!this.#period.holds(home, now) || isCoordination(name) || isMap(home, config)) return false;
     if (context.was === undefined) return true;
     // A pending update may have had a commit of which only other devices have heard.
     return ![...this.#line.waiters(elapsedMs, home)].some((waiter) => {
@@ -293,7 +293,7 @@ export class OldOrder {
 
   /** What the clients of a space are told. `wake` names the space when that has changed. */
   infoFor(space: SpaceId): RecoveryInfo | undefined {
-    const info = this.#period.infoAt(this.#node.turn.now);
+    const info = this.#period.infoFor(space, this.#node.turn.now);
     if (info !== undefined) this.#informed.add(space);
     return info;
   }
@@ -302,7 +302,7 @@ export class OldOrder {
 
   /** Call it before a commit changes the rows. */
   changing(space: SpaceId, effects: readonly Effect[], rows: Reader): void {
-    if (this.#period.isHolding(this.#node.turn.now)) this.earlierRows.note(space, effects, rows);
+    if (this.#period.holdsAnywhere(this.#node.turn.now)) this.earlierRows.note(space, effects, rows);
   }
 
   /** Call it for each executed update. Its device keeps a place in the line for its next one. */
@@ -342,10 +342,11 @@ export class OldOrder {
       }
     }
     this.#moved.clear();
-    if (this.#informed.size === 0 || this.#period.infoAt(this.#node.turn.now)) return this.#woken.splice(0);
-    const spaces = [...this.#woken.splice(0), ...this.#informed];
-    this.#informed.clear();
-    return spaces;
+    const { now } = this.#node.turn;
+    const released = now < this.#period.endsAt ? []
+      : [...this.#informed].filter((space) => !this.#period.holds(space, now));
+    for (const space of released) this.#informed.delete(space);
+    return [...this.#woken.splice(0), ...released];
   }
 
   /** True once when the wait of this update has ended, so that its sender can be told. */
@@ -424,7 +425,7 @@ export class OldOrder {
   told(): void {
     const { elapsedMs } = this.#node.turn;
     while ((this.#deadlines[0] ?? Infinity) <= elapsedMs) this.#deadlines.shift();
-    if (!this.#period.isHolding(this.#node.turn.now)) this.earlierRows.forget();
+    if (!this.#period.holdsAnywhere(this.#node.turn.now)) this.earlierRows.forget();
   }
 
   get dueMs(): number {
