@@ -90,8 +90,8 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a recovered update with other rows is no conflict',
     breaks: STAYS, home: after({ isEager: true }),
     file: `${server}/space/review.ts`,
-    find: 'if (different.length === 0) return',
-    put: 'return',
+    find: 'different.some((effects) => !this.#mayBeMigrated(update, effects))',
+    put: 'false',
   },
   {
     name: 'same-result-listed',

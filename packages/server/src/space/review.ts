@@ -4,7 +4,9 @@
  * undo the work of somebody who had seen it (shown/). The remark is a row of the commit, so
  * it also reaches an author who gets all rows instead. See docs/internals/identity.md.
  */
-import { hashOfRows, isSameOutcome, remarkKey, type Remark } from '@oxbow/sdk/internal';
+import {
+  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, type Remark,
+} from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader } from '@oxbow/sdk/model';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made } from '../transactions/message.js';
@@ -72,11 +74,11 @@ export class Review {
 
   /** Compares a recovered update with its lost commit. Returns undefined for any other update. */
   resultOf(update: Update, decision: Decision<Named>): Remark | 'same' | undefined {
-    const { outcome, rows, after } = update.context.was ?? {};
+    const { outcome, rows, csns = {} } = update.context.was ?? {};
     if (outcome === undefined || decision.steps === undefined) return undefined;
     if (!isSameOutcome(outcome, decision.outcome)) return 'result';
-    // The end of a job has neither a place nor rows that anybody is shown.
-    if (this.#isText(update) || !Object.hasOwn(after ?? {}, this.#parts.space)) return 'same';
+    // A backend of version 0.7 sends the ends of its jobs again, which now do nothing.
+    if (this.#isText(update) || isCoordination(update.name)) return 'same';
     if (rows === undefined) return 'unverified';
     const written = new Map<string, readonly Effect[]>([[this.#parts.space, decision.effects]]);
     for (const { actor, effects } of decision.parts ?? []) written.set(actor.space, effects);
@@ -84,8 +86,14 @@ export class Review {
     const different = Object.entries(rows)
       .filter(([space, hash]) => hashOfRows(written.get(space) ?? []) !== hash)
       .map(([space]) => written.get(space) ?? []);
-    if (different.length === 0) return 'same';
-    return different.every((effects) => this.#mayBeMigrated(update, effects)) ? 'unverified' : 'result';
+    if (different.some((effects) => !this.#mayBeMigrated(update, effects))) return 'result';
+    // The device has no hash for a space that was closed. Jobs are never compared.
+    const lacksHash = [...written.keys(), ...Object.keys(csns)].some((space) => {
+      if (Object.hasOwn(rows, space)) return false;
+      const effects = written.get(space) ?? [];
+      return effects.length > 0 ? effects.some(isShownTable) : Object.hasOwn(csns, space);
+    });
+    return lacksHash || different.length > 0 ? 'unverified' : 'same';
   }
 
   /** The rows to add to what a recovered update of another space writes here. */
