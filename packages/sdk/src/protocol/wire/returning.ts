@@ -9,6 +9,9 @@ import { checksum } from './page.js';
 /** True for the mutations of a backend's locks, jobs, cursors and mirror. */
 export const isCoordination = (name: string): boolean => /^oxbow[A-Z]/.test(name);
 
+/** The lock that the worker of a space's jobs holds. */
+export const JOBS_LOCK = 'jobs';
+
 /** True if the mirror has made the commit. It writes to other spaces from one of its own. */
 export const isMirrored = ({ of }: CommitEntry): boolean =>
   of?.space.startsWith('feeds/mirror-') === true;

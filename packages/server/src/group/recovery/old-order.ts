@@ -8,8 +8,8 @@
  *
  * With `--hold`, new work goes back to its sender as well, until the recovery has ended.
  */
-import { isCoordination, type RecoveryInfo } from '@oxbow/sdk/internal';
-import { ALL, PRIMARY, type Reader } from '@oxbow/sdk/model';
+import { isCoordination, JOBS_LOCK, type RecoveryInfo } from '@oxbow/sdk/internal';
+import { ALL, PRIMARY, type AppDefinition, type Reader } from '@oxbow/sdk/model';
 import { decodeEffects, encodeEffects, invariant, isSpaceId } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Effect, FormerPlace, Parts, SpaceId, Update, UpdateId,
@@ -209,8 +209,9 @@ export class OldOrder {
     if (writes ? !includesWrite(right) : right === 'none') return !writes || !question.awaitsRight;
     const actor = this.#spaces.actor(space);
     if (actor === undefined) return space;
-    // The commits of the mirror never return.
-    if (space !== home && (isJobQueue(actor) || (isGuess && actor.isMirrored))) return true;
+    // The commits of the mirror and of workers never return.
+    const { app } = this.#node.config;
+    if (space !== home && isGuess && (actor.isMirrored || isJobQueue(actor, app))) return true;
 
     const waiter = this.#line.enter(space, whoOf(home, id), elapsedMs);
     const isTurn = this.#mayRun(waiter, question);
@@ -477,9 +478,10 @@ function rightsOf({ rightTo }: Author, space: SpaceId): Pick<TurnQuestion, 'give
  * Jobs have no order, and the commits of their worker never return. All customers may share such a
  * space, so waiting there would let one lost phone hold up everybody.
  */
-function isJobQueue({ rows }: SpaceActor): boolean {
-  return ['oxbowJob', 'oxbowCount'].some((table) => {
-    const [first] = rows.scan(table, PRIMARY, ALL, false);
-    return first !== undefined;
-  });
+function isJobQueue({ rows }: SpaceActor, { shapes }: AppDefinition): boolean {
+  const scan = (table: string) => rows.scan(table, PRIMARY, ALL, false);
+  const used = [...shapes.keys()].filter((table) => scan(table).take() !== undefined);
+  if (!used.every(isCoordination)) return false;
+  return used.includes('oxbowJob') || (used.includes('oxbowTicket')
+    && [...scan('oxbowTicket')].some(({ row }) => row['name'] === JOBS_LOCK));
 }

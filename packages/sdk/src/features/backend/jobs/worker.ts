@@ -10,6 +10,7 @@
  */
 import { copyValue } from '../../../model/index.js';
 import { errorMessage, OxbowError, type Value } from '../../../protocol/index.js';
+import { JOBS_LOCK } from '../../../protocol/wire/returning.js';
 import type { FinalOutcome } from '../../../replica/log/receipt.js';
 import { seededRandom } from '../../../replica/primitives/backoff.js';
 import { mustBeWithin, type BackendSpace } from '../backend-space.js';
@@ -20,7 +21,6 @@ import { Timers } from '../timers.js';
 import { DueJobs, INTERRUPTED, PAUSE_MS_MAX, type Company } from './due-jobs.js';
 import type { Timetable } from './timetable.js';
 
-export const JOBS_LOCK = 'jobs';
 const TIMEOUT_MS_MAX = 7 * 86_400_000;
 const AT_ONCE_MAX = 1_000;
 const MESSAGE_CHARS_MAX = 500;
