@@ -44,7 +44,7 @@ export interface Cell {
   readonly value: number;
 }
 
-export const [PRICES, JOBS] = ['open/prices', 'open/queue'];
+export const [PRICES, JOBS, BOOKS] = ['open/prices', 'open/queue', 'open/books'];
 
 const workspaces = defineWorkspaces({ roles: { admin: 'manage', member: 'rw' } });
 const tables = {

@@ -8,7 +8,7 @@ import { realHistory } from '@oxbow/sdk/protocol';
 import { invitationId, workspaceId } from '../../../packages/sdk/src/features/workspaces/machine/spaces.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { withRecovery } from '../../../packages/server/src/space/history-ids.js';
+import { datedHistory, withRecovery } from '../../../packages/server/src/space/history-ids.js';
 import { Violation } from '../checks/checkers.js';
 import type { Coverage } from '../checks/coverage.js';
 import { ShownChecks, type Screen } from '../checks/shown.js';
@@ -297,7 +297,7 @@ export class LostDay {
   #restore(backup: Backup): void {
     const { erasure, missesErasure } = this.#disaster;
     this.#world.trace('the server is restored');
-    this.#server.restore(backup, withRecovery(`after${++this.#restores}`, this.#disaster.holds ? 'hold' : 'recover'));
+    this.#server.restore(backup, withRecovery(datedHistory(EPOCH_MS + this.#world.now, `after${++this.#restores}`), this.#disaster.holds ? 'hold' : 'recover'));
     if (erasure !== 'none' && missesErasure) this.#server.erase(erasure, DIARY);
     this.#server.listen();
   }

@@ -241,7 +241,7 @@ export class SpaceActor {
     });
     this.#review = new Review({
       space, app: config.app, rows: this.#tables, recovered: this.recovered, peers: this.peers,
-      nextCsn: () => this.nextCsn,
+      history, nextCsn: () => this.nextCsn,
     });
     this.#isMirrored = entries.slice(-keptEntriesMax).filter(isDecoded).some(isMirrored);
     const isOnlyMirrored = this.#isMirrored && ledger.size === 1;
@@ -455,7 +455,7 @@ export class SpaceActor {
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
-      visitTo: (space) => this.#visitTo(space, update, author),
+      visitTo: (space) => this.#visitTo(space, update, author, ran.replacesNewWork),
       putOff: () => this.#putOff(update, author, ran),
       commit: (csns, timestampUs) => {
         this.#maybeReport(decision);
@@ -502,29 +502,32 @@ export class SpaceActor {
   }
 
   /** Why this space rejects an update of another one. `effects`: the result of `partEffects`. */
-  whyNot(
-    effects: readonly Effect[], { made, workId }: Visit, now: number,
-  ): Rejection['why'] | undefined {
+  whyNot(effects: readonly Effect[], visit: Visit, now: number): Rejection['why'] | undefined {
+    const { made, workId } = visit;
     if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
     if (this.#deleted && made && isMadeBefore(this.#deleted, made, now)) return 'deleted';
     if (effects.length > 0 && this.#isErased(made?.lost)) return 'deleted';
     if (this.#review.isPartTooLate(effects, made?.lost)) return 'too-late';
-    return this.#size.whyFull(effects);
+    return this.#size.whyFull(effects)
+      ?? (this.#review.isPartReplacing(effects, visit, now) ? 'replaces-new-work' : undefined);
   }
 
   /** What the next commit writes if an update of another space has these effects here. */
-  partEffects(effects: readonly Effect[], { made, workId }: Visit, now: number): readonly Effect[] {
+  partEffects(effects: readonly Effect[], visit: Visit, now: number): readonly Effect[] {
+    const { made, workId } = visit;
     if (effects.length === 0) return effects;
     const ids = workId === undefined ? [] : remembering(this.#tables, workId, now);
-    const overtaking = this.#review.ofPart(effects, made?.lost, now);
-    return this.#completed([...effects, ...ids, ...overtaking], made?.lost);
+    return this.#completed(this.#review.ofPart([...effects, ...ids], visit, now), made?.lost);
   }
 
   /** A call over HTTP has never seen deleted rows, whatever the clocks of the servers say. */
-  #visitTo(space: SpaceId, update: Update, { call }: Author): Visit {
+  #visitTo(space: SpaceId, update: Update, { call }: Author, isReported = false): Visit {
     const made = call === undefined ? this.#madeFor(space, update) : undefined;
     const lost = this.#lostCommitOf(update, space);
-    return { made: made && lost ? { ...made, lost } : made, workId: workIdOf(this.space, update) };
+    return {
+      made: made && lost ? { ...made, lost } : made, workId: workIdOf(this.space, update),
+      madeIn: this.#review.madeIn(update), asksForNewWork: lost && !isReported,
+    };
   }
 
   /** Returns what shows when an update of this space was made, for another space that it uses. */
@@ -613,7 +616,7 @@ export class SpaceActor {
   }
 
   commitRewind(effects: readonly Effect[], now: number): Executed {
-    return this.#commitOwn(REWIND, effects, now);
+    return this.#commitOwn(REWIND, this.#review.ofPart(effects, {}, now), now);
   }
 
   /** Writes `.file` rows. */

@@ -115,6 +115,8 @@ export interface Decision<N = never> extends Pick<CommitEntry, 'outcome' | 'effe
   readonly failure?: RuleFailure | undefined;
   /** True if the author may not write here, and so must not reach the readers with arguments. */
   readonly isUnentitled?: boolean | undefined;
+  /** True if it is a recovered update that changes rows of newer work in another space. */
+  readonly replacesNewWork?: boolean | undefined;
 }
 
 interface DecidedPart<N> {
@@ -189,7 +191,9 @@ export class Decider<N extends Neighbour> {
     if (isUnentitled) return FORBIDDEN;
     if (earlier.kind === 'unsure') return rejected({ code: 'maybe-applied' });
     if (update.name === TRANSACT && hasAll?.(this.#space) !== true) return forbiddenIn(this.#space);
-    if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
+    const rejection = elsewhere?.rejection;
+    let replacesNewWork = rejection?.why === 'replaces-new-work';
+    if (rejection !== undefined && !replacesNewWork) return rejectedBy(rejection);
     if (update.context.isExpendable && this.#parts.needsNewerApp(update, author)) return DISCARDED;
     if (update.context.sawFailedRow) return NOT_MIGRATED;
     const decision = this.#withKey(this.#run(update, author, now, elsewhere), author, now);
@@ -207,10 +211,11 @@ export class Decider<N extends Neighbour> {
       instead(decision, { steps: decision.steps, ...rejectedBy({ space, why }) });
     for (const { actor, effects, visit } of visited) {
       const why = actor.whyNot(effects, visit, now);
-      if (why !== undefined) return refusedBy(actor, why);
+      if (why === 'replaces-new-work') replacesNewWork = true;
+      else if (why !== undefined) return refusedBy(actor, why);
     }
     const full = this.#parts.size.whyFull(decision.effects);
-    if (full === undefined) return decision;
+    if (full === undefined) return replacesNewWork ? { ...decision, replacesNewWork } : decision;
     const refusal = refusedBy(this.#parts, full);
     // Ids grow old only by the days on which the table is written, so a full space must write it.
     return full === 'full' ? refusal : { ...refusal, effects: remembering(this.#rows, '.day', now) };

@@ -7,16 +7,19 @@
 import {
   hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, type Remark,
 } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE, type AppDefinition, type Reader } from '@oxbow/sdk/model';
+import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
+import { calledAt } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
-import type { Made } from '../transactions/message.js';
+import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { RecoveredRow } from './ledger/recovered.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';
+import { NewWork } from './shown/new-work.js';
 import { Overtaken, type Position } from './shown/overtaken.js';
 
 interface ReviewParts {
   readonly space: SpaceId;
+  readonly history: string;
   readonly app: AppDefinition;
   readonly rows: Reader;
   readonly recovered: RecoveredRow | undefined;
@@ -26,24 +29,37 @@ interface ReviewParts {
 
 type Named = { readonly space: SpaceId };
 
+/** See `NewWork.recording` and `Overtaken.using`. */
+interface Use {
+  readonly madeIn?: string | undefined;
+  readonly seen?: readonly Position[];
+  readonly reads?: ReadSet | undefined;
+}
+
 export class Review {
   readonly #parts: ReviewParts;
   readonly #overtaken: Overtaken;
+  readonly #newWork: NewWork | undefined;
 
   constructor(parts: ReviewParts) {
     this.#parts = parts;
     this.#overtaken = new Overtaken(parts.rows);
+    this.#newWork = parts.recovered && new NewWork(parts.rows, this.#overtaken, parts.history);
   }
 
   /** Returns the decision that counts. It is the same object for nearly all updates. */
   of<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
-    const { id, formerly, context: { awaited, lost, was } } = update;
-    const isOrdinary = !(formerly ?? awaited ?? lost ?? was)
-      && !this.#overtaken.skipped([id.replica, id.seq]);
     // Without `steps` no mutation has run, for example because the update is a repeat.
-    if (isOrdinary || given.steps === undefined) return given;
+    if (given.steps === undefined) return given;
+    const { id, formerly, context: { awaited, lost, was } } = update;
+    const { peers, nextCsn, space } = this.#parts;
+    const isOrdinary = !(formerly ?? awaited ?? lost ?? was) && !this.#isUnplaced(update)
+      && !this.#overtaken.skipped([id.replica, id.seq]);
+    if (isOrdinary) {
+      const isNewWork = this.#newWork !== undefined && !this.#isText(update);
+      return isNewWork ? adding(given, this.#recording(given.effects, {}, now)) : given;
+    }
 
-    const { peers, nextCsn } = this.#parts;
     const places = this.#placesOf(update);
     const missing = [...new Map([...peers.missing(lost), ...peers.missing(awaited)])];
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);
@@ -51,25 +67,50 @@ export class Review {
     if (given.outcome.kind === 'rejected' || this.#isText(update)) return adding(given, skipping);
 
     // A pending update may have had a commit in a gap without its author having heard of it.
-    const [byId, byPlace] = [this.#lateIds(update), this.#latePlaces(places)];
-    const hasPlace = Object.hasOwn(was?.csns ?? {}, this.#parts.space);
-    const isBlind = ({ table, key }: Effect): boolean => !given.reads?.keys.get(table)?.has(key);
+    const byId = this.#lateIds(update);
+    const byPlace = this.#isUnplaced(update)
+      ? this.#overtaken.skippedAfter(calledAt(update)) : this.#latePlaces(places);
     const late = [...byId, ...byPlace];
-    if (this.#overtaken.overwrites(hasPlace ? late : byId, given.effects).some(isBlind)) {
+    const hasPlace = Object.hasOwn(was?.csns ?? {}, space);
+    const blind = given.effects.filter(({ table, key }) => !given.reads?.keys.get(table)?.has(key));
+    if (this.#overtaken.overwrites(hasPlace ? late : byId, blind).length > 0) {
       return adding(instead(given, { ...rejected(TOO_LATE), steps: given.steps }), skipping);
     }
+    const madeIn = this.madeIn(update);
+    // Pending work that reads a row builds on its newer value, as all offline work does.
+    const replacing = was?.csns !== undefined ? given.effects : blind;
+    const isOutOfOrder = given.replacesNewWork === true
+      || this.#newWork?.isReplacedBy(madeIn, replacing, now) === true
+      || (late.length > 0 && this.#overtaken.disturbs(late, given.effects, now));
     const result = this.resultOf(update, given);
-    const isDisturbing = late.length > 0 && this.#overtaken.disturbs(late, given.effects, now);
-    const remark = result !== 'result' && isDisturbing ? 'order' : result;
-    // If the result is the old one, it did not depend on the missing updates.
-    const reads = result === 'same' ? undefined : given.reads;
+    const remark = result !== 'result' && isOutOfOrder ? 'order' : result;
     const seen = [...missing, ...this.#behindGaps(places)];
-    const rows = [...skipping, ...this.#overtaken.using(seen, given.effects, reads, now)];
+    // If the result is the old one, it did not depend on the missing updates.
+    const reads = result === 'same' || seen.length === 0 ? undefined : given.reads;
+    const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
     if (remark !== undefined && remark !== 'same') {
       const row = { csn: nextCsn(), replica: id.replica, remark };
       rows.push({ table: OUTCOME_TABLE, key: remarkKey(update), row });
     }
     return adding(given, rows);
+  }
+
+  /** See `NewWork.madeIn`. */
+  madeIn(update: Update): string | undefined {
+    return this.#newWork?.madeIn(update);
+  }
+
+  /** The rows by which a latecomer finds out what this commit has used. */
+  #recording(effects: readonly Effect[], { madeIn, seen = [], reads }: Use, now: number): Effect[] {
+    const listing = (more: readonly Position[]): Effect[] =>
+      this.#overtaken.using([...seen, ...more], effects, reads, now);
+    return this.#newWork?.recording(madeIn, effects, this.#parts.nextCsn(), now, listing)
+      ?? listing([]);
+  }
+
+  /** A device without any commit of the space cannot notice a recovery, so it names no place. */
+  #isUnplaced({ context: { was, csn } }: Update): boolean {
+    return this.#parts.recovered !== undefined && was === undefined && csn === 0;
   }
 
   /** Compares a recovered update with its lost commit. Returns undefined for any other update. */
@@ -96,13 +137,20 @@ export class Review {
     return lacksHash || different.length > 0 ? 'unverified' : 'same';
   }
 
-  /** The rows to add to what a recovered update of another space writes here. */
-  ofPart(effects: readonly Effect[], lost: Made['lost'], now: number): Effect[] {
-    const places = placesIn(lost);
-    return [
+  /** Adds the records to what an update of another space, or a rewind, writes here. */
+  ofPart(effects: readonly Effect[], { made, madeIn }: Visit, now: number): readonly Effect[] {
+    const places = placesIn(made?.lost);
+    const use = { madeIn: made?.lost?.history ?? madeIn, seen: this.#behindGaps(places) };
+    return joined(effects, [
       ...this.#overtaken.skipping(this.#gaps(places), this.#parts.nextCsn(), now),
-      ...this.#overtaken.using(this.#behindGaps(places), effects, undefined, now),
-    ];
+      ...this.#recording(effects, use, now),
+    ]);
+  }
+
+  /** True if the home of a recovered update has to be told that it replaces new work here. */
+  isPartReplacing(effects: readonly Effect[], visit: Visit, now: number): boolean {
+    return visit.asksForNewWork === true
+      && this.#newWork?.isReplacedBy(visit.madeIn, effects, now) === true;
   }
 
   /** Only the home of an update can add a remark, so another space has to reject it. */
@@ -157,7 +205,14 @@ export const remarkIn = ({ effects }: CommitEntry): Row[string] =>
   effects.find(({ table }) => table === OUTCOME_TABLE)?.row?.['remark'];
 
 const adding = <N>(decision: Decision<N>, rows: readonly Effect[]): Decision<N> =>
-  (rows.length === 0 ? decision : { ...decision, effects: [...decision.effects, ...rows] });
+  (rows.length === 0 ? decision : { ...decision, effects: joined(decision.effects, rows) });
+
+/** The records share their table with the IDs of work, so both may delete the same old rows. */
+function joined(effects: readonly Effect[], rows: readonly Effect[]): readonly Effect[] {
+  const isNew = ({ table, key, row }: Effect): boolean =>
+    row !== null || !effects.some((one) => one.key === key && one.table === table);
+  return rows.length === 0 ? effects : [...effects, ...rows.filter(isNew)];
+}
 
 const placesIn = (lost: Made['lost']): Position[] =>
   (lost?.after === undefined || lost.csn === 0 ? []

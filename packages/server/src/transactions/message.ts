@@ -68,6 +68,10 @@ export interface Visit {
   readonly made?: Made | undefined;
   /** Set for the work of `transact`: the id under which the space remembers it. */
   readonly workId?: string | undefined;
+  /** In a recovery: the earlier history in which the update was made. Undefined for new work. */
+  readonly madeIn?: string | undefined;
+  /** True if the space should answer `replaces-new-work` where that applies. */
+  readonly asksForNewWork?: boolean | undefined;
 }
 
 interface About {
@@ -124,11 +128,15 @@ export interface Rejection {
    * for everything that the mutation has read and written in the space. `deleted`: the space was
    * deleted after the update was made. `repeated`: the space has the id of this work of `transact`.
    * `too-late`: a recovered update would overwrite rows of updates that had followed it.
+   *
+   * `replaces-new-work` is the exception: the home runs the update again, and tells its author.
    */
   readonly why: (typeof FINAL)[number];
 }
 
-const FINAL = ['full', 'full-of-ids', 'too-large', 'deleted', 'repeated', 'too-late'] as const;
+const FINAL = [
+  'full', 'full-of-ids', 'too-large', 'deleted', 'repeated', 'too-late', 'replaces-new-work',
+] as const;
 
 export const isFinal = (why: Refusal): why is Rejection['why'] => FINAL.some((one) => one === why);
 

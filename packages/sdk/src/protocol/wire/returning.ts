@@ -55,7 +55,8 @@ export const isSameOutcome = (a: Outcome, b: { kind: string; index?: number }): 
  * What the server has to say about an update that it has applied:
  *
  * - `result`: it was recovered, and has another outcome or other rows than before.
- * - `order`: it came after updates whose authors had seen it, and has changed their rows.
+ * - `order`: it came after newer updates, or ones whose authors had seen it, and
+ *   has changed their rows.
  * - `unverified`: it was recovered, but its rows could not be compared.
  */
 export type Remark = 'result' | 'order' | 'unverified';

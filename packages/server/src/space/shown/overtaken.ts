@@ -9,13 +9,13 @@
  * which clients don't get, and which keeps them for a week. After that, every latecomer is told.
  */
 import { isShownTable } from '@oxbow/sdk/internal';
-import type { Reader, ReadSet } from '@oxbow/sdk/model';
+import { ALL, PRIMARY, type Reader, type ReadSet } from '@oxbow/sdk/model';
 import type { Effect } from '@oxbow/sdk/protocol';
 import { remembered, remembering } from '@oxbow/sdk/several-spaces';
 import { shortHash } from '../ledger/call-keys.js';
 
 export const OVERTAKEN_TABLE = '.overtaken';
-const KEPT_MS = 7 * 86_400_000;
+export const KEPT_MS = 7 * 86_400_000;
 /** An update that uses more rows than these counts as having read their whole tables. */
 const ROWS_MAX = 32;
 
@@ -28,6 +28,8 @@ type Skipped = {
   readonly csn: number;
   /** When the source was first skipped. */
   readonly at: number;
+  /** Only for new work (new-work.ts): how many rows it has listed. */
+  readonly listed?: number;
 };
 
 /** For each source, how far the updates that have read or written a row had seen it. */
@@ -42,9 +44,16 @@ export class Overtaken {
 
   /** Returns undefined unless some update has run without the one at this position. */
   skipped([source, number]: Position): Skipped | undefined {
-    // reason: only `skipping` writes these rows.
+    // reason: only `skipping` and `NewWork` write these rows.
     const row = this.#rows.row(OVERTAKEN_TABLE, source) as Skipped | undefined;
     return row !== undefined && number <= row.through ? row : undefined;
+  }
+
+  /** The first position of each source that was first skipped after this time. */
+  skippedAfter(at: number): Position[] {
+    return [...this.#rows.scan(OVERTAKEN_TABLE, PRIMARY, ALL, false)]
+      .filter(({ row }) => row['listed'] === undefined && Number(row['at']) > at)
+      .map(({ key }) => [key, 1]);
   }
 
   /** The rows for the commit `csn`, which runs without the updates up to these positions. */
