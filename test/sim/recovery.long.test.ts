@@ -6,7 +6,8 @@ import { WORLDS } from './worlds.js';
 
 test('the devices bring a lost day back', () => mustHold(1, 24, WORLDS['recovery']));
 
-test('an update that waits on its device is not skipped', () => mustHold(2149, 2149, WORLDS['recovery']));
+test('an update that waits on its device is not skipped', () =>
+  mustHold(2149, 2149, { recovery: { hasBooks: false, hasCouriers: false, worksOn: false, keptMs: undefined } }));
 
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });

@@ -3,7 +3,7 @@
  * result that nobody has seen, which the other checks would not notice. These two know nothing of
  * how an update gets to the server, because they would then share the blind spots of that code.
  */
-import { updateKey, type CommitEntry, type Effect, type Update } from '@oxbow/sdk/protocol';
+import { isRecoveringHistory, updateKey, type CommitEntry, type Effect, type Update } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -28,8 +28,8 @@ export interface Screen {
 interface Made {
   readonly name: string;
   readonly device: string;
-  /** What its author saw: the first `csn` of these commits, and these pending updates. */
-  readonly saw: { readonly commits: readonly CommitEntry[]; readonly csn: number; readonly pending: readonly string[] };
+  /** What its author had seen: so many commits of each history, and these pending updates. */
+  readonly saw: { readonly commits: ReadonlyMap<readonly CommitEntry[], number>; readonly pending: readonly string[] };
   /** The rows that it changed on its author's screen. */
   readonly attempt: readonly string[];
   /** The commits with which it was shown as committed, each in its list of commits. */
@@ -52,6 +52,8 @@ export class ShownChecks {
   /** Conflicts name their updates by the ids that these had last. */
   readonly #byId = new Map<string, Made>();
   readonly #looked = new WeakMap<object, { commits: unknown; csn: number; conflicts: unknown }>();
+  /** By device and space. */
+  readonly #seen = new Map<string, Map<readonly CommitEntry[], number>>();
   readonly #unverified = new Set<string>();
   readonly #partsOf: (entry: CommitEntry) => readonly Effect[];
 
@@ -69,8 +71,10 @@ export class ShownChecks {
     // A conflict that is retried keeps its name.
     if (name === undefined || this.#in(space).has(name)) return;
     const pending = names.filter((_, at) => shown[at]?.own === false && shown[at].effects.length > 0);
+    // People remember what they were shown before a recovery, and expect it to come back first.
+    const lost = isRecoveringHistory(replica.insides.state.history) ? this.#seen.get(`${device} ${space}`) ?? [] : [];
     const made: Made = {
-      name, device, saw: { commits, csn: replica.isLoaded ? replica.csn : 0, pending }, attempt: rowsIn(shown[index]?.effects ?? []),
+      name, device, saw: { commits: new Map([...lost, [commits, replica.isLoaded ? replica.csn : 0]]), pending }, attempt: rowsIn(shown[index]?.effects ?? []),
       confirmed: new Map(), conflicts: new Map(), isForgotten: false,
     };
     this.#in(space).set(name, made);
@@ -84,6 +88,7 @@ export class ShownChecks {
     const before = this.#looked.get(replica);
     const [csn, conflicts] = [replica.csn, replica.conflicts()];
     this.#looked.set(replica, { commits, csn, conflicts });
+    this.#seen.set(`${device} ${space}`, (this.#seen.get(`${device} ${space}`) ?? new Map()).set(commits, csn));
     for (const entry of commits.slice(before?.commits === commits ? before.csn : 0, csn)) {
       const made = this.#in(space).get(nameIn(entry));
       if (made?.device !== device) continue;
@@ -192,7 +197,8 @@ export class ShownChecks {
       const { saw } = later;
       const ofLater = finals.get(later.name);
       if (ofLater === undefined || !hasApplied(ofLater)) continue;
-      const committed = saw.commits === commits ? [] : saw.commits.slice(0, saw.csn).filter((entry) => entry !== commits[entry.csn - 1]);
+      const committed = [...saw.commits].flatMap(([seen, csn]) => (seen === commits ? [] : seen.slice(0, csn)))
+        .filter((entry) => entry !== commits[entry.csn - 1]);
       for (const name of [...saw.pending, ...committed.filter(hasApplied).map(nameIn)]) {
         const [earlier, ofEarlier] = [this.#in(space).get(name), finals.get(name)];
         if (earlier && ofEarlier && ofEarlier.csn > ofLater.csn) yield { earlier, later, ofEarlier, ofLater };

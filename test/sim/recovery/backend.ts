@@ -4,7 +4,8 @@ import { Worker } from '../../../packages/sdk/src/features/backend/jobs/worker.j
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { Violation } from '../checks/checkers.js';
 import { awaited } from '../train/cast.js';
-import { Device, JOBS, type app, type Scenery, type Server } from './cast.js';
+import { EPOCH_MS } from '../world/world.js';
+import { BOOKS, Device, JOBS, type app, type Scenery, type Server } from './cast.js';
 
 const DONE = 'open/done';
 
@@ -28,6 +29,17 @@ export function startBackend(scenery: Scenery, name: string): Device {
     });
   }
   return device;
+}
+
+/** A backend takes a lock in the books, and is never seen again. */
+export function lockBooks(scenery: Scenery): void {
+  const { world } = scenery;
+  const device = new Device('backend', scenery, 'backend+books');
+  device.switchOn();
+  const books: SpaceReplica<typeof app> = awaited(world, (done) => device.hosts[0]?.open(BOOKS, done));
+  books.mutate('oxbowTake', { id: 'ticket', name: 'month-end', leaseMs: 10_000, label: null }, EPOCH_MS + world.now);
+  world.run(world.now + 500);
+  device.switchOff();
 }
 
 export function checkJobs(server: Server, shops: readonly string[]): void {

@@ -2,9 +2,10 @@
  * The app, the server and the devices of a lost day. The server keeps its groups in memory without
  * Paxos, so that a backup is a copy of a map and a seed is cheap.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
-import type { CommitEntry, OxbowError, Row } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, OxbowError, Row } from '@oxbow/sdk/protocol';
 import { defineWorkspaces, workspaceRights } from '@oxbow/sdk/workspaces';
 import { MemoryTabs, type MemoryTab } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
@@ -71,6 +72,10 @@ export const app = defineApp({
       args: unchecked<string>(), spaces: () => [PRICES],
       apply: (tx, id) => tx.cell.put({ id, value: tx.in(PRICES).cell.get('price')?.value ?? 0 }),
     }),
+    bill: define({
+      args: unchecked<string>(), spaces: () => [BOOKS],
+      apply: (tx, id) => tx.in(BOOKS).cell.put({ id, value: tx.in(BOOKS).cell.all().length + 1 }),
+    }),
     claim: define({
       args: unchecked<Cell>(), check: (tx, { id }) => !tx.cell.has(id), apply: (tx, cell) => tx.cell.put(cell),
       alternatives: ({ id, value }) => [1, 2, 3].map((next) => ({ id: `${id} ${next}`, value })),
@@ -100,6 +105,7 @@ export interface Scenery {
   readonly random: Random;
   readonly network: Network;
   readonly disaster: Disaster;
+  readonly reported: (user: string, error: OxbowError) => void;
 }
 
 const raise = (error: OxbowError): never => {
@@ -147,6 +153,14 @@ export class Server {
     const commits = all.get(space) ?? [];
     this.#commits.set(history, all.set(space, commits));
     return commits;
+  }
+
+  /** What the update of this commit has written to other spaces. */
+  partsOf(entry: CommitEntry): Effect[] {
+    return Object.entries(entry.parts ?? {}).flatMap(([space, csn]) => {
+      const parts = [...this.#commits.values()].flatMap((all) => all.get(space)?.[csn - 1] ?? []);
+      return parts.find(({ of }) => isDeepStrictEqual(of?.id, entry.id))?.effects ?? [];
+    });
   }
 
   backUp(): readonly MemoryDisk[] {
@@ -312,6 +326,10 @@ export class Device {
     this.#scenery.network.cutWhere((client) => client === process?.name, 'client crashed');
   }
 
+  goOffline(): void {
+    for (const host of this.hosts) host.goOffline();
+  }
+
   stopEars(on: boolean): void {
     const { network } = this.#scenery;
     for (const { process: { name } } of this.#tabs) {
@@ -334,7 +352,11 @@ export class Device {
     const host = new TabHost({
       app, storage, user: this.user, clock: process.clock, dev: false, fallbackToMemory: false, joinSpaces,
       transports: [network.transport(process, ['ws://server'])], entropy: { id: () => ids.uuid(), seed: () => ids.uint32() },
-      onReport: (error) => (error.code === 'invariant' ? raise(error) : world.trace(`${process.name} reports ${error.code}`)),
+      onReport: (error) => {
+        if (error.code === 'invariant') raise(error);
+        world.trace(`${process.name} reports ${error.code}`);
+        this.#scenery.reported(this.user, error);
+      },
     }, driver, storage);
     let hasStarted = false;
     host.start((started) => {

@@ -16,15 +16,17 @@ import { awaited } from '../train/cast.js';
 import { Network, QUIET_NETWORK } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { EPOCH_MS, type World } from '../world/world.js';
-import { checkJobs, startBackend } from './backend.js';
+import { checkJobs, lockBooks, startBackend } from './backend.js';
 import { Device, PRICES, Server, type app, type Scenery, type Word, type WordRow } from './cast.js';
-import { STEPS, type Disaster } from './draw.js';
+import { CALM, STEPS, type Disaster } from './draw.js';
 
 const WORKSPACE = workspaceId('home/ann', 'nonce');
 const [MEMBERS, TEAM, DIARY] = [`{${WORKSPACE}}`, `{${WORKSPACE}}/team`, 'open/diary'];
 const OPEN = ['open/a', 'open/b'];
 const WITH_WORDS = [TEAM, ...OPEN];
-const WATCHED = [...WITH_WORDS, PRICES, MEMBERS];
+/** Nobody writes here before the couriers come. */
+const FRESH = 'open/fresh';
+const WATCHED = [...WITH_WORDS, PRICES, MEMBERS, FRESH];
 const SETTLE_MS = 180_000;
 
 type Backup = ReturnType<Server['backUp']>;
@@ -48,7 +50,7 @@ export class LostDay {
   readonly #said: Said[] = [];
   /** The words of the open spaces, in their order before the loss. */
   readonly #orders = new Map<string, readonly string[]>();
-  readonly #shown = new ShownChecks();
+  readonly #shown = new ShownChecks((entry) => this.#server.partsOf(entry));
   readonly #watched = new WeakSet<object>();
   readonly #scenery: Scenery;
   readonly #backend: Device | undefined;
@@ -59,16 +61,21 @@ export class LostDay {
     this.#random = random.fork('day');
     this.#disaster = disaster;
     this.#network = new Network(world, { random: random.fork('network'), faults: QUIET_NETWORK });
-    const scenery = this.#scenery = { world, random, disaster, network: this.#network };
+    const reported: Scenery['reported'] = (user, { code, message }) => {
+      if (code === 'recovery-unverified') this.#shown.unverified(user, message.split("'")[1] ?? '');
+    };
+    const scenery = this.#scenery = { world, random, disaster, reported, network: this.#network };
     this.#server = new Server(scenery);
     this.#devices = [new Device('ann', scenery), new Device('bob', scenery), new Device('cid', scenery)];
     this.#newcomer = new Device('dan', scenery);
+    if (disaster.hasBooks) lockBooks(scenery);
     if (disaster.hasJobs) this.#backend = startBackend(scenery, 'backend');
   }
 
   play(coverage: Coverage): void {
-    const { straggler, again, keptEntries, isDeaf, erasure, hasPeers, isEager, hasJobs, holds } = this.#disaster;
+    const { straggler, again, keptEntries, isDeaf, erasure, hasPeers, isEager, hasJobs, holds, hasCouriers, worksOn } = this.#disaster;
     const backups = this.#work();
+    if (hasCouriers) this.#sendCouriers();
     const before = this.#rows();
     for (const space of OPEN) this.#orders.set(space, this.#words(space).map(({ word }) => word));
     const applied = this.#said.filter((one) => this.#rowOf(one));
@@ -86,9 +93,10 @@ export class LostDay {
       device.switchOn();
       if (isEager && device === order[0]) this.#workEagerly();
       this.#suffer();
-      if (this.#backend?.isOn && this.#random.chance(0.3)) {
+      if (worksOn && device === order[0]) this.#workOn(device);
+      if (this.#backend?.isOn && device === againAfter) {
         this.#backend.switchOff();
-        startBackend(this.#scenery, 'next backend');
+        startBackend(this.#scenery, 'backend+next');
       }
       if (again === 'no' || device !== againAfter) continue;
       const backup = again === 'recovering' ? this.#server.backUp() : backups[again];
@@ -96,7 +104,7 @@ export class LostDay {
       this.#restore(backup);
     }
     // A device that got all rows at once cannot know that the commit before its own stays lost.
-    const hasGaps = away !== undefined || keptEntries < STEPS || isDeaf || again !== 'no' || erasure !== 'none';
+    const hasGaps = away !== undefined || keptEntries < STEPS || isDeaf || hasCouriers || again !== 'no' || erasure !== 'none';
     if (!this.#settles(30_000)) {
       if (!hasGaps && !holds) throw new Violation('nobody waits once all devices are back', this.#state);
       this.#server.endWaiting();
@@ -104,7 +112,10 @@ export class LostDay {
     this.#settle();
     if (straggler === 'late') {
       this.#server.endWaiting();
-      away?.switchOn();
+      if (worksOn) this.#workOn(againAfter);
+      this.#settle();
+      if (holds) this.#checkHoldIsOver(away);
+      else away?.switchOn();
       this.#settle();
     }
 
@@ -157,6 +168,7 @@ export class LostDay {
       events[step]?.();
       this.#say(this.#random.pick(this.#devices));
       this.#trade(this.#random.pick(this.#devices), step);
+      if (this.#disaster.hasBooks && step % 6 === 1) this.#commit(this.#random.pick(this.#devices), this.#random.pick(OPEN), 'bill', `bill ${step}`);
     }
     this.#settle();
     this.#erase();
@@ -178,6 +190,34 @@ export class LostDay {
     device.switchOn();
     this.#open(device, space);
     this.#settle();
+  }
+
+  /** One device sees what the couriers have brought, and corrects it. */
+  #sendCouriers(): void {
+    const present = this.#devices.filter(({ isOn }) => isOn);
+    const [witness, space] = [this.#random.pick(present), this.#random.pick([FRESH, ...OPEN])];
+    const authors = present.filter((device) => device !== witness);
+    for (const device of present) this.#open(device, space);
+    this.#settle();
+    for (const author of authors) author.goOffline();
+    this.#pass(200);
+    for (const [value, author] of authors.entries()) {
+      const replica = this.#open(author, space);
+      this.#mutate(replica, 'set', { id: 'pump', value });
+      this.#mutate(replica, 'count', 'tickets');
+      const courier = new Device(author.user, { ...this.#scenery, disaster: CALM }, `${author.user}+courier`);
+      courier.switchOn();
+      const bag: SpaceReplica<typeof app> = awaited(this.#world, (done) => courier.hosts[0]?.open(space, done));
+      this.#pass(500);
+      bag.receiveUpdates(replica.tentative.map((update) => ({ ...update, rescued: true })));
+      this.#pass(500);
+      const isDelivered = this.#server.rows(space, 'cell').some((cell) => cell['id'] === 'tickets' && cell['value'] === value + 1);
+      if (!isDelivered) throw new Violation('everything settles once the faults are over', `the courier of ${author.user}`);
+      for (const device of [author, courier]) device.switchOff();
+    }
+    this.#commit(witness, space, 'count', 'tickets');
+    this.#commit(witness, space, 'set', { id: 'pump', value: 2 });
+    this.#pass(200);
   }
 
   #erase(): void {
@@ -230,6 +270,16 @@ export class LostDay {
   #workEagerly(): void {
     this.#newcomer.switchOn();
     for (const space of OPEN) this.#mutate(this.#open(this.#newcomer, space), 'count', 'invoices');
+    if (this.#disaster.hasBooks) this.#mutate(this.#open(this.#newcomer, 'home/dan'), 'bill', 'eager');
+  }
+
+  #workOn(device: Device): void {
+    for (const space of [...OPEN, PRICES]) {
+      const replica = this.#open(device, space);
+      this.#pass(500);
+      this.#mutate(replica, 'set', { id: space === PRICES ? 'price' : 'pump', value: Math.round(this.#world.now) });
+    }
+    this.#pass(500);
   }
 
   #workOffline(): Said[] {
@@ -347,6 +397,18 @@ export class LostDay {
 
   // The checks.
 
+  /** Somebody else keeps working while a late device brings its work back. */
+  #checkHoldIsOver(away: Device | undefined): void {
+    this.#newcomer.switchOn();
+    this.#commit(this.#newcomer, 'home/dan', 'count', 'days');
+    away?.switchOn();
+    for (let second = 0; second < 5; second++) {
+      const receipt = this.#mutate(this.#open(this.#newcomer, 'home/dan'), 'count', 'days');
+      this.#pass(1_000);
+      if (receipt.stage !== 'committed') throw new Violation('a hold that has ended stays ended', this.#state);
+    }
+  }
+
   #words(space: string): WordRow[] {
     return (this.#server.rows(space, 'word') as unknown as WordRow[]).toSorted((a, b) => a.position - b.position);
   }
@@ -384,7 +446,7 @@ export class LostDay {
   }
 
   #checkShown(coverage: Coverage, hasGaps: boolean): void {
-    const { isDeaf, crashes, again, holds } = this.#disaster;
+    const { isDeaf, crashes, again, holds, worksOn } = this.#disaster;
     for (const device of this.#devices) {
       if (!device.isOn) this.#shown.forgot(device.user);
       else for (const space of WATCHED) this.#open(device, space);
@@ -399,7 +461,7 @@ export class LostDay {
       this.#shown.check(space, commits, coverage);
       // A deaf device never saw its commits, and a tab may crash before it shows one.
       if (!isDeaf && again === 'no') this.#shown.checkNoFalseAlarm(space, commits);
-      if (hasGaps || crashes) continue;
+      if (hasGaps || crashes || (worksOn && !holds)) continue;
       this.#shown.checkInOrder(space, commits);
       const [changed] = holds ? this.#shown.changedIn(space, commits) : [];
       if (changed) throw new Violation('with new work held, everything comes back exactly', `${changed} in ${space}`);

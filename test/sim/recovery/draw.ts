@@ -7,7 +7,7 @@ export interface Disaster {
   /** How many commits the server keeps. With few, a device that was away gets all rows. */
   readonly keptEntries: number;
   /** See `NodeLimits.keptMs`. */
-  readonly keptMs?: number;
+  readonly keptMs?: number | undefined;
   /** The step of the day at which the backup is taken. At 0, the workspace does not exist yet. */
   readonly backupAt: number;
   /** `late`: one device returns after the waiting period. `never`: it does not return. */
@@ -28,6 +28,12 @@ export interface Disaster {
   readonly hasJobs: boolean;
   /** True if the operator holds new work. */
   readonly holds: boolean;
+  /** True if people number invoices in a space that they have closed, and that has a lock. */
+  readonly hasBooks: boolean;
+  /** True if couriers deliver the last updates of two devices, which never hear of the commits. */
+  readonly hasCouriers: boolean;
+  /** True if people who are back overwrite rows, while others may still be away. */
+  readonly worksOn: boolean;
 }
 
 export const STEPS = 36;
@@ -35,6 +41,7 @@ export const STEPS = 36;
 export const CALM: Disaster = {
   groups: 1, tabs: 1, keptEntries: 1_000, backupAt: 0, straggler: 'none', crashes: false, again: 'no',
   erasure: 'none', missesErasure: false, isDeaf: false, hasPeers: false, isEager: false, hasJobs: false, holds: false,
+  hasBooks: false, hasCouriers: false, worksOn: false,
 };
 
 export const drawDisaster = (random: Random): Disaster => ({
@@ -43,5 +50,6 @@ export const drawDisaster = (random: Random): Disaster => ({
   crashes: random.chance(0.5), again: random.pick(['no', 'no', 'no', 'same', 'later', 'recovering'] as const),
   erasure: random.pick(['none', 'delete-space', 'forget-history'] as const), missesErasure: random.chance(0.5),
   isDeaf: random.chance(0.2), hasPeers: random.chance(0.5), isEager: random.chance(0.5), hasJobs: random.chance(0.3),
-  holds: random.chance(0.4),
+  holds: random.chance(0.4), hasBooks: random.chance(0.5), hasCouriers: random.chance(0.3), worksOn: random.chance(0.5),
+  ...random.chance(0.25) && { keptMs: 1_000 },
 });
