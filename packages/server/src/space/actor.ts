@@ -4,7 +4,7 @@
  * majority of the servers has it on disk ("chosen"). (Terry et al., SOSP'95 §4.1 describes such a
  * primary server. Here a commit must also be on disk first.)
  */
-import { failedRowsOf, isMirrored, mayReturn, type FailedRow } from '@oxbow/sdk/internal';
+import { failedRowsOf, isMirrored, mayReturn, wasCommitted, type FailedRow } from '@oxbow/sdk/internal';
 import { Refusals, formIn } from '@oxbow/sdk/model';
 import type { Reader, Standing, Tables } from '@oxbow/sdk/model';
 import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
@@ -403,7 +403,7 @@ export class SpaceActor {
 
   /** The commit that a recovered update had in one of its spaces, as its device says. */
   #lostCommitOf({ context: { was } }: Update, space = this.space): Made['lost'] {
-    if (this.recovered === undefined || was?.csns === undefined) return undefined;
+    if (this.recovered === undefined || !wasCommitted(was)) return undefined;
     const here = (csns: Parts = {}): number => (Object.hasOwn(csns, space) ? csns[space] ?? 0 : 0);
     const later = was.later?.map(({ history, after, csns }) =>
       ({ history, after: here(after), csn: here(csns) }));

@@ -5,7 +5,8 @@
  * it also reaches an author who gets all rows instead. See docs/internals/identity.md.
  */
 import {
-  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, type Remark,
+  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommitted, wasCommittedIn,
+  type Remark,
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
 import { calledAt } from '@oxbow/sdk/protocol';
@@ -71,14 +72,14 @@ export class Review {
     const byPlace = this.#isUnplaced(update)
       ? this.#overtaken.skippedAfter(calledAt(update)) : this.#latePlaces(places);
     const late = [...byId, ...byPlace];
-    const hasPlace = Object.hasOwn(was?.csns ?? {}, space);
+    const hasPlace = wasCommittedIn(was, space);
     const blind = given.effects.filter(({ table, key }) => !given.reads?.keys.get(table)?.has(key));
     if (this.#overtaken.overwrites(hasPlace ? late : byId, blind).length > 0) {
       return adding(instead(given, { ...rejected(TOO_LATE), steps: given.steps }), skipping);
     }
     const madeIn = this.madeIn(update);
     // Pending work that reads a row builds on its newer value, as all offline work does.
-    const replacing = was?.csns !== undefined ? given.effects : blind;
+    const replacing = wasCommitted(was) ? given.effects : blind;
     const isOutOfOrder = given.replacesNewWork === true
       || this.#newWork?.isReplacedBy(madeIn, replacing, now) === true
       || (late.length > 0 && this.#overtaken.disturbs(late, given.effects, now));

@@ -12,7 +12,7 @@ import { seenSpacesMax } from '../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
 import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
 import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
-import { mayReturn } from '../../protocol/wire/returning.js';
+import { mayReturn, wasCommitted, wasCommittedIn } from '../../protocol/wire/returning.js';
 import { ownIn, ruleOf } from '../../replica/identity/own-commits.js';
 import type { Extension } from '../../replica/extensions.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
@@ -170,13 +170,13 @@ export class Recovery<A extends AppDefinition> implements Extension {
   #withRightsInOrder(home: OpenSpace<A>, update: Update): Update {
     const { id, context, context: { was } } = update;
     const { state: ours } = home.replica.insides;
-    if (was?.csns === undefined || ours.held(id)?.own !== true) return update;
+    if (!wasCommitted(was) || ours.held(id)?.own !== true) return update;
     const members = ruleOf(ours);
     let { after } = was;
     for (const other of this.#host.machine.spaces.values()) {
       const { space, replica: { insides: { state } } } = other;
       if (Object.hasOwn(after, space)) continue;
-      if (space !== members && !Object.hasOwn(was.csns, ruleOf(state))) continue;
+      if (space !== members && !wasCommittedIn(was, ruleOf(state))) continue;
       const csn = lastOwnBefore(other, was);
       if (csn !== undefined) after = { ...after, [space]: csn };
     }
@@ -189,12 +189,13 @@ export class Recovery<A extends AppDefinition> implements Extension {
    */
   #withHeldPlaces(home: OpenSpace<A>, update: Update): Update {
     const { id, context, context: { was } } = update;
-    if (was?.csns === undefined || home.replica.insides.state.held(id)?.own !== true) return update;
+    if (!wasCommitted(was) || home.replica.insides.state.held(id)?.own !== true) return update;
     const next = new Map(Object.entries(was.next ?? {}));
     for (const other of this.#host.machine.spaces.values()) {
       const first = other.replica.insides.state.layers.log.entries.find(({ own }) => own)?.update;
       const held = first?.context.was;
-      if (!first || !held?.csns || held.us <= was.us || !this.#mustWait(other, first)) continue;
+      if (!first || !wasCommitted(held) || held.us <= was.us) continue;
+      if (!this.#mustWait(other, first)) continue;
       const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
       for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
         next.set(space, Math.min(us, next.get(space) ?? us));
@@ -225,7 +226,7 @@ export const awaitsRecovery = (
 function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): number | undefined {
   const { recoverableCommits, layers: { log } } = replica.insides.state;
   const isEarlier = (was: FormerPlace | undefined): boolean =>
-    was?.csns !== undefined && was.history === place.history && was.us < place.us;
+    wasCommitted(was) && was.history === place.history && was.us < place.us;
   const pending = log.entries.findLast(({ own, update }) => own && isEarlier(update.context.was));
   const last = pending?.update
     ?? recoverableCommits.findLast(({ body }) => isEarlier(body?.context.was))?.body;
@@ -236,7 +237,7 @@ function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): numbe
 function hasEarlier({ replica }: OpenSpace, place: FormerPlace): boolean {
   for (const { own, update: { context: { was } } } of replica.insides.state.layers.log.entries) {
     if (!own) continue;
-    if (was?.csns === undefined || (place.csns !== undefined && was.us >= place.us)) return false;
+    if (!wasCommitted(was) || (wasCommitted(place) && was.us >= place.us)) return false;
     if (Object.keys(was.csns).some((space) => Object.hasOwn(place.after, space))) return true;
   }
   return false;

@@ -3,7 +3,9 @@
  * how two results are compared, and how the server tells an author that a result has changed.
  */
 import { updateKey } from '../data/ids.js';
-import type { CommitEntry, Effect, KeyText, Outcome, Update } from '../data/update.js';
+import type {
+  CommitEntry, Effect, FormerPlace, KeyText, Outcome, Parts, Update,
+} from '../data/update.js';
 import { checksum } from './page.js';
 
 /** True for the mutations of a backend's locks, jobs, cursors and mirror. */
@@ -25,6 +27,15 @@ export function mayReturn(entry: CommitEntry): boolean {
   if (of !== undefined) return !isMirrored(entry);
   return outcome.kind !== 'rejected' && name[0] !== '.' && !isCoordination(name);
 }
+
+/** True for the place of a commit. False for new work, and for an update that was still pending. */
+export const wasCommitted = (
+  was: FormerPlace | undefined,
+): was is FormerPlace & { readonly csns: Parts } => was?.csns !== undefined;
+
+/** True if the device knows the number of its lost commit in this space. */
+export const wasCommittedIn = (was: FormerPlace | undefined, space: string): boolean =>
+  Object.hasOwn(was?.csns ?? {}, space);
 
 /** False for the server's own tables, and for jobs, whose rows have the time of their commit. */
 export const isShownTable = ({ table }: Pick<Effect, 'table'>): boolean =>

@@ -8,7 +8,9 @@ import * as limits from '../../protocol/data/limits.js';
 import { copyCommit } from '../../protocol/data/copy-commit.js';
 import { realHistory } from '../../protocol/index.js';
 import type { CommitEntry, FormerPlace, Parts, PriorCommit, SpaceId } from '../../protocol/index.js';
-import { hashOfRows, isCoordination, isShownTable, mayReturn } from '../../protocol/wire/returning.js';
+import {
+  hashOfRows, isCoordination, isShownTable, mayReturn, wasCommitted,
+} from '../../protocol/wire/returning.js';
 import type { RecentLog } from '../log/recent-log.js';
 import type { OwnIds } from './own-ids.js';
 import { isOwnCommit } from './rolled-back.js';
@@ -69,7 +71,8 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
   const history = realHistory(state.history);
   const was = entry.body?.context.was;
   const isRecent = seen !== undefined || kept.at(csn) === entry;
-  const isPlaced = was?.csns && (!isRecent || (was.later?.at(-1) ?? was).history === history);
+  const isPlaced = wasCommitted(was)
+    && (!isRecent || (was.later?.at(-1) ?? was).history === history);
   if (isPlaced || !mayReturn(entry)) return entry;
   // A commit without rows may only repeat the outcome of another copy of its update.
   const isRepeat = entry.body?.formerly && !entry.parts && !entry.effects.some(isShownTable);
@@ -81,7 +84,7 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
   const last = lastToReturn(state, csn - 1);
   const after = { ...beforeParts, ...seen?.after, [space]: last };
   const place = { history, after, csns: { ...parts, [space]: through } };
-  if (was?.csns) {
+  if (wasCommitted(was)) {
     const later = [...was.later ?? [], place].slice(-limits.laterPlacesMax);
     return withPlace(entry, { ...was, later, rows });
   }

@@ -2,7 +2,7 @@
  * What the groups of a node share during a recovery: its waiting period, the hold on new work, and
  * the counts. When the period ends, the hold drains: the lost commits that have waited go first.
  */
-import type { RecoveryInfo } from '@oxbow/sdk/internal';
+import { wasCommitted, type RecoveryInfo } from '@oxbow/sdk/internal';
 import type { CommitEntry, FormerPlace } from '@oxbow/sdk/protocol';
 import { TOO_LATE } from '../../space/decision.js';
 import { begunMs, holdsNewWork } from '../../space/history-ids.js';
@@ -81,7 +81,7 @@ export class RecoveryPeriod {
     // Work that was still pending counts only if it has come too late for others who had seen it.
     const isLate = remark === 'order'
       || (outcome.kind === 'rejected' && outcome.code === TOO_LATE.code);
-    if (was.csns === undefined && !isLate) return undefined;
+    if (!wasCommitted(was) && !isLate) return undefined;
     this.progressAt = now;
     if (outcome.kind === 'rejected') this.rejected += 1;
     else {

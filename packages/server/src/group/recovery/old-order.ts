@@ -8,7 +8,7 @@
  *
  * With `--hold`, new work goes back to its sender as well, until the recovery has ended.
  */
-import { isCoordination, JOBS_LOCK, type RecoveryInfo } from '@oxbow/sdk/internal';
+import { isCoordination, JOBS_LOCK, wasCommitted, wasCommittedIn, type RecoveryInfo } from '@oxbow/sdk/internal';
 import { ALL, PRIMARY, type AppDefinition, type Reader } from '@oxbow/sdk/model';
 import { decodeEffects, encodeEffects, invariant, isSpaceId } from '@oxbow/sdk/protocol';
 import type {
@@ -109,9 +109,9 @@ export class OldOrder {
     const isNext = update.id.seq === actor.executedSeq(update.id.replica) + 1;
     invariant(isNext, 'only the next update of a replica waits for its old place');
     const { was } = update.context;
-    if (was?.csns === undefined && this.#isHeld(actor.space, update)) return this.#held(update);
+    if (!wasCommitted(was) && this.#isHeld(actor.space, update)) return this.#held(update);
     // A worker's lock must not wait for a lost job, which may wait to see that there is a worker.
-    if (was === undefined || (was.csns === undefined && isCoordination(update.name))) return READY;
+    if (was === undefined || (!wasCommitted(was) && isCoordination(update.name))) return READY;
 
     const { now, elapsedMs } = this.#node.turn;
     const waiter = this.#line.enter(actor.space, whoOf(actor.space, update.id), elapsedMs);
@@ -128,7 +128,7 @@ export class OldOrder {
     const idleMs = Math.min(this.#overtimeMs(waiter.sinceMs), now - this.#period.progressAt);
     if (idleMs >= OVERTIME_MS) this.#givenUp.add(waiter);
     if (isDoomed || this.#givenUp.has(waiter)) return READY;
-    if (was.csns !== undefined) this.#period.prolongHold(actor.space, now);
+    if (wasCommitted(was)) this.#period.prolongHold(actor.space, now);
     return this.#askSpaces(waiter, asking, author) ?? this.#ready(actor.space, asking);
   }
 
@@ -151,7 +151,7 @@ export class OldOrder {
     for (const [space, after] of placesIn(was.after)) {
       const question: TurnQuestion = {
         kind: 'turn', space, home, id: update.id, after, history: was.history, us: was.us,
-        writes: space === home || Object.hasOwn(was.csns ?? {}, space),
+        writes: space === home || wasCommittedIn(was, space),
         awaitsRight: this.#overtimeMs(waiter.sinceMs) < RIGHT_MS, mutation: update.name,
         isGuess: !Object.hasOwn(was.rows ?? {}, space), ...rightsOf(author, space),
       };

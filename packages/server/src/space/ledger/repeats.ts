@@ -4,6 +4,7 @@
  * from rows once those are gone (first-ids.ts), or under a stand-in (unproved-ids.ts). Nothing else
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
+import { wasCommitted } from '@oxbow/sdk/internal';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { FirstIds } from './first-ids.js';
@@ -94,7 +95,7 @@ export class Repeats {
    * because a second restore may bring back its commit unseen by the sender.
    */
   #isRuledOutBySender({ context }: Update): boolean {
-    const hasLooked = context.was?.csns === undefined && context.isUnsure !== true;
+    const hasLooked = !wasCommitted(context.was) && context.isUnsure !== true;
     return hasLooked && context.csn + 1 >= this.#parts.firstKeptCsn();
   }
 

@@ -7,7 +7,7 @@
  * A recovering history never ends, so rows are listed only at first. After that, a single row says
  * that the space has new work, and every latecomer is told.
  */
-import { isCoordination, isShownTable } from '@oxbow/sdk/internal';
+import { isCoordination, isShownTable, wasCommitted } from '@oxbow/sdk/internal';
 import { PRIMARY, sameValue, type Reader } from '@oxbow/sdk/model';
 import { calledAt, isRecoveringHistory, type Effect, type Update } from '@oxbow/sdk/protocol';
 import { begunMs } from '../history-ids.js';
@@ -36,7 +36,7 @@ export class NewWork {
    */
   madeIn(update: Update): string | undefined {
     const { was, csn } = update.context;
-    if (was?.csns !== undefined) return was.history;
+    if (wasCommitted(was)) return was.history;
     if (calledAt(update) >= this.#begunAt) return undefined;
     return was?.history ?? (csn === 0 ? '' : undefined);
   }
