@@ -15,8 +15,8 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     name: 'recovered-as-they-arrive',
     what: 'a lost update does not wait for those of other devices',
     breaks: AS_BEFORE, home: after({ backupAt: 16 }),
-    file: `${server}/group/recovery/old-order.ts`,
-    find: 'actor.recovered?.has({ history, csn: after }) !== false',
+    file: `${server}/group/recovery/replay-order.ts`,
+    find: 'actor?.recovered?.has({ history, csn: after }) === true',
     put: 'true',
     // The check of the order would end each run before the rows are compared.
     without: { file: 'test/sim/checks/shown.ts', find: 'if (first) throw new Violation(FOLLOWS,', put: 'if (false) throw new Violation(FOLLOWS,' },
@@ -25,9 +25,9 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     name: 'gaps-skipped-in-any-order',
     what: 'all waiting updates run at once when the waiting period ends',
     breaks: 'waiting updates run in their old order', home: after({ straggler: 'never' }),
-    file: `${server}/group/recovery/old-order.ts`,
-    find: '!this.#line.hasEarlier({ ...waiter, us, after }, elapsedMs, reachedUs)',
-    put: 'true',
+    file: `${server}/group/recovery/turn-rules.ts`,
+    find: 'facts.hasEarlier()',
+    put: 'false',
   },
   {
     name: 'download-forgets-own-commits',

@@ -27,7 +27,7 @@ import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import { UPDATE_WAITS } from './predecessors.js';
-import { RECOVERY_WAITS } from './recovery/old-order.js';
+import { RECOVERY_WAITS } from './recovery/replay-order.js';
 
 const OK: Reception = { kind: 'ok' };
 const GAP: Reception = { kind: 'gap' };
@@ -170,14 +170,14 @@ export class SpaceFeed implements Holder {
     const { space, peers } = this.#actor;
     const [id, update] = [this.#recovering, this.#behindPeers];
     const isTurn = (this.#isToldOfRecovery && this.recovery === undefined)
-      || (id !== undefined && this.#group.oldOrder?.takeTurn(space, id) === true)
+      || (id !== undefined && this.#group.replayOrder?.takeTurn(space, id) === true)
       || (update !== undefined && peers.awaitedBy(update).length === 0);
     if (isTurn) this.#recovering = this.#behindPeers = undefined;
     return isTurn;
   }
 
   get recovery(): RecoveryInfo | undefined {
-    const info = this.#group.oldOrder?.infoFor(this.#actor.space);
+    const info = this.#group.replayOrder?.infoFor(this.#actor.space);
     this.#isToldOfRecovery = info !== undefined;
     return info;
   }

@@ -242,7 +242,7 @@ export class Node<E extends ServingEngine = Engine> {
     }
     allDone<GroupHost, Partial<RecoveryStatus> | undefined>(
       [...this.#hosts.values()],
-      (host, next) => host.request(({ group }, answer) => answer(group.oldOrder?.waiting), next),
+      (host, next) => host.request(({ group }, answer) => answer(group.replayOrder?.waiting), next),
       (groups) => done(totalOf([period, ...groups.map((one) => one ?? {})])));
   }
 

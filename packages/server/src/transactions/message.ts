@@ -177,7 +177,7 @@ export type OrderMessage = {
   | { readonly kind: 'settled'; readonly standing: Standing }
 );
 
-/** May the lost update `id` of `home` return, as far as `space` goes (recovery/old-order.ts)? */
+/** May the lost update `id` of `home` return, as far as `space` goes (recovery/replay-order.ts)? */
 export interface TurnQuestion {
   readonly kind: 'turn';
   readonly space: SpaceId;

@@ -2,8 +2,26 @@
  * Which devices wait with a lost update, and for which old place. The updates stay on the devices,
  * which ask again every few seconds. So a new leader soon knows the same, and nothing is stored.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, FormerPlace, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { Author } from '../../space/ledger/author.js';
 import type { TurnQuestion } from '../../transactions/message.js';
+
+/** The update with which a waiter has last asked in its home. */
+export interface WaitingUpdate {
+  readonly update: Update;
+  readonly author: Author;
+  was: FormerPlace;
+  readonly sinceMs: number;
+  /** The spaces of other groups that have answered, and whether it is the update's turn there. */
+  readonly answers: Map<SpaceId, boolean>;
+  /** The space for which the update has last gone back to its sender. */
+  awaited?: SpaceId | undefined;
+  /** True if that wait is over, and the sender has not been told yet. */
+  isWoken?: boolean;
+  /** See `Replay`. */
+  readonly earlierRows: Map<SpaceId, readonly Effect[]>;
+  isPutOff?: boolean;
+}
 
 /** The next lost update of one replica in one home, as one of its spaces sees it. */
 export interface Waiter {
@@ -22,6 +40,10 @@ export interface Waiter {
   isAhead?: boolean;
   /** Set while it is not its turn in this space. */
   blocked?: TurnQuestion | undefined;
+  /** Set only in the update's home, until it has run. */
+  waiting?: WaitingUpdate | undefined;
+  /** See `decideTurn`. */
+  stalledMs?: number;
 }
 
 /** More waiters than these are not remembered, so the others do not let them go first. */
@@ -43,21 +65,26 @@ export class WaitingLine {
     return this.#lines.get(this.#lineOf(space))?.get(`${space} ${who}`);
   }
 
-  enter(space: SpaceId, who: string, nowMs: number): Waiter {
+  /** Returns the waiter that is in the line, or a new one that can `enter` it. */
+  waiterFor(space: SpaceId, who: string, nowMs: number): Waiter {
     if (nowMs - this.#sweptMs > SWEEP_MS) this.#sweep(nowMs);
     const known = this.find(space, who);
     if (known !== undefined) return known;
     const [other] = this.waiters(nowMs, space);
-    const waiter = {
-      who, space, us: Infinity, after: 0, count: 0, sinceMs: nowMs, untilMs: nowMs,
-      lineSinceMs: other?.lineSinceMs ?? nowMs,
+    const sinceMs = this.#size < WAITERS_MAX ? nowMs : -Infinity;
+    return {
+      who, space, us: Infinity, after: 0, count: 0, sinceMs, untilMs: nowMs,
+      lineSinceMs: Math.min(other?.lineSinceMs ?? nowMs, sinceMs),
     };
-    if (this.#size >= WAITERS_MAX) return { ...waiter, sinceMs: -Infinity, lineSinceMs: -Infinity };
+  }
+
+  enter(waiter: Waiter): void {
+    const { space, who } = waiter;
+    if (this.#size >= WAITERS_MAX || this.find(space, who) !== undefined) return;
     const name = this.#lineOf(space);
     const line = this.#lines.get(name) ?? new Map<string, Waiter>();
     this.#lines.set(name, line.set(`${space} ${who}`, waiter));
     this.#size += 1;
-    return waiter;
   }
 
   /** `reachedUs` tells how far a space has come, which outdates the places that were kept in it. */
