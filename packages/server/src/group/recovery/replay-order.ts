@@ -228,7 +228,8 @@ export class ReplayOrder {
     const guessesIn = actor && guessIn(actor, question, this.#node.config.app);
     const waiter = this.#line.waiterFor(space, whoOf(home, id), elapsedMs);
     const facts = { ...this.#factsAbout(waiter, question), right, guessesIn };
-    const isTurn = VERDICTS[this.#decide(id, space, facts)] === 'runs';
+    const reason = isAhead ? decideTurn(facts) : this.#decide(id, space, facts);
+    const isTurn = VERDICTS[reason] === 'runs';
     if (right !== 'granted' || guessesIn !== undefined) return isTurn;
 
     invariant(space === home || !waiter.waiting, 'an update waits only in its home');

@@ -100,6 +100,7 @@ export class TestServer {
   constructor(options: {
     limits?: Partial<NodeLimits>; disk?: MemorySegments; store?: TestStore; segmentBytes?: number;
     dev?: boolean;
+    history?: string;
     app?: AppDefinition | undefined;
     /** True: the server has one of several groups. See `foreign`. */
     isOfGroup?: boolean;
@@ -116,7 +117,7 @@ export class TestServer {
     this.log = this.#newLog();
     this.machine = new GroupMachine(
       {
-        app: this.#app, history: HISTORY, appliedSlot: this.store.appliedSlot,
+        app: this.#app, history: options.history ?? HISTORY, appliedSlot: this.store.appliedSlot,
         dev: options.dev ?? false,
         utf8: {
           encode: (text) => new TextEncoder().encode(text),
