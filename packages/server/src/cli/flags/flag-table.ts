@@ -75,3 +75,12 @@ export const duration: Parser = (name, text) => {
 };
 
 export const durationOrOff: Parser = (name, text) => (text === 'off' ? 0 : duration(name, text));
+
+/** Also takes minutes. A time for which data is kept does not, because `6m` may mean months. */
+export const waitOrOff: Parser = (name, text) => {
+  if (/^[1-9]\d{0,4}m$/.test(text)) return Number.parseInt(text, 10) * 60_000;
+  if (/^(off|[1-9]\d{0,4}[hd])$/.test(text)) return durationOrOff(name, text);
+  throw new OxbowError(
+    'config-invalid', `Cannot use ${name} '${text}': give a number of minutes, hours or days, such as 5m or 12h, or off.`,
+  );
+};

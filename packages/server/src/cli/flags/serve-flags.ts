@@ -7,7 +7,8 @@ import type { Command } from 'commander';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { ServerOptions } from '../../host/server-options.js';
 import {
-  count, duration, durationOrOff, megabytes, withFlags, type Flag, type Parser, type Values,
+  count, duration, durationOrOff, megabytes, waitOrOff, withFlags,
+  type Flag, type Parser, type Values,
 } from './flag-table.js';
 
 export interface ServeFlag extends Flag {
@@ -118,8 +119,8 @@ const PRODUCTION = {
     limit: ['keptMs', duration],
   },
   recoveryWait: {
-    takes: '<time>', help: 'for how long after a restore with --recover lost updates wait for earlier ones, or off (default: 24h)',
-    limit: ['recoveryWaitMs', durationOrOff],
+    takes: '<time>', help: 'for how long after a restore with --recover lost updates wait for earlier ones, such as 5m or 2h, or off (default: 24h)',
+    limit: ['recoveryWaitMs', waitOrOff],
   },
   filesQuota: {
     takes: '<MB>', help: 'size of all files of one space (default: 10 GiB)',
