@@ -61,27 +61,59 @@ test('a receipt from before a recovery can be undone, even if its update had a n
   expect([await valueIn(hers, 'sum'), hers.conflicts]).toEqual([0, []]);
 });
 
-test('the work of a job is done once, whether its handler uses a mutation or a transaction', async () => {
+test.each(['device', 'call over HTTP'])('a job runs again when its %s adds it again, although its handler\'s mutation is back', async (source) => {
   const { stage, ann, hers, backup } = await start();
   const backend = await stage.device('backend');
   const [results, end] = [await backend.open('results'), new AbortController()];
+  const keys: string[] = [];
   const working = work(await backend.open('site'), {
-    mutate: () => results.mutate.add(1).until('committed'),
-    transact: (_, { key }) => backend.transact(['results'], { id: key }, (tx) => {
-      const { cell } = tx.in('results');
-      cell.put({ id: 'runs', value: (cell.get('runs')?.value ?? 0) + 1 });
-    }),
+    mail: async (_, { key }) => {
+      await results.mutate.set({ id: 'mail', value: 1 }).until('committed');
+      keys.push(key);
+    },
   }, { signal: end.signal, leaseMs: 2_000 });
   onTestFinished(() => (end.abort(), working));
-  const state = async () => [await hers.read((tx) => tx.oxbowJobArgs.all().length), await valueIn(results, 'sum'), await valueIn(results, 'runs')];
-  for (const kind of ['mutate', 'transact']) hers.mutate.order(kind);
-  await expect.poll(state, PATIENT).toEqual([0, 1, 1]);
+  if (source === 'device') await hers.mutate.order('mail').until('committed');
+  else await callOverHttp(stage, 'site');
+  await expect.poll(() => hers.read((tx) => tx.oxbowJob.all()), PATIENT).toEqual([]);
 
+  const [key] = keys.splice(0);
   ann.goOffline();
   await stage.restore(backup, '--recover');
-  await expect.poll(() => valueIn(results, 'sum'), PATIENT).toBe(1);
+  await expect.poll(() => valueIn(results, 'mail'), PATIENT).toBe(1);
+  if (source === 'device') ann.goOnline();
+  else await callOverHttp(stage, 'site');
+  await expect.poll(() => keys, PATIENT).toContain(key);
+});
+
+test('an update whose device had no commit of the space does not undo its correction in silence', async () => {
+  const { stage, ann, bob, backup } = await start(0);
+  const [hers, his] = [await ann.open('fresh'), await bob.open('fresh')];
+  ann.goOffline();
+  await hers.mutate.set({ id: 'valve', value: 340 }).until('saved');
+  const courier = await stage.device('ann');
+  await courier.importUnsynced(await ann.exportUnsynced());
+  await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
+  await courier.close();
+  await his.mutate.set({ id: 'valve', value: 34 }).until('committed');
+
+  await stage.restore(backup, '--recover');
+  await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(34);
   ann.goOnline();
-  await expect.poll(state, PATIENT).toEqual([0, 1, 1]);
+  await expect.poll(() => hers.conflicts, PATIENT).toMatchObject([{ changed: 'order' }]);
+  expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('set by "ann" in fresh');
+});
+
+test('offline work that reads another space does not bring a hold back', async () => {
+  const { stage, ann, hers } = await start(0);
+  await (await ann.open('prices')).mutate.set({ id: 'cider', value: 400 }).until('committed');
+  const backup = await stage.backUp();
+  ann.goOffline();
+  for (let sale = 0; sale < 60; sale++) hers.mutate.sell(`sale ${sale}`);
+  await stage.restore(backup, '--recover', '--hold');
+  ann.goOnline();
+  await expect.poll(() => valueIn(hers, 'last'), PATIENT).toBe(60);
+  expect([hers.health.recovery, hers.conflicts]).toEqual([undefined, []]);
 });
 
 test('a space that was recovered out of order can be exported and imported', async () => {

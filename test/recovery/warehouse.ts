@@ -15,6 +15,10 @@ export const app = defineApp({
   mutations: {
     ...coordination.mutations,
     set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    setThere: mutation({
+      args: unchecked<{ space: string; id: string; value: number }>(), spaces: ({ space }) => [space],
+      apply: (tx, { space, ...cell }) => tx.in(space).cell.put(cell),
+    }),
     add: mutation({
       args: unchecked<number>(), inverse: (by) => ({ name: 'add', args: -by }),
       apply: (tx, by) => tx.cell.put({ id: 'sum', value: (tx.cell.get('sum')?.value ?? 0) + by }),

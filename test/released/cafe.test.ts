@@ -78,6 +78,14 @@ describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (
       expect([ann, bob, cem, backend].flatMap(({ bar }) => bar.conflicts)).toEqual([]);
     });
 
+    test('a job that was marked as done runs again, because its work may be gone with its backend', async () => {
+      const { scene, of, node, deviceOf } = await reopen('cafe-held.gz');
+      await scene.running(startWorker(await deviceOf('backend-new'), of));
+      const { bar } = await deviceOf('bob');
+      await node.admin('recovery/end');
+      await expect.poll(() => bar.read((tx) => tx.ticket.all().map(({ guest }) => guest), PATIENT), WAIT).toContain('bob');
+    });
+
     test('a row whose step has failed keeps its values until it is replaced, and its space takes updates', async () => {
       const { scene, of, node } = await reopen('cafe-migrated.gz', menus.faulty);
       const salad = { ...SALAD, title: 'Side salad' };

@@ -75,10 +75,12 @@ export class RecoveryPeriod {
   }
 
   /** Counts the commit of a lost update, and returns a description unless it is as before. */
-  count(space: string, entry: CommitEntry, was: FormerPlace, now: number): Difference | undefined {
+  count(
+    space: string, entry: CommitEntry, was: FormerPlace | undefined, now: number,
+  ): Difference | undefined {
     const { outcome, user, body } = entry;
-    const remark = remarkIn(entry) ?? (was.outcome === undefined ? 'unverified' : undefined);
-    // Work that was still pending counts only if it has come too late for others who had seen it.
+    const remark = remarkIn(entry) ?? (was?.outcome === undefined ? 'unverified' : undefined);
+    // Other work counts only if it has come too late, which even work without a place can.
     const isLate = remark === 'order'
       || (outcome.kind === 'rejected' && outcome.code === TOO_LATE.code);
     if (!wasCommitted(was) && !isLate) return undefined;

@@ -299,15 +299,22 @@ export class ReplayOrder {
     if (this.#period.holdsAnywhere(this.#node.turn.now)) this.earlierRows.note(space, effects, rows);
   }
 
-  /** Call it for each executed update. Its device keeps a place in the line for its next one. */
+  /** Call it for each executed update. */
   executed(home: SpaceId, entry: CommitEntry): void {
     const { id, outcome, body } = entry;
+    const was = this.#waitingUpdate(home, id)?.was;
+    const difference = this.#period.count(home, entry, was, this.#node.turn.now);
+    if (difference) this.#node.outputs.log('warn', 'recovered-differently', { ...difference });
     // The commit of an update for an erased space leaves out `formerly`.
-    if (body?.formerly === undefined && outcome.kind !== 'rejected') return;
+    if (body?.formerly !== undefined || outcome.kind === 'rejected') this.#moveOn(home, id);
+  }
+
+  /** The device keeps a place in the line for its next update. */
+  #moveOn(home: SpaceId, id: UpdateId): void {
     const waiter = this.#line.find(home, whoOf(home, id));
     const waiting = waiter?.waiting;
     if (waiter === undefined || waiting?.update.id.seq !== id.seq) return;
-    const { turn: { now, elapsedMs }, outputs } = this.#node;
+    const { elapsedMs } = this.#node.turn;
     const { was } = waiting;
     const next = new Map(placesIn(was.next));
     waiter.waiting = undefined;
@@ -320,8 +327,6 @@ export class ReplayOrder {
       if (space !== home) this.#keepPlace(home, waiting, space, us);
       else if (waiter.us !== Infinity) Object.assign(waiter, { us, isAhead: true });
     }
-    const difference = this.#period.count(home, entry, was, now);
-    if (difference !== undefined) outputs.log('warn', 'recovered-differently', { ...difference });
   }
 
   /**
