@@ -35,6 +35,8 @@ interface Made {
   /** The commits with which it was shown as committed, each in its list of commits. */
   readonly confirmed: Map<readonly CommitEntry[], CommitEntry>;
   readonly conflicts: Map<string, Listed>;
+  /** True if it was made after a restore. */
+  readonly isNewWork: boolean;
   isForgotten: boolean;
 }
 
@@ -63,7 +65,7 @@ export class ShownChecks {
   }
 
   /** Call it right after `mutate`. */
-  wrote({ device, space, replica, commits }: Screen, { id }: Receipt): void {
+  wrote({ device, space, replica, commits }: Screen, { id }: Receipt, isNewWork = false): void {
     const shown = replica.pending();
     const names = replica.tentative.map(nameOf);
     const index = shown.findLastIndex((one) => updateKey(one.id) === updateKey(id));
@@ -75,7 +77,7 @@ export class ShownChecks {
     const lost = isRecoveringHistory(replica.insides.state.history) ? this.#seen.get(`${device} ${space}`) ?? [] : [];
     const made: Made = {
       name, device, saw: { commits: new Map([...lost, [commits, replica.isLoaded ? replica.csn : 0]]), pending }, attempt: rowsIn(shown[index]?.effects ?? []),
-      confirmed: new Map(), conflicts: new Map(), isForgotten: false,
+      confirmed: new Map(), conflicts: new Map(), isNewWork, isForgotten: false,
     };
     this.#in(space).set(name, made);
   }
@@ -106,7 +108,9 @@ export class ShownChecks {
       const made = this.#byId.get(`${space} ${updateKey(id)} ${at}`) ?? this.#in(space).get(nameOf({ id: firstId, name, at }));
       const key = `${updateKey(id)} ${record.csn} ${record.outcome.kind}`;
       if (made === undefined || made.conflicts.has(key)) continue;
-      const revokes = [...made.confirmed.values()].filter((one) => !commits.includes(one) && !isAbout(record, one));
+      // A tab may get a conflict from its leader just before the rows of the new history.
+      const tellsOfLoss = record.changed !== undefined || record.outcome.kind === 'rolled-back';
+      const revokes = [...made.confirmed.values()].filter((one) => (tellsOfLoss || !commits.includes(one)) && !isAbout(record, one));
       made.conflicts.set(key, { record, commits, revokes });
     }
   }
@@ -163,10 +167,17 @@ export class ShownChecks {
       const final = finals.get(made.name);
       // The commits of one space do not show what has changed in another.
       if (first === undefined || final === undefined || final.parts || late.has(made)) continue;
+      if (this.#replacesNewWork(space, final, commits)) continue;
       const isSame = [final, ...others].every((one) => resultOf(one) === resultOf(first));
       const isListedAgain = final !== first && [...made.conflicts.values()].some(({ record }) => updateKey(record.id) === updateKey(final.id));
       if (isSame && isListedAgain) throw new Violation(STAYS, `${made.name} in ${space} is a conflict, although it is still ${resultOf(final)}`);
     }
+  }
+
+  #replacesNewWork(space: string, { csn, effects }: CommitEntry, commits: readonly CommitEntry[]): boolean {
+    const rows = rowsIn(effects);
+    return commits.slice(0, csn - 1).some((entry) =>
+      this.#in(space).get(nameIn(entry))?.isNewWork === true && rowsIn(entry.effects).some((row) => rows.includes(row)));
   }
 
   /** The updates whose results differ from the first ones that were confirmed. */
@@ -237,8 +248,10 @@ const firstCommits = (commits: readonly CommitEntry[]): Map<string, CommitEntry>
 const isAbout = ({ id, csn }: ConflictRecord, entry: CommitEntry): boolean => csn === entry.csn && updateKey(id) === updateKey(entry.id);
 
 /** An alternative says nothing about the order. A user who retries a lost update knows that it is late. */
-const warnsOfOrder = ({ record: { changed, outcome }, commits }: Listed, late: CommitEntry): boolean =>
-  outcome.kind === 'rolled-back' || ((changed !== undefined || outcome.kind === 'unknown') && commits.includes(late));
+function warnsOfOrder({ record, commits }: Listed, late: CommitEntry): boolean {
+  const { changed, outcome: { kind } } = record;
+  return kind === 'rolled-back' || ((changed !== undefined || kind === 'unknown') && (commits.includes(late) || isAbout(record, late)));
+}
 
 const hasApplied = ({ outcome }: CommitEntry): boolean => outcome.kind !== 'rejected';
 const ofUsers = (effects: readonly Effect[]): Effect[] => effects.filter(({ table }) => !/^(\.|oxbowJob)/.test(table));

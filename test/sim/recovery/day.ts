@@ -331,7 +331,7 @@ export class LostDay {
   #mutate(replica: SpaceReplica<typeof app>, name: string, args: unknown): Receipt {
     this.#world.trace(`${replica.insides.state.user} in ${replica.insides.state.space}: ${name} ${JSON.stringify(args)}`);
     const receipt = replica.mutate(name, args, EPOCH_MS + this.#world.now);
-    this.#shown.wrote(this.#screenOf(replica), receipt);
+    this.#shown.wrote(this.#screenOf(replica), receipt, this.#restores > 0);
     return receipt;
   }
 
