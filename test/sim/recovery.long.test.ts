@@ -9,6 +9,8 @@ test('the devices bring a lost day back', () => mustHold(1, 24, WORLDS['recovery
 test('an update that waits on its device is not skipped', () =>
   mustHold(2149, 2149, { recovery: { hasBooks: false, hasCouriers: false, worksOn: false, keptMs: undefined } }));
 
+test('pending work does not hold back the update that it follows', () => mustHold(91, 91, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

@@ -123,6 +123,15 @@ export class ReplayOrder {
     return this.#askSpaces(waiter, waiting, author) ?? this.#ready(home, waiting);
   }
 
+  /**
+   * Call it if a pending update waits for its author's earlier one in another space. Its own time
+   * is only a lower bound, so otherwise that one could be waiting behind it.
+   */
+  stepAside(home: SpaceId, id: UpdateId): void {
+    const waiter = this.#line.find(home, whoOf(home, id));
+    if (waiter?.waiting && !wasCommitted(waiter.waiting.was)) waiter.us = Infinity;
+  }
+
   #decide(id: UpdateId, space: SpaceId, facts: TurnFacts): Reason {
     const reason = decideTurn(facts);
     const isEarly = reason === 'skips-gap' && this.#node.turn.now < this.#period.endsAt;
