@@ -89,7 +89,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     name: 'new-work-replaced',
     what: 'a latecomer is not compared with the work since the restore',
     breaks: FOLLOWS, home: after({ straggler: 'late', worksOn: true }),
-    file: `${server}/space/shown/new-work.ts`,
+    file: `${server}/space/new-work.ts`,
     find: 'if (newer.length === 0) return false;',
     put: 'return false;',
   },

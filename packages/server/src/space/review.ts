@@ -14,8 +14,8 @@ import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/proto
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { RecoveredRow } from './ledger/recovered.js';
+import { NewWork } from './new-work.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';
-import { NewWork } from './shown/new-work.js';
 import { Overtaken, type Position } from './shown/overtaken.js';
 
 interface ReviewParts {

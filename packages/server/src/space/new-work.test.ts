@@ -1,9 +1,9 @@
 import { defineApp, keyText, table, Tables } from '@oxbow/sdk/model';
 import type { Effect } from '@oxbow/sdk/protocol';
 import { describe, expect, it } from 'vitest';
-import { datedHistory, withRecovery } from '../history-ids.js';
+import { datedHistory, withRecovery } from './history-ids.js';
 import { NewWork } from './new-work.js';
-import { KEPT_MS, Overtaken } from './overtaken.js';
+import { KEPT_MS, Overtaken } from './shown/overtaken.js';
 
 const app = defineApp({ name: 'test', version: 1, tables: { cell: table<{ id: string }>()({ key: 'id' }) }, mutations: {} });
 const BEGUN = 1_700_000_000_000;
