@@ -1,6 +1,7 @@
 /** Simulates lost days. `npm run sim -- --world recovery --seeds A..B` runs more seeds. */
 import { expect, test } from 'vitest';
 import { simulate } from './bundled.js';
+import { CALM } from './recovery/draw.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
@@ -10,6 +11,9 @@ test('an update that waits on its device is not skipped', () =>
   mustHold(2149, 2149, { recovery: { hasBooks: false, hasCouriers: false, worksOn: false, keptMs: undefined } }));
 
 test('pending work does not hold back the update that it follows', () => mustHold(91, 91, WORLDS['recovery']));
+
+test('a held recovery changes no result although expiry has left gaps', () =>
+  mustHold(3, 7, { recovery: { ...CALM, groups: 3, holds: true, hasBooks: true, keptMs: 1_000 } }));
 
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });

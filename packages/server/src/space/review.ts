@@ -80,9 +80,11 @@ export class Review {
     const madeIn = this.madeIn(update);
     // Pending work that reads a row builds on its newer value, as all offline work does.
     const replacing = wasCommitted(was) ? given.effects : blind;
+    // Only its author's clock says that an unplaced update is new, so blind writes still count.
+    const seemsNew = this.#isUnplaced(update) && madeIn === undefined && byId.length === 0;
     const isOutOfOrder = given.replacesNewWork === true
       || this.#newWork?.isReplacedBy(madeIn, replacing, now) === true
-      || (late.length > 0 && this.#overtaken.disturbs(late, given.effects, now));
+      || this.#overtaken.disturbs(late, seemsNew ? blind : given.effects, now);
     const result = this.resultOf(update, given);
     const remark = result !== 'result' && isOutOfOrder ? 'order' : result;
     const seen = [...missing, ...this.#behindGaps(places)];

@@ -184,8 +184,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
   }
 
   /**
-   * Names the places of later updates that wait on this device in other spaces. The server has not
-   * seen those, so after the waiting period it would let the updates of others skip them.
+   * Names the places of the updates that wait on this device in other spaces. The server may not
+   * have seen those, so after the waiting period it would let the updates of others skip them.
    */
   #withHeldPlaces(home: OpenSpace<A>, update: Update): Update {
     const { id, context, context: { was } } = update;
@@ -194,8 +194,7 @@ export class Recovery<A extends AppDefinition> implements Extension {
     for (const other of this.#host.machine.spaces.values()) {
       const first = other.replica.insides.state.layers.log.entries.find(({ own }) => own)?.update;
       const held = first?.context.was;
-      if (!first || !wasCommitted(held) || held.us <= was.us) continue;
-      if (!this.#mustWait(other, first)) continue;
+      if (other === home || !wasCommitted(held) || !this.#isServed(other)) continue;
       const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
       for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
         next.set(space, Math.min(us, next.get(space) ?? us));

@@ -52,6 +52,7 @@ const ANSWER_MS = 1_000;
 /** No device names more spaces in a place. */
 const SPACES_MAX = 128;
 const NEVER_US = Number.MAX_SAFE_INTEGER;
+const NEVER_CSN = Number.MAX_SAFE_INTEGER;
 const READY: Checked = { kind: 'ready' };
 
 /**
@@ -159,6 +160,7 @@ export class ReplayOrder {
     const { turn: { now }, config: { hasSpace }, outputs } = this.#node;
     const { update, was } = waiting;
     const home = waiter.space;
+    const writesTo = (space: SpaceId): boolean => space === home || wasCommittedIn(was, space);
     const missing = new Set<SpaceId>();
     const elsewhere: TurnQuestion[] = [];
     let awaited: SpaceId | undefined;
@@ -168,12 +170,15 @@ export class ReplayOrder {
       return this.#refusal(waiting, onlyRead(home, was)[0] ?? home);
     }
     for (const [space, us] of placesIn(was.next)) {
-      if (!Object.hasOwn(was.after, space)) this.#keepPlace(home, waiting, space, us);
+      const hasPlace = writesTo(space) && Object.hasOwn(was.after, space);
+      if (!hasPlace) this.#keepPlace(home, waiting, space, us);
     }
-    for (const [space, after] of placesIn(was.after)) {
+    const yieldsIn = waiting.yields === true ? onlyRead(home, was) : [];
+    for (const [space, named] of placesIn(was.after)) {
+      const after = yieldsIn.includes(space) ? NEVER_CSN : named;
       const question: TurnQuestion = {
         kind: 'turn', space, home, id: update.id, after, history: was.history, us: was.us,
-        writes: space === home || wasCommittedIn(was, space),
+        writes: writesTo(space),
         awaitsRight: this.#overtimeMs(waiter.sinceMs) < RIGHT_MS, mutation: update.name,
         isGuess: !Object.hasOwn(was.rows ?? {}, space), ...rightsOf(author, space),
       };
@@ -206,9 +211,16 @@ export class ReplayOrder {
     if (!this.#period.holdsNewWork || onlyRead(home, waiting.was).length === 0) return READY;
     const earlierRows = new Map([...waiting.earlierRows].filter(([, rows]) => rows.length > 0));
     const putOff = (): boolean => {
-      const hasPeriodEnded = this.#node.turn.now >= this.#period.endsAt;
-      const reason = this.#decide(waiting.update.id, home, { at: 'changed-result', hasPeriodEnded });
-      return waiting.isPutOff = VERDICTS[reason] === 'waits';
+      const { now } = this.#node.turn;
+      const reason = this.#decide(waiting.update.id, home, {
+        at: 'changed-result', hasPeriodEnded: now >= this.#period.endsAt,
+        isHolding: this.#period.holds(home, now), hasYielded: waiting.yields === true,
+      });
+      if (VERDICTS[reason] === 'runs') return false;
+      waiting.answers.clear();
+      waiting.isPutOff = reason === 'awaits-rows';
+      waiting.yields = reason === 'lets-earlier-pass';
+      return true;
     };
     return { kind: 'ready', replay: { earlierRows, putOff } };
   }
@@ -235,7 +247,9 @@ export class ReplayOrder {
     const actor = this.#spaces.actor(space);
     if (actor === undefined && right === 'granted') return space;
     const guessesIn = actor && guessIn(actor, question, this.#node.config.app);
-    const waiter = this.#line.waiterFor(space, whoOf(home, id), elapsedMs);
+    // A read holds nobody back, and must not displace the place that is kept for a later write.
+    const who = whoOf(home, id) + (writes ? '' : ' reads');
+    const waiter = this.#line.waiterFor(space, who, elapsedMs);
     const facts = { ...this.#factsAbout(waiter, question), right, guessesIn };
     const reason = isAhead ? decideTurn(facts) : this.#decide(id, space, facts);
     const isTurn = VERDICTS[reason] === 'runs';

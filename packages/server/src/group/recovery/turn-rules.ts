@@ -36,6 +36,7 @@ export const VERDICTS = {
   'skips-gap': 'runs',
 
   'awaits-rows': 'waits',
+  'lets-earlier-pass': 'asks',
   'stays-changed': 'runs',
 } as const;
 
@@ -75,6 +76,9 @@ export interface InSpace {
 interface OnChangedResult {
   readonly at: 'changed-result';
   readonly hasPeriodEnded: boolean;
+  readonly isHolding: boolean;
+  /** True if it has let the earlier updates pass in the spaces that it reads. */
+  readonly hasYielded: boolean;
 }
 
 export type TurnFacts = OnArrival | InSpace | OnChangedResult;
@@ -104,6 +108,8 @@ export function decideTurn(facts: TurnFacts): Reason {
       if (facts.overtimeMs < GATHER_MS) return 'gathering';
       return facts.hasEarlier() ? 'behind-earlier' : 'skips-gap';
     case 'changed-result':
-      return facts.hasPeriodEnded ? 'stays-changed' : 'awaits-rows';
+      if (!facts.hasPeriodEnded) return 'awaits-rows';
+      // What it has read may be waiting behind a gap, which is only now being skipped.
+      return facts.isHolding && !facts.hasYielded ? 'lets-earlier-pass' : 'stays-changed';
   }
 }

@@ -21,6 +21,8 @@ export interface WaitingUpdate {
   /** See `Replay`. */
   readonly earlierRows: Map<SpaceId, readonly Effect[]>;
   isPutOff?: boolean;
+  /** True if it treats the spaces that it only reads as if they had a gap before it. */
+  yields?: boolean;
 }
 
 /** The next lost update of one replica in one home, as one of its spaces sees it. */

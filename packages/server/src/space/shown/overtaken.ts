@@ -89,6 +89,7 @@ export class Overtaken {
 
   /** True if a latecomer's effects may matter to an update after it. */
   disturbs(late: readonly Position[], effects: readonly Effect[], now: number): boolean {
+    if (late.length === 0) return false;
     const isForgotten = late.some((one) => now - (this.skipped(one)?.at ?? now) > KEPT_MS);
     const isUsed = (id: string): boolean => {
       const { read, written } = this.#used(id);
