@@ -155,12 +155,21 @@ describe('a read of several busy spaces', () => {
   });
 });
 
-describe('the quota of a backend', () => {
+describe('the quota in development, where everybody has the right `all`', () => {
+  it('exempts only the user `backend`', async () => {
+    const clientOf = await started({ limits: { userUpdatesPerHourMax: 1 } });
+    const backends = await (await clientOf('backend')).open('shop');
+    for (const by of upTo(3)) await backends.mutate.add({ id: 'money', by }).until('committed');
+    const anns = await (await clientOf('ann')).open('shop');
+    for (const by of upTo(3)) anns.mutate.add({ id: 'money', by });
+    await expect.poll(() => anns.health.stalled?.code).toBe('user-quota-used');
+  });
+
   it('does not count runs of `transact` that others have got ahead of', async () => {
     const clientOf = await started({ limits: { userUpdatesPerHourMax: 1 } });
     const shop = await (await clientOf('ann')).open('shop');
     let isFirst = true;
-    const { earn, count } = earning(await clientOf('backend', async (frame) => {
+    const { earn, count } = earning(await clientOf('robot', async (frame) => {
       if (!frame.includes('"barrier-at"') || !isFirst) return;
       isFirst = false;
       await shop.mutate.add({ id: 'money', by: 100 }).until('committed');

@@ -15,12 +15,18 @@ export function quotas(site: Site): void {
     await put(ann, full.id, 'more', title);
   });
 
+  it('a backend writes more than the quota of a user', async () => {
+    const space = await (await site.device('robot')).open(site.own('answers'));
+    const sent = Array.from({ length: 1.2 * USER_QUOTA }, (_, i) => space.mutate.put({ id: 'count', title: `${i}` }));
+    expect(new Set(await endsOf(sent))).toEqual(new Set(['applied']));
+  });
+
   it('updates beyond the quota of a user wait on the device, while other users go on', async () => {
-    const space = await (await site.device('ann')).open(site.own('busy'));
+    const space = await (await site.device('ann', { rights: { '*': 'rw' } })).open(site.own('busy'));
     const sent = Array.from({ length: 2 * USER_QUOTA }, (_, i) => space.mutate.put({ id: 'count', title: `${i}` }));
     await expect.poll(() => space.health.stalled?.code, PATIENT).toBe('user-quota-used');
     await endsOf(sent.slice(0, USER_QUOTA));
-    await put(await site.device('bob'), space.id, 'by Bob');
+    await put(await site.device('bob', { rights: { '*': 'rw' } }), space.id, 'by Bob');
     expect(sent.at(-1)?.stage).not.toBe('committed');
     expect(space.conflicts).toEqual([]);
   });

@@ -82,7 +82,8 @@ export interface NodeLimits {
   readonly spaceFullBytes: number;
   /**
    * How many updates one user may make in an hour, across all spaces. Beyond that, the client gets
-   * `user-quota-used` and keeps its updates for later. By default, there is no limit.
+   * `user-quota-used` and keeps its updates for later. Updates in a space to which the token has
+   * the right `all` are exempt. By default, there is no limit.
    */
   readonly userUpdatesPerHourMax: number;
   /** Like `userUpdatesPerHourMax`, but for the size of the user's commits, in characters. */

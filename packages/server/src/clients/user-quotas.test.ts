@@ -33,6 +33,18 @@ it('a user may write a limited number of updates in an hour, in all spaces toget
   expect(again.entries('b')).toHaveLength(6);
 });
 
+it('updates with the right `all` neither wait nor count, but that right to another space exempts nobody', () => {
+  const server = new TestServer({ limits: { userUpdatesPerHourMax: 2, userCharsPerHourMax: 2_000 } }).start();
+  const backend = server.client('r1', 'robot', { spaces: { a: 'all' } }).open('a');
+  write(backend, 'a', 30);
+  expect([backend.fails, backend.entries('a').length]).toEqual([[], 30]);
+  expect(server.machine.gauges().userQuotaUsed).toBe(0);
+
+  const namesake = server.client('r2', 'backend', { spaces: { a: 'all', b: 'rw' } }).open('b');
+  write(namesake, 'b', 3);
+  expect(namesake.fails).toEqual(['user-quota-used']);
+});
+
 it('the limit for a user also counts characters, but not updates that arrive again', () => {
   const server = new TestServer({ limits: { userCharsPerHourMax: 1_000 } }).start();
   const ann = server.client('r1', 'ann').open('a');

@@ -4,7 +4,10 @@
  * write a little, and need not wait for the next full hour. The numbers exist only in the memory of
  * the server that is the leader. A new leader starts to count from zero.
  */
+import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from './limits.js';
+import type { Claims } from './outputs.js';
+import { hasAll } from './rights.js';
 import type { Sharer } from './shares.js';
 
 const HOUR_MS = 3_600_000;
@@ -31,14 +34,25 @@ type QuotaLimits = Pick<NodeLimits, 'userUpdatesPerHourMax' | 'userCharsPerHourM
 
 export class UserQuotas {
   readonly #limits: QuotaLimits;
+  readonly #hasDevAuth: boolean;
   /** What each user has used of the quota. */
   readonly #used = new Map<Sharer, Used>();
   #sweptMs = 0;
   /** Undefined: no other process counts together with this one. */
   #unreported: Map<Sharer, Spent> | undefined;
 
-  constructor(limits: QuotaLimits) {
+  constructor(limits: QuotaLimits, hasDevAuth = false) {
     this.#limits = limits;
+    this.#hasDevAuth = hasDevAuth;
+  }
+
+  /**
+   * A backend writes for all users, so no quota applies to it. Its proof is the right `all`, since
+   * users may choose their own names. Only with `devAuth`, which gives that right to everybody,
+   * must the name match as well.
+   */
+  isExempt(claims: Claims, space: SpaceId): boolean {
+    return hasAll(space, claims) && (!this.#hasDevAuth || claims.user === 'backend');
   }
 
   /**

@@ -652,7 +652,8 @@ export class ServedClient implements ClientHandler, PastReader {
     const hasExpired = isExpired(claims, turn.now);
     const right = this.#watches.get(space)?.newestRight ?? rightTo(space, claims);
     const mayWrite = right === 'rw' && !hasExpired;
-    const hasUsedQuota = (): boolean => quotas.isUsedUp(claims.user, turn.now);
+    const hasUsedQuota = quotas.isExempt(claims, space)
+      ? undefined : (): boolean => quotas.isUsedUp(claims.user, turn.now);
     return {
       replica: this.#replica, user: claims.user, mayWrite, hasUsedQuota,
       payload: claims.payload,

@@ -454,7 +454,7 @@ export class NodeServer implements OxbowServer {
     const startedMs = performance.now();
     const { compact } = prepared;
     this.#node = new Node({
-      recoveryEnd,
+      recoveryEnd, hasDevAuth: 'devAuth' in this.#options.auth,
       rewrite: compact &&
         ((done) => void compact().then(done, (error: unknown) => done(undefined, error))),
       saveRecoveryEnd: ends && ((end, done) => void ends.write(end).then(() => done(), done)),

@@ -52,6 +52,7 @@ export interface NodeParts extends Pick<
   readonly limits: NodeLimits;
   /** The simulation has too few spaces to reach the real bounds. */
   readonly loadBounds?: LoadBounds;
+  readonly hasDevAuth?: boolean;
   /** The stored `oxbow recovery end`, and how to store the next one. */
   readonly recoveryEnd?: RecoveryEnd | undefined;
   readonly saveRecoveryEnd?:
@@ -116,8 +117,8 @@ export class Node<E extends ServingEngine = Engine> {
     };
     this.#parts = parts;
     this.#events = events;
-    this.budgets = new NodeBudgets(parts.limits, parts.recoveryEnd);
     this.#loadQueue = new LoadQueue((task) => parts.clock.soon(task), parts.loadBounds);
+    this.budgets = new NodeBudgets(parts.limits, parts.recoveryEnd, parts.hasDevAuth);
     this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,

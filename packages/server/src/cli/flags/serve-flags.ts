@@ -95,7 +95,7 @@ const PRODUCTION = {
     limit: ['spaceFullBytes', megabytes],
   },
   userQuota: {
-    takes: '<updates>', help: 'updates that one user may write in an hour (default: any number)',
+    takes: '<updates>', help: 'updates that one user may write in an hour; backends are exempt (default: any number)',
     limit: ['userUpdatesPerHourMax', count],
   },
   userQuotaMb: {

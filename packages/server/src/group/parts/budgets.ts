@@ -62,9 +62,9 @@ export class NodeBudgets {
   /** The last group that had no room for a space. */
   #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;
 
-  constructor(limits: NodeLimits, recoveryEnd?: RecoveryEnd) {
+  constructor(limits: NodeLimits, recoveryEnd?: RecoveryEnd, hasDevAuth = false) {
     this.#recoveryEnd = recoveryEnd;
-    this.quotas = new UserQuotas(limits);
+    this.quotas = new UserQuotas(limits, hasDevAuth);
     this.queries = new QueryRoom(limits.queriesBytesMax);
     this.cache = new CacheRoom(Math.min(CACHE_CHARS_MAX, limits.keptCharsInAllMax / 8));
     this.pages = new SharedPages(this.cache);

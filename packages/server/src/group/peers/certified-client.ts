@@ -45,7 +45,7 @@ interface PeerParts {
     readonly hasSpace?: (space: SpaceId) => boolean;
   };
   readonly turn: Turn;
-  readonly budgets: { readonly quotas: Pick<UserQuotas, 'isUsedUp'> };
+  readonly budgets: { readonly quotas: Pick<UserQuotas, 'isExempt' | 'isUsedUp'> };
   readonly introductions: Introductions;
   readonly revocations: RevocationList;
 }
@@ -416,7 +416,8 @@ export class CertifiedClient implements Present {
     };
     return {
       replica, user, isCertified: true, afterAt, signature, mayWrite: right(space) === 'rw',
-      hasUsedQuota: () => quotas.isUsedUp(by.user, turn.now),
+      hasUsedQuota: by.user === user && !isVoid && quotas.isExempt(claims, space)
+        ? undefined : () => quotas.isUsedUp(by.user, turn.now),
       rightTo: right,
       // The claims of a voucher say nothing about another user.
       payload: by.user === user ? claims.payload : undefined,

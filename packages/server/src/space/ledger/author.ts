@@ -25,8 +25,8 @@ export interface Author {
   readonly replay?: Replay | undefined;
   /** Set if the update is a call over HTTP, which no device keeps or waits for. */
   readonly call?: { readonly key: CallKey | undefined } | undefined;
-  /** Returns true if the user has written as much as is allowed at present. Default: false. */
-  readonly hasUsedQuota?: () => boolean;
+  /** Returns true if the user has written as much as is allowed at present. Unset: no quota. */
+  readonly hasUsedQuota?: (() => boolean) | undefined;
   /**
    * Returns the right to a space that the update uses. Without `ask`, the app's `access` adds
    * nothing. Default: none.
