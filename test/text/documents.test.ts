@@ -226,6 +226,17 @@ describe('ProseMirror', () => {
     expect([view.state.doc, stored(ann)].map(String)).toEqual(Array(2).fill('doc(paragraph("long by far"))'));
   });
 
+  it('makes one line feed of a line end that is split over two edits, while somebody else types', async () => {
+    const [ann, bob] = await pair(node('doc', node('code_block', '>')));
+    const [{ view, change }, bobs] = [await editorOf(ann), await editorOf(bob)];
+    for (const piece of ['a\r', '\nb\r', '\n', '\n', 'c\r', '\r', '\n\r', 'd']) {
+      await change((tr) => tr.insertText(piece, tr.doc.content.size - 1));
+      await bobs.change((tr) => tr.insertText('-', 1));
+      await settle(ann, bob);
+    }
+    expect([view.state.doc.textContent, stored(bob).textContent]).toEqual(Array(2).fill('-------->a\nb\n\nc\n\n\nd'));
+  });
+
   it('makes one line feed of each line end, in an edit and in a document that is set', async () => {
     const code = (lines: string): Node => node('doc', node('code_block', lines));
     const [ann, bob] = await pair(code('a\r\nb\rc'));

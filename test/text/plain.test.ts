@@ -443,3 +443,29 @@ it.each(seeds(runs(30)))('three people lose no character, and are told each chan
     expect([...text].sort()).toEqual([...alive].sort());
   }
 });
+
+describe('a stream with Windows line ends', () => {
+  it('gives the same text wherever it is cut', async () => {
+    const [{ text }] = await pair('');
+    const stream = '\na\r\n\r\n\nb\r\r\n😀\r';
+    for (let first = 0; first <= stream.length; first++) {
+      for (let second = first; second <= stream.length; second++) {
+        text.splice(0, text.length);
+        const pieces = [stream.slice(0, first), stream.slice(first, second), stream.slice(second)];
+        for (const piece of pieces) text.splice(text.length, 0, piece);
+        expect(text.toString()).toBe('\na\n\n\nb\n\n😀\n');
+      }
+    }
+  });
+
+  it('keeps a line end whole across a commit and edits in other places', async () => {
+    const [ann, bob] = await pair('>');
+    ann.text.splice(1, 0, 'one\r');
+    bob.text.splice(0, 0, 'Bob');
+    await settle(ann, bob);
+    ann.text.splice(0, 0, '\n');
+    ann.text.splice(ann.text.length, 0, '\ntwo');
+    await settle(ann, bob);
+    expectAll([ann, bob], '\nBob>one\ntwo');
+  });
+});

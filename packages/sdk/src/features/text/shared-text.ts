@@ -76,6 +76,8 @@ export class SharedText {
   #cancelPull: (() => void) | undefined;
   /** Set from an edit until the text is at rest. */
   #cancelRest: (() => void) | undefined;
+  /** The anchor of the last `\r` that ended a `splice`, until its `\n` has followed. */
+  #returnAnchor: string | undefined;
   #isClosed = false;
 
   /** @internal */
@@ -128,7 +130,8 @@ export class SharedText {
   /**
    * Replaces `count` characters at a position with `text`. This object shows the change
    * immediately, and the space follows within 250 ms, or within a second if it is offline. `\r\n`
-   * becomes `\n`, and a range that covers half of a surrogate pair is extended to cover all of it.
+   * becomes `\n`, even if it is split over two calls, and a range that covers half of a surrogate
+   * pair is extended to cover all of it.
    *
    * Errors: `bad-argument`, `live-closed`.
    */
@@ -140,7 +143,12 @@ export class SharedText {
         'bad-argument', `Cannot splice ${count} at ${at}: give a text, and a range within 0 to ${this.length}.`,
       );
     }
-    this.replace([this.#withWholePairs({ from: at, to: at + count, insert: withLineFeeds(text) })]);
+    const isAfterReturn = text.startsWith('\n') && this.#returnAnchor === this.anchorAt(at);
+    const insert = withLineFeeds(isAfterReturn ? text.slice(1) : text);
+    const change = this.#withWholePairs({ from: at, to: at + count, insert });
+    this.replace([change]);
+    if (text.endsWith('\r')) this.#returnAnchor = this.anchorAt(change.from + change.insert.length);
+    else if (isAfterReturn) this.#returnAnchor = undefined;
   }
 
   /**

@@ -25,16 +25,47 @@ export function returnsIn(doc: Node, from = 0, to = doc.content.size): Return[] 
   return returns;
 }
 
-/** Undefined if the edit since `before` has brought no `\r`. */
-export function mendLineEnds(before: Node, state: EditorState): Transaction | undefined {
+/**
+ * The position behind the last lone `\r` that has become a line feed in a document. If the text is
+ * streamed, its `\n` may come in a later edit.
+ */
+const returnEnds = new WeakMap<Node, number>();
+
+/** Call it for all transactions. Returns undefined if their line ends need no mending. */
+export function mendLineEnds(
+  transactions: readonly Transaction[], before: Node, state: EditorState, isEdit: boolean,
+): Transaction | undefined {
   const { doc } = state;
-  const range = changedRange(before, doc);
-  const returns = range === undefined ? [] : returnsIn(doc, range.start, range.end);
-  if (returns.length === 0) return undefined;
+  const awaited = insertedAt(returnEnds.get(before), transactions);
+  if (awaited?.isEmpty === true) returnEnds.set(doc, awaited.pos);
+  const range = isEdit ? changedRange(before, doc) : undefined;
+  if (range === undefined) return undefined;
+  const returns = returnsIn(doc, range.start, range.end);
+  const isSecondHalf = awaited?.isEmpty === false
+    && doc.textBetween(awaited.pos, awaited.pos + 1) === '\n';
+  if (returns.length === 0 && !isSecondHalf) return undefined;
+
   const { tr } = state;
+  const last = returns.at(-1);
   for (const { pos, isBeforeLineFeed } of returns.reverse()) {
     if (isBeforeLineFeed) tr.delete(pos, pos + 1);
     else tr.replaceWith(pos, pos + 1, state.schema.text('\n', doc.nodeAt(pos)?.marks));
   }
+  if (isSecondHalf) tr.delete(tr.mapping.map(awaited.pos), tr.mapping.map(awaited.pos + 1));
+  const isOpen = last?.isBeforeLineFeed === false && last.pos + 1 === range.end;
+  if (isOpen) returnEnds.set(tr.doc, tr.mapping.map(range.end));
   return tr;
+}
+
+/** Where a position is now, and whether nothing was inserted there. Undefined if it is gone. */
+function insertedAt(
+  pos: number | undefined, transactions: readonly Transaction[],
+): { readonly pos: number; readonly isEmpty: boolean } | undefined {
+  if (pos === undefined) return undefined;
+  let [from, to] = [pos, pos];
+  for (const { mapping } of transactions) {
+    if (mapping.mapResult(from, -1).deleted) return undefined;
+    [from, to] = [mapping.map(from, -1), mapping.map(to)];
+  }
+  return { pos: from, isEmpty: from === to };
 }

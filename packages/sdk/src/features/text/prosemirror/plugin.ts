@@ -66,7 +66,7 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
     },
     appendTransaction: (transactions, before, state) => {
       const isEdit = transactions.some((tr) => tr.docChanged && tr.getMeta(key) === undefined);
-      const tr = isEdit ? mendLineEnds(before.doc, state) : undefined;
+      const tr = mendLineEnds(transactions, before.doc, state, isEdit);
       // ProseMirror does not show a plugin's filter its own transaction.
       if (tr !== undefined) spareOthersInUndo(tr);
       return tr;
