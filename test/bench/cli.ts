@@ -14,6 +14,7 @@ import { measureCore } from './core.js';
 import { measureEndToEnd } from './end-to-end.js';
 import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
+import { measureFastChanges } from './fast-changes.js';
 import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
 import { measureLarge } from './large.js';
@@ -76,6 +77,7 @@ const benches: Readonly<Record<string, Bench>> = {
   visits: measureVisits,
   search: inTurn(partsOfSearch),
   ...partsOfSearch,
+  'fast-changes': documented('fast-changes', measureFastChanges),
   lists: documented('lists', measureLists),
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
@@ -109,7 +111,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

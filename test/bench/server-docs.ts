@@ -145,6 +145,19 @@ export const TABLES = {
     ['a count by project over all rows', 'a live query', 'TanStack DB alone', 'with `table`', 'with `query`'],
     ['one change, ms', ...['scan', 'tanstack', 'table', 'query'].map((way) => `${way}_count.shown_ms`)],
   ]],
+  'fast-changes': [[
+    ['reconnecting', 'few', 'many', 'ratio'],
+    ...([['pending moves of 50 shapes', 'moves'], ['processor time of the device, ms', 'device_ms'], ['processor time of the server, ms', 'server_ms']] as const)
+      .map(([title, figure]): [string, ...Cell[]] => [title, `few.${figure}`, `many.${figure}`, [`many.${figure}`, `few.${figure}`]]),
+  ], [
+    ['drawing offline', 'minutes', 'pending updates', 'more heap, MB'],
+    ['an update for each frame', 'frames.minutes', 'frames.updates', 'frames.heap_mb'],
+    ['the recipe', 'paced.minutes', 'paced.updates', 'paced.heap_mb'],
+  ], [
+    ['a streamed answer', 'tokens', 'download of each reader, kB'],
+    ['one row that grows with each token', 'tokens', 'row.kb'],
+    ['the recipe', 'tokens', 'stream.kb'],
+  ]],
   'search-index': [[
     ['', 'Oxbow', 'MiniSearch', 'FlexSearch', 'ratio to MiniSearch'],
     ['number of pages', 'pages', 'pages', 'pages', ''],

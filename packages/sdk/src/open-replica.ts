@@ -53,8 +53,9 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    * Turns on development mode, which freezes rows and the results of live queries, and reports
    * common mistakes. It reports mutations that throw, that call `reject` without returning the
    * result, or that use the clock, the time zone, `Math.random`, timers or `fetch`. It also reports
-   * row schemas that change their own output. By default, it is on if `process.env.NODE_ENV` is set
-   * to anything but `production`. Bundlers and test runners set that variable for you.
+   * row schemas that change their own output, and a page that calls a mutation for every frame. By
+   * default, it is on if `process.env.NODE_ENV` is set to anything but `production`. Bundlers and
+   * test runners set that variable for you.
    */
   readonly dev?: boolean;
   /** If true, the replica doesn't connect until you call `goOnline()`. Default: false. */
@@ -117,9 +118,9 @@ export async function openReplica<A extends AppDefinition>(
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
-  const [presence, newGuard, joint, files, passing] = await Promise.all([
+  const [presence, checks, joint, files, passing] = await Promise.all([
     loadingPresence,
-    dev ? guardOr(wholeApp, onReport) : undefined,
+    dev ? devChecksOr(wholeApp, clock, onReport) : undefined,
     isJoint ? loaded('several spaces', import('./parts/several-spaces.js')) : undefined,
     app.files && loaded('files', import('./parts/files.js')),
     app.files && peers && loaded('files', import('./parts/files-with-peers.js')),
@@ -132,7 +133,7 @@ export async function openReplica<A extends AppDefinition>(
       peers?.extend?.(host);
       presence?.extend?.(host);
     },
-    dev, newGuard, joinSpaces: joint?.joinSpaces, onReport,
+    dev, newGuard: checks?.newGuard, joinSpaces: joint?.joinSpaces, onReport,
   };
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
   throwIfAborted(signal);
@@ -166,6 +167,7 @@ export async function openReplica<A extends AppDefinition>(
     peers?.close();
   };
   const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });
+  if (checks) replica[INSIDES].writeListeners.add((_space, { name }) => checks.wrote(name));
   const stopMark = tabs?.markUnsaved(storage, replica.health);
   withdrawOnDeletion(storage, replica[INSIDES].closing.withdrawal, onReport);
   return replica;
@@ -215,15 +217,15 @@ const isPeers = (way: Way): way is Peers => 'kind' in way && way.kind === 'peers
 const isGroup = (way: Way): way is Group => 'kind' in way && way.kind === 'group';
 
 /**
- * Loads the guard, which reports mistakes in mutations during development (model/run/guard.ts). If
- * it cannot be loaded, the app still works, so the failure is only reported.
+ * Loads the checks that report mistakes in mutations and their use during development. If
+ * they cannot be loaded, the app still works, so the failure is only reported.
  */
-async function guardOr(
-  app: AppDefinition, report: (error: OxbowError) => void,
-): Promise<NewGuard | undefined> {
+async function devChecksOr(
+  app: AppDefinition, clock: Clock, report: (error: OxbowError) => void,
+): Promise<{ readonly newGuard: NewGuard; wrote(mutation: string): void } | undefined> {
   try {
-    const { Guard } = await loaded('the guard of mutations', import('./parts/guard.js'));
-    return (onReport) => new Guard(app, onReport);
+    const { Guard, watchFrames } = await loaded('the guard of mutations', import('./parts/guard.js'));
+    return { newGuard: (onReport) => new Guard(app, onReport), wrote: watchFrames(clock, report) };
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
     report(error);
