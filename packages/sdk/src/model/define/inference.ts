@@ -12,17 +12,17 @@ import type { Steps } from './step-types.js';
 import type { Rejection } from './rejection.js';
 
 /** Fields of a row that can be its key or stand in an index. */
-export type KeyField<R> = {
-  [F in keyof R]-?: Exclude<R[F], undefined> extends Key ? F : never;
-}[keyof R] & string;
+export type KeyField<R> = keyof {
+  [F in keyof R as Exclude<R[F], undefined> extends Key ? F : never]: true;
+} & string;
 
 /** The type of `indexes` for a table without indexes. */
 export type NoIndexes = Readonly<Record<never, never>>;
 
 /** Fields of a row that hold a `V`, if they hold anything. */
-type FieldOf<R, V> = {
-  [F in keyof R]-?: NonNullable<R[F]> extends V ? F : never;
-}[keyof R] & string;
+type FieldOf<R, V> = keyof {
+  [F in keyof R as NonNullable<R[F]> extends V ? F : never]: true;
+} & string;
 
 export type IndexPart<R> =
   | KeyField<R>
