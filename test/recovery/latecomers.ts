@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { PATIENT, Stage, type ServerKind } from '../stage/stage.js';
 import { app, valueIn } from './warehouse.js';
 
-/** With partitions, some of them belong to another group than `site`. */
 const OFFICES = ['north', 'south', 'east', 'west'];
 
 export function testLatecomers(kind: ServerKind): void {

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Update } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import { datedHistory, withRecovery } from '../space/history-ids.js';
+import { remarkIn } from '../space/review.js';
 import { testApp } from './testing/test-app.js';
 import { TestGroups } from './testing/test-groups.js';
 import { replicaOf, spaceOf, TestServer } from './testing/test-server.js';
@@ -28,6 +30,23 @@ describe('an update over spaces of several groups', () => {
       { user: null, of: { space: 'home/ann', csn: 1 }, effects: [{ key: 'm1' }] },
     ]);
     expect(groups.arrived).toEqual(['read', 'rows', 'prepare', 'vote', 'outcome', 'delivered']);
+  });
+
+  it('gets a remark in a recovery if it replaces new work in the other group', () => {
+    const groups = new TestGroups(TWO, {}, { history: withRecovery(datedHistory(3, 'test'), 'recover') });
+    const bob = groups.of('home/bob').client('r2', 'bob').open('home/bob');
+    bob.bring('home/bob', bob.update('add', { id: 'money', by: 7 }));
+    groups.settle();
+    const ann = groups.of('home/ann').client('r1', 'ann').open('home/ann');
+    const inBoth = (csn: number) => ({ 'home/ann': csn, 'home/bob': csn });
+    const lost = (seq: number): Partial<Update> => ({
+      formerly: { replica: replicaOf('old'), seq },
+      context: { csn: 0, vector: {}, was: { history: 'lost', at: 1, us: seq, after: inBoth(seq - 1), csns: inBoth(seq) } },
+    });
+    ann.bring('home/ann', ann.update('invite', invite('m1', 'bob'), lost(1)), ann.update('setMoney', { 'home/bob': 1 }, lost(2)));
+    groups.settle();
+    expect(ann.entries('home/ann').map((entry) => [entry.outcome.kind, remarkIn(entry)])).toEqual([['applied', undefined], ['applied', 'order']]);
+    expect(bob.entries('home/bob').at(-1)?.effects[0]?.row).toEqual({ id: 'money', total: 1 });
   });
 
   it.each([0, 3])('waits until a leader that has slept after %i messages knows the time', (messages) => {

@@ -22,11 +22,11 @@ export class TestGroups {
   /** `spaces`: those of each group. */
   constructor(
     spaces: readonly (readonly string[])[], limits: Partial<NodeLimits> = {},
-    { dev = false, app }: { readonly dev?: boolean; readonly app?: AppDefinition } = {},
+    options: { readonly dev?: boolean; readonly app?: AppDefinition; readonly history?: string } = {},
   ) {
     this.#spaces = spaces;
     this.#servers = spaces.map((own) => {
-      const server = new TestServer({ isOfGroup: true, limits, dev, app });
+      const server = new TestServer({ isOfGroup: true, limits, ...options });
       for (const space of spaces.flat()) if (!own.includes(space)) server.foreign.add(space);
       return server.start();
     });
