@@ -104,6 +104,21 @@ test('an update whose device had no commit of the space does not undo its correc
   expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('set by "ann" in fresh');
 });
 
+test('lost work is unverified where the server has gone on with old data', async () => {
+  const { stage, ann, bob, hers, his } = await start();
+  const snapshot = await stage.copyData();
+  bob.goOffline();
+  await hers.mutate.set({ id: 'tank', value: 2 }).until('committed');
+  ann.goOffline();
+  await stage.restartOn(snapshot);
+  bob.goOnline();
+  await his.mutate.set({ id: 'tank', value: 3 }).until('committed');
+  await stage.accept('--recover');
+  ann.goOnline();
+  await expect.poll(() => valueIn(his, 'tank'), PATIENT).toBe(2);
+  expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('1 came back, but could not be compared');
+});
+
 test('offline work that reads another space does not bring a hold back', async () => {
   const { stage, ann, hers } = await start(0);
   await (await ann.open('prices')).mutate.set({ id: 'cider', value: 400 }).until('committed');

@@ -199,7 +199,7 @@ export class SpaceActor {
     this.#rows = new IndexedRows(config.app, this.#tables, config.code);
     const { history = '' } = config;
     this.recovered = isRecoveringHistory(history)
-      ? new RecoveredRow(this.#tables, history, () => this.#head.csn) : undefined;
+      ? new RecoveredRow(this.#tables, history, () => this.#head) : undefined;
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
     const entries = recentOf(stored, mark?.endCsn);

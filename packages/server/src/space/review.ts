@@ -118,7 +118,7 @@ export class Review {
 
   /** Compares a recovered update with its lost commit. Returns undefined for any other update. */
   resultOf(update: Update, decision: Decision<Named>): Remark | 'same' | undefined {
-    const { outcome, rows, csns = {} } = update.context.was ?? {};
+    const { outcome, rows, csns = {}, at = 0 } = update.context.was ?? {};
     if (outcome === undefined || decision.steps === undefined) return undefined;
     if (!isSameOutcome(outcome, decision.outcome)) return 'result';
     // A backend of version 0.7 sends the ends of its jobs again, which now do nothing.
@@ -137,7 +137,10 @@ export class Review {
       const effects = written.get(space) ?? [];
       return effects.length > 0 ? effects.some(isShownTable) : Object.hasOwn(csns, space);
     });
-    return lacksHash || different.length > 0 ? 'unverified' : 'same';
+    // A server that went on with old data has newer work, whose rows nobody has listed.
+    const { space: home, recovered } = this.#parts;
+    const isOutrun = Object.hasOwn(csns, home) && at < (recovered?.restoredAt ?? 0);
+    return lacksHash || isOutrun || different.length > 0 ? 'unverified' : 'same';
   }
 
   /** Adds the records to what an update of another space, or a rewind, writes here. */

@@ -29,6 +29,8 @@ type Recovered = {
   readonly history: string;
   /** The last commit of the restored data. It counts for the histories that `reached` lacks. */
   readonly restoredCsn: number;
+  /** The date of that commit. */
+  readonly restoredAt?: number;
   readonly reached: readonly LostCommit[];
   /**
    * What is back beyond `reached`. An update that returns a second time runs at its first place, so
@@ -42,12 +44,12 @@ type Recovered = {
 export class RecoveredRow {
   readonly #rows: Reader;
   readonly #history: string;
-  readonly #headCsn: () => number;
+  readonly #head: () => Record<'csn' | 'at', number>;
 
-  constructor(rows: Reader, history: string, headCsn: () => number) {
+  constructor(rows: Reader, history: string, head: () => Record<'csn' | 'at', number>) {
     this.#rows = rows;
     this.#history = history;
-    this.#headCsn = headCsn;
+    this.#head = head;
   }
 
   /** True if the space has come as far as this commit. */
@@ -57,6 +59,10 @@ export class RecoveredRow {
 
   get restoredCsn(): number {
     return this.#present.restoredCsn;
+  }
+
+  get restoredAt(): number {
+    return this.#present.restoredAt ?? 0;
   }
 
   get reachedUs(): number {
@@ -83,8 +89,8 @@ export class RecoveredRow {
   }
 
   get #present(): Recovered {
-    const [stored, history, csn] = [this.#stored, this.#history, this.#headCsn()];
-    if (stored === undefined) return { history, restoredCsn: csn, reached: [] };
+    const [stored, history, { csn, at }] = [this.#stored, this.#history, this.#head()];
+    if (stored === undefined) return { history, restoredCsn: csn, restoredAt: at, reached: [] };
     if (stored.history === history) return stored;
     // The backup was taken in an earlier recovering history, whose own recovery may still go on.
     const reached = [...stored.reached, { history: stored.history, csn }].slice(-HISTORIES_MAX);
