@@ -20,4 +20,5 @@ export { fieldsIn, isCount, parseJson } from './data/unchecked.js';
 export {
   IdsInTexts, mayBeInsideId, textIdReader, textLinkOf, type TextLink,
 } from './files/ids-in-texts.js';
+export * from './wire/latest-time.js';
 export * from './wire/returning.js';

@@ -227,8 +227,9 @@ export class SpaceActor {
     this.#untried = [...failedRowsOf(this.#tables)];
     this.#isBehind = this.#head.csn > 0 && !this.#isImporting && (this.#untried.length > 0
       || isBehind(config.app, this.#tables) || hasOtherMinVersion(config.app, this.#tables));
+    const present = (): CommitEntry[] => [...this.#recent.deciding(), ...this.#inFlight];
     this.#outcomes = new Outcomes({
-      tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
+      tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn, present,
       isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
     });
     const [ledger, chosenCsn] = [this.#ledger, (): number => this.#chosenCsn];
@@ -236,7 +237,7 @@ export class SpaceActor {
       ledger, firstIds: this.#outcomes.firstIds,
       reissuedSeq: (replica) => this.#outcomes.reissuedSeq(replica),
       stored: decoded,
-      present: () => [...this.#recent.deciding(), ...this.#inFlight],
+      present,
       firstKeptCsn: () => this.#recent.firstDecidingCsn, commitOf: (id) => this.commitOf(id),
     });
     this.#review = new Review({
@@ -342,6 +343,7 @@ export class SpaceActor {
     this.files.change(entry.effects);
     this.#tables.apply(entry.effects);
     this.#rows.apply(entry.effects);
+    this.#outcomes.noteTime(entry, this.#ledger.newestOf(update.id.replica)?.madeAt);
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
     this.#repeats.note(entry);

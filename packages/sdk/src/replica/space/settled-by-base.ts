@@ -10,10 +10,13 @@
  * The server then rejects the first update that follows one of the other copy with
  * `replica-cloned`, and the rows tell nothing about our updates before that number.
  */
-import { outcomeIn } from '../../model/index.js';
+import { OUTCOME_TABLE, outcomeIn } from '../../model/index.js';
 import type { SettledOutcome, Tables } from '../../model/index.js';
 import { isRival } from '../../protocol/index.js';
-import type { LedgerLine, ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
+import type {
+  LedgerLine, Mark, ReplicaId, Update, UpdateId, VersionVector,
+} from '../../protocol/index.js';
+import { COVERAGE_KEY, isLaterTime, latestTimeKey } from '../../protocol/wire/latest-time.js';
 import type { Conflicts } from '../outcomes/conflict.js';
 import type { OwnIds } from '../identity/own-ids.js';
 import type { RecentLog } from '../log/recent-log.js';
@@ -30,6 +33,8 @@ export interface BaseFacts {
    * we knew.
    */
   readonly isComplete: boolean;
+  /** The last commit that we knew, unless the rows are of another history. */
+  readonly knownCsn?: number | undefined;
   /** The same as `ledger`, before the new rows came. */
   readonly before: Ledger;
   /** The result of `appliedAfter` before the new rows came. */
@@ -63,6 +68,16 @@ export class SettledByBase {
   isSkipped(id: UpdateId): boolean {
     const { outcome } = outcomeIn(this.#facts.tables, id) ?? {};
     return outcome?.kind === 'rejected' && outcome.code === 'replica-cloned';
+  }
+
+  /** True if the update's number is settled, but its time shows that it was another update's. */
+  isLaterThanAll({ id, at }: Update, last: Mark): boolean {
+    const { tables, knownCsn = -1 } = this.#facts;
+    // If the last committed update is ours, no copy has gone on without us.
+    if (id.seq > last.seq || this.#knownAfter.has(id.replica)) return false;
+    const { timesSince = Infinity } = tables.row(OUTCOME_TABLE, COVERAGE_KEY) ?? {};
+    const { madeAt = 0 } = tables.row(OUTCOME_TABLE, latestTimeKey(id.replica)) ?? {};
+    return Number(timesSince) <= knownCsn && isLaterTime(at, Math.max(last.madeAt, Number(madeAt)));
   }
 
   /** Undefined if the outcome cannot be told from the new rows. */

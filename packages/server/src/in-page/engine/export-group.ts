@@ -4,6 +4,7 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
+import { COVERAGE_KEY } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, Tables, type AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { PARTNER_TABLE } from '@oxbow/sdk/several-spaces';
@@ -11,7 +12,7 @@ import { nodeLimits } from '../../clients/limits.js';
 import { canonical, EXPORT_FORMAT, GROUP_EXPORT } from '../../space/import/export-lines.js';
 import { rowLine } from '../../space/import/row-line.js';
 import { Ledger } from '../../space/ledger/ledger.js';
-import { COVERAGE_KEY, Outcomes } from '../../space/ledger/outcomes.js';
+import { Outcomes } from '../../space/ledger/outcomes.js';
 import type { StoredSpace } from '../../space/store/state-store.js';
 import type { Done, PageStore } from './page-store.js';
 import { utf8 } from './utf8.js';

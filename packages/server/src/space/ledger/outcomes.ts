@@ -9,15 +9,15 @@
  * The same commits write the rows by which a reissued update is recognized (first-ids.ts).
  *
  * A bundle can show an update under its first id at any later time. So each replica whose updates
- * were committed under new ids has one row for good, with the highest of their first numbers.
+ * were committed under new ids has one row for good, with the highest of their first numbers. So has
+ * each replica whose clock was set back, with its latest time (the SDK's latest-time.ts).
  *
  * Older versions of the server do not write such rows. So one more row in the table, the coverage,
  * says for which commits the results are complete. If there is a gap after these commits when a
  * space is opened, the coverage starts anew.
  */
-import {
-  OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
-} from '@oxbow/sdk/model';
+import { COVERAGE_KEY, isLaterTime, latestTimeKey } from '@oxbow/sdk/internal';
+import { OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey } from '@oxbow/sdk/model';
 import type { Standing, Tables } from '@oxbow/sdk/model';
 import { encodeEntry, encodeRow } from '@oxbow/sdk/protocol';
 import type {
@@ -35,8 +35,6 @@ import { erasureIn, type Deletion } from '../store/erasure.js';
  * can have this name.
  */
 export const OUTCOMES = '.outcomes';
-/** The keys of all other rows in the table contain a slash or a space, unlike this one. */
-export const COVERAGE_KEY: KeyText = 'coverage';
 /**
  * If the row for a rejected update would be longer than this, only the error code is stored,
  * without its details.
@@ -59,6 +57,8 @@ interface Coverage {
   readonly importCsn?: number;
   /** The last erasure. It stands here because this row is written before its commit is trimmed. */
   readonly erased?: Deletion;
+  /** The latest times include all commits after this one. Older versions leave it out. */
+  readonly timesSince?: number;
 }
 
 interface Unseen {
@@ -79,6 +79,8 @@ export interface OutcomesConfig {
   /** The newest commits of the space, as read from disk. The last one has the number `csn`. */
   readonly entries: readonly KeptCommit[];
   readonly csn: number;
+  /** Returns the commits that are in memory now, without a gap. */
+  readonly present?: () => readonly CommitEntry[];
   /** True if the replica belongs to another user. */
   readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
 }
@@ -96,15 +98,19 @@ export class Outcomes {
   readonly #unseen = new Map<ReplicaId, Unseen[]>();
   /** Results that are not in the table yet, in the order of the commits. */
   readonly #unwritten = new Set<Unseen>();
-  /** Those of them that say how far a replica's updates were reissued, by their keys. */
-  readonly #unwrittenReissues = new Map<KeyText, Unseen>();
+  /** Those of them that have a replica's highest reissued number or latest time, by their keys. */
+  readonly #unwrittenMaxima = new Map<KeyText, Unseen>();
   /** The keys of rows that can be deleted, because the authors have seen these results. */
   readonly #seen = new Set<KeyText>();
   /** The number and size of the commits since the last one that wrote results. */
   #entries = 0;
   #chars = 0;
+  /** Set until `#noteEarlierTimes` has run. */
+  #present: OutcomesConfig['present'];
+  #hasNewTime = false;
 
-  constructor({ tables, bounds, entries, csn, isAnothers }: OutcomesConfig) {
+  constructor({ tables, bounds, entries, csn, isAnothers, present }: OutcomesConfig) {
+    this.#present = present;
     this.#isAnothers = isAnothers;
     this.#tables = tables;
     this.#bounds = bounds;
@@ -178,7 +184,8 @@ export class Outcomes {
    */
   get isDue(): boolean {
     const { keptEntriesMax, keptCharsMax } = this.#bounds;
-    return this.#entries * 2 >= keptEntriesMax || this.#chars * 4 >= keptCharsMax;
+    return this.#hasNewTime
+      || this.#entries * 2 >= keptEntriesMax || this.#chars * 4 >= keptCharsMax;
   }
 
   /** Call this for each executed update. `chars` is the length of its commit as text. */
@@ -191,7 +198,7 @@ export class Outcomes {
     this.#chars += chars;
     if (body !== undefined) this.#see(id.replica, body.context.csn);
     if (body?.formerly !== undefined && !this.#isAnothers(body.formerly.replica, user)) {
-      this.#noteReissued(body.formerly, csn);
+      this.#raise(reissuedKey(body.formerly.replica), 'seq', body.formerly.seq, csn);
     }
     this.firstIds.note(entry);
     // This update may have been imported from a file, and its author may have lost it and used the
@@ -203,17 +210,45 @@ export class Outcomes {
 
   /** The highest first number among the reissued updates of a replica. */
   reissuedSeq(replica: ReplicaId): number {
-    const planned = this.#unwrittenReissues.get(reissuedKey(replica))?.effect;
-    return Number(planned?.row['seq'] ?? reissuedSeqIn(this.#tables, replica));
+    return this.#maximum(reissuedKey(replica), 'seq');
   }
 
-  #noteReissued({ replica, seq }: UpdateId, csn: number): void {
-    const key = reissuedKey(replica);
-    const planned = this.#unwrittenReissues.get(key) ?? { csn, key, effect: undefined };
-    if (seq <= this.reissuedSeq(replica)) return;
+  /**
+   * Call this for each executed update, with the time of its replica's previous one. A row for that
+   * time is due immediately, because it may be stored nowhere else.
+   */
+  noteTime(entry: CommitEntry, previous = 0): void {
+    const { id: { replica }, csn, body, madeAt = body?.at ?? 0 } = entry;
+    if (replica === SERVER_REPLICA || !isLaterTime(previous, madeAt)) return;
+    this.#raise(latestTimeKey(replica), 'madeAt', previous, csn);
+    this.#hasNewTime ||= this.#unwrittenMaxima.has(latestTimeKey(replica));
+  }
+
+  /** An older version may have made the stored commits. Reading them would slow down opening. */
+  #noteEarlierTimes(): void {
+    const entries = this.#present?.() ?? [];
+    if (entries[0] === undefined) return;
+    this.#present = undefined;
+    const times = new Map<ReplicaId, number | undefined>();
+    for (const entry of entries) {
+      this.noteTime(entry, times.get(entry.id.replica));
+      times.set(entry.id.replica, entry.madeAt ?? entry.body?.at);
+    }
+    const timesSince = Math.max(entries[0].csn - 1, this.#coverage.importCsn ?? 0);
+    this.#coverage = { timesSince, ...this.#coverage };
+  }
+
+  #maximum(key: KeyText, field: string): number {
+    const row = this.#unwrittenMaxima.get(key)?.effect?.row ?? this.#tables.row(OUTCOME_TABLE, key);
+    return Number(row?.[field] ?? 0);
+  }
+
+  #raise(key: KeyText, field: string, value: number, csn: number): void {
+    if (value <= this.#maximum(key, field)) return;
+    const planned = this.#unwrittenMaxima.get(key) ?? { csn, key, effect: undefined };
     // A row is deleted when its `replica` has seen it. No replica has this key as its id.
-    planned.effect = { table: OUTCOME_TABLE, key, row: { csn, replica: key, seq } };
-    this.#unwrittenReissues.set(key, planned);
+    planned.effect = { table: OUTCOME_TABLE, key, row: { csn, replica: key, [field]: value } };
+    this.#unwrittenMaxima.set(key, planned);
     this.#unwritten.add(planned);
   }
 
@@ -234,6 +269,7 @@ export class Outcomes {
    * still false afterwards, another commit is needed.
    */
   take(csn: number): readonly Effect[] {
+    this.#noteEarlierTimes();
     const effects = this.takeFirstIds();
     let room = effects.reduce((left, one) => left - charsOf(one), this.#bounds.liftCharsMax);
     for (const unseen of this.#unwritten) {
@@ -244,7 +280,7 @@ export class Outcomes {
       }
       unseen.effect = undefined;
       this.#unwritten.delete(unseen);
-      this.#unwrittenReissues.delete(unseen.key);
+      this.#unwrittenMaxima.delete(unseen.key);
     }
     for (const key of this.#seen) {
       if (effects.length === ROWS_MAX || room <= 0) break;
@@ -257,6 +293,7 @@ export class Outcomes {
     this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
     this.#entries = 0;
     this.#chars = 0;
+    this.#hasNewTime = false;
     return [...effects, coverageEffect(this.#coverage)];
   }
 
@@ -300,10 +337,11 @@ export const coverageEffect = (coverage: Coverage): Effect =>
   ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
 
 function coverageIn(row: Row | undefined): Coverage | undefined {
-  const { since, through, importCsn, erased } = row ?? {};
+  const { since, through, importCsn, erased, timesSince } = row ?? {};
   if (typeof since !== 'number' || typeof through !== 'number') return undefined;
   return {
     since, through, ...(typeof importCsn === 'number' && { importCsn }),
+    ...(typeof timesSince === 'number' && { timesSince }),
     // reason: only `Outcomes` writes this field.
     ...(erased !== undefined && { erased: erased as Deletion }),
   };
