@@ -236,14 +236,15 @@ export interface NodeLimits {
   /**
    * How many of its newest commits each space keeps in memory. A client that was offline only
    * briefly gets these commits instead of all rows. A large space keeps this many for each 32,768
-   * rows, and at most eight times as many.
+   * rows, and at most eight times as many. The outcomes of older commits stay until their authors
+   * have seen them.
    */
   readonly keptEntriesMax: number;
   /** The total size of the commits that each space keeps in memory. It grows in the same way. */
   readonly keptCharsMax: number;
   /**
    * A commit is deleted from the disk when it is older than this and than `historyMs`. The default
-   * is 30 days. Commits in PostgreSQL do not expire.
+   * is 30 days. A client that has missed it gets all rows. Commits in PostgreSQL do not expire.
    */
   readonly keptMs: number;
   /**

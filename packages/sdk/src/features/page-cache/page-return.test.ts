@@ -1,10 +1,11 @@
 /** Pages that the user leaves by a link and comes back to. */
 import 'fake-indexeddb/auto';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { Done, Storage, Store } from '../../drivers/storage/storage.js';
+import type { Storage } from '../../drivers/storage/storage.js';
 import { indexedDb } from '../../drivers/storage/storage-indexeddb.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { FakeBrowser, type FakePage } from '../../drivers/testing/fake-browser.js';
+import { unreliable, type LastWrite } from '../../drivers/testing/unreliable.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import type { Replica } from '../../api/replica.js';
@@ -156,33 +157,6 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     await replica.close();
   });
 });
-
-/**
- * What becomes of the last write of a page that is left. `unconfirmed`: it reaches the disk, but
- * the page never hears of that. `lost`: it does not reach the disk.
- */
-type LastWrite = 'unconfirmed' | 'lost';
-
-/** A store whose writes end in that way as long as `fate` returns one. */
-function unreliable(storage: Storage, fate: () => LastWrite | undefined): Storage {
-  const opened = (done: Done<Store>): Done<Store> => (result) => {
-    if (result.ok) {
-      const store = result.value;
-      const write = store.write.bind(store);
-      store.write = (ops, written, unless) => {
-        const end = fate();
-        if (end !== 'lost') write(ops, end === undefined ? written : () => undefined, unless);
-      };
-    }
-    done(result);
-  };
-  const { sharedName } = storage;
-  return {
-    open: (done) => storage.open(opened(done)),
-    share: (done) => storage.share?.(opened(done)),
-    ...(sharedName !== undefined && { sharedName }),
-  };
-}
 
 describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s that was left during its last write', (_with, isShared) => {
   /** The first page is left while it writes `left`. */

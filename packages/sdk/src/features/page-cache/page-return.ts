@@ -11,7 +11,7 @@ import type { AppDefinition } from '../../model/index.js';
 import {
   isForeign, isRival, type OxbowError, type SpaceId, type UpdateId,
 } from '../../protocol/index.js';
-import { returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
+import { pageEndsMax, returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
 import { catchUp } from '../tabs/machine/bring-together.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import { settledEntry } from '../../replica/identity/parted-receipts.js';
@@ -150,6 +150,10 @@ function bringUnsaved<A extends AppDefinition>(
       return last?.own === true && !isRival(last.update, mark);
     });
   };
+  /** True if so many pages have followed that the end of this one may have left the list. */
+  const isEndForgotten = ({ replica, seq }: UpdateId): boolean =>
+    state.pageEnds.length >= pageEndsMax
+      && !state.pageEnds.some((end) => end.replica === replica && end.seq < seq);
   const unknown: LogEntry[] = [];
   const others: LogEntry[] = [];
   for (const entry of log.entries) {
@@ -169,7 +173,12 @@ function bringUnsaved<A extends AppDefinition>(
       // Another tab had sent this update here, and it did not reach the disk. That tab sends it
       // again.
       others.push(entry);
-    } else unknown.push(entry);
+    } else {
+      // With its first id, the server recognizes the update or leaves the decision to the user.
+      const mayBeRepeat = isAnothers && isEndForgotten(update.id);
+      if (mayBeRepeat) entry.update = { ...update, formerly: entry.firstId };
+      unknown.push(entry);
+    }
   }
   bring(now.insides, unknown);
   former.insides.settler.forget(others);

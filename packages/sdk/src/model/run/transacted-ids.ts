@@ -15,7 +15,10 @@ import { ALL, PRIMARY, type Reader } from '../rows/reader.js';
 /** No app can have this table, because names of tables contain no dot. */
 export const TRANSACTED_TABLE = '.transacted';
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** An id is remembered at least until the end of the seventh day after its own. */
+/**
+ * An id is remembered at least until the end of the seventh day after its own. Once it is deleted,
+ * it looks like a new one, and its work runs again.
+ */
 const DAYS = 7;
 /** The day of the id, the seven after it, and two more for jumps of the clock. */
 const GENERATIONS_KEPT = 1 + DAYS + 2;

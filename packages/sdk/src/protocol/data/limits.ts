@@ -97,12 +97,12 @@ export const pagesPerTransferMax = 64 * KI;
 export const partCharsTarget = 32 * KI;
 /**
  * How many pages of the receiver a sender remembers, in order not to send them again. This many
- * pages hold two gigabytes.
+ * pages hold two gigabytes. Further ones are sent again.
  */
 export const pagesSkippedMax = 8 * KI;
 /**
  * How many partly received pages of the receiver a sender remembers. Each interruption of the link
- * leaves one.
+ * leaves one. Further ones are sent from their start.
  */
 export const pagesBegunMax = 64;
 /**
@@ -417,11 +417,15 @@ export const ownPendingMax = 500_000;
 export const foreignPendingMax = 100_000;
 /** The same for their length as text, if they come from peers. */
 export const foreignCharsMax = 256 * MI;
-/** How many commits a replica keeps to pass them on. A full list is cut to three quarters. */
+/**
+ * How many commits a replica keeps to pass them on. A full list is cut to three quarters, and a tab
+ * that lacks older ones gets all rows instead.
+ */
 export const entriesKeptMax = 4 * KI;
 /**
  * As many own commits stay, in case the server loses them. A day of typing has more, so a recent
- * edit of a text counts as a fraction of a commit.
+ * edit of a text counts as a fraction of a commit. If a restored server lacks older ones, their
+ * number is reported as `updates-rolled-back`.
  */
 export const keystrokeWeight = 1 / 8;
 export const keystrokesKeptMs = 2 * 86_400_000;
@@ -444,23 +448,26 @@ export const keptCharsWithPeers = 4 * MI;
  */
 export const conflictsMax = 10_000;
 /**
- * How many former ids of a replica are remembered for each space. If a server that was restored
- * from a backup lacks a commit, the replica notices that only under these ids.
+ * How many former ids of a replica are remembered for each space. Under an older one, the
+ * replica notices that a restored server has lost commits only while it keeps one of them.
  */
 export const formerIdsMax = 32;
 /**
- * For how many earlier pages a space remembers how far they had come. A page that returns from the
- * browser's cache after more of them may do an update twice.
+ * For how many earlier pages a space remembers how far they had come. If a page returns from the
+ * browser's cache after more of them, an update that it was saving may get `maybe-applied`.
  */
 export const pageEndsMax = 64;
-/** How many updates a conflict names as its cause. */
+/** How many updates a conflict names as its cause. Further ones are left out. */
 export const obstaclesMax = 16;
 /**
  * How many tentative updates an update can name as needed. Error: `too-many-needed`. An undo names
  * the newest ones instead, because it must not fail in the middle of a step.
  */
 export const needsMax = 256;
-/** How many rejected updates are remembered for each space, for updates that need them. */
+/**
+ * How many rejected updates are remembered for each space, for updates that need them. For older
+ * ones, the server looks at the stored outcomes, and otherwise answers `dependency-unknown`.
+ */
 export const refusalsMax = 4 * KI;
 /**
  * For how many of its committed updates a space stores the inverse. For an older one, `undo` throws
@@ -502,7 +509,7 @@ export const digestsMax = 1024;
 export const rivalsCharsMax = 2 * MI;
 /**
  * How long a replica keeps updates of others that the server cannot settle, so that their authors
- * can get them back.
+ * can get them back. After that, only the author's own device has them.
  */
 export const leftUpdatesMs = 180 * 86_400_000;
 /**

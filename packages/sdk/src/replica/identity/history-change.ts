@@ -20,7 +20,7 @@ import {
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
-  forgottenError, isThereAfter, rolledBack, unverifiedError, type RolledBack,
+  forgottenError, isOwnCommit, isThereAfter, rolledBack, unverifiedError, type RolledBack,
 } from './rolled-back.js';
 
 /** The part of `SpaceState` that another history affects. */
@@ -100,8 +100,12 @@ export class HistoryChange {
   /** Finds the own commits that the new history lacks. `before` is the ledger of the old one. */
   findLost(own: readonly CommitEntry[], before: Ledger): RolledBack {
     const { ledger: after, layers: { base: tables }, user, ids, history } = this.#state;
+    const isKnown = (replica: ReplicaId): boolean => ids.wasOurs(replica);
+    // Own commits may outlast their replica id in the list of former ones.
+    const older = new Set(own.flatMap((one) =>
+      (isOwnCommit(one, isKnown, user) || one.body?.rescued ? [] : one.id.replica)));
     return rolledBack({
-      before, after, tables, user, kept: own, isOwn: (replica) => ids.wasOurs(replica),
+      before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
       returns: isRecoveringHistory(history) ? mayReturn : undefined,
     });
   }

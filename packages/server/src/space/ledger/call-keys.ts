@@ -54,6 +54,7 @@ export function keyEffects(
 
 /** What `tx.id()` returns: a UUID of version 8. */
 const GENERATED_ID = /[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}/g;
+/** A retry lists no further ids. Only the first answer has them, in its rows. */
 const IDS_MAX = 1_000;
 
 /** A caller whose answer was lost has no other way to find the rows that its call has added. */

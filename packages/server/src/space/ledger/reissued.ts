@@ -11,7 +11,7 @@
 import { decodeEntry, encodeEntry, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
 
-/** How many updates are remembered. This is far more than clients ever send again under new ids. */
+/** How many updates are remembered. Older ones are left to first-ids.ts. */
 const SETTLED_MAX = 10_000;
 /**
  * How many different updates with the same first id are remembered. Copies of a browser profile may
