@@ -21,11 +21,26 @@ export function itemsOf(value: Value): readonly Value[] | undefined {
   return isCollection ? [...value.values()] : undefined;
 }
 
+/** A quick test for the path of every write. If it returns false, nothing was stripped. */
+function mayLack(output: Value, input: Value): boolean {
+  if (output === input || !isObject(input)) return false;
+  if (Array.isArray(input)) {
+    return !Array.isArray(output) || input.some((item, at) => mayLack(output[at], item));
+  }
+  if (!hasFields(input) || !isObject(output)) return true;
+  const fields: Fields = Object(output);
+  for (const name in input) {
+    const valid = fields[name];
+    if (valid !== input[name] && (!isObject(valid) || mayLack(valid, input[name]))) return true;
+  }
+  return false;
+}
+
 /** Puts stripped properties back into a copy of `output`. Returns `output` if there are none. */
 export function withStripped(
   output: Value, input: Value, isKept: IsKept = () => true, path: readonly string[] = [],
 ): Value {
-  if (output === input || !isObject(output)) return output;
+  if (!isObject(output) || !mayLack(output, input)) return output;
   if (!hasFields(output)) return withStrippedInItems(output, input, isKept, path);
   if (!hasFields(input)) return output;
   let whole = output;
