@@ -4,3 +4,8 @@ import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
 test('no value is lost while releases are shipped and taken back', () => mustHold(1, 16, WORLDS['releases']));
+
+test.each([
+  ['a rejected edit of a failed row does not feed later edits', 1006],
+  ['a backend does not settle a failed row with defaults', 1010],
+])('%s', (_, seed) => mustHold(seed, seed, WORLDS['releases']));

@@ -195,7 +195,6 @@ export class Decider<N extends Neighbour> {
     let replacesNewWork = rejection?.why === 'replaces-new-work';
     if (rejection !== undefined && !replacesNewWork) return rejectedBy(rejection);
     if (update.context.isExpendable && this.#parts.needsNewerApp(update, author)) return DISCARDED;
-    if (update.context.sawFailedRow) return NOT_MIGRATED;
     const decision = this.#withKey(this.#run(update, author, now, elsewhere), author, now);
     const { parts = [], missing, visited = [] } = decision;
     if (missing !== undefined || decision.isIndexing === true) return decision;
@@ -405,10 +404,6 @@ export const rejected = (why: { readonly code: string; readonly detail?: object 
 const OUTDATED = rejected({
   code: 'app-outdated',
   detail: { message: 'This version of the app is too old to change the data. Reload the page, and make the change again.' },
-});
-const NOT_MIGRATED = rejected({
-  code: 'row-not-migrated',
-  detail: { message: 'The migration of this row had failed. Make the change again once the app is corrected.' },
 });
 const DISCARDED = rejected({
   code: 'update-newer',

@@ -5,6 +5,7 @@ import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { failedRowsOf, failedVersion } from './failed-rows.js';
+import { sameValue } from '../values/same.js';
 import { PRIMARY } from './reader.js';
 import { Scan } from './scan.js';
 import type { ScanIndex } from './scan.js';
@@ -122,7 +123,7 @@ export class TableAccess {
       if (row !== undefined) {
         // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
         if (this.#hasFailed(keyOfRow(shape, old), old) && !isRepair(shape, old, input)
-          && (isComplete(schema, old) || !isComplete(schema, input))) throw notMigrated(name);
+          && !fillsGap(schema, old, Object(row))) throw notMigrated(name);
         transaction.hasSparedValues = true;
         return row;
       }
@@ -152,10 +153,11 @@ export class TableAccess {
 const isRepair = ({ schema }: TableShape, old: Row, row: object): boolean =>
   schema !== undefined && !validate(schema, { ...old }).ok && validate(schema, { ...row }).ok;
 
-/** True if the row is valid without the help of defaults. */
-function isComplete(schema: AnySchema, row: object): boolean {
-  const result = validate(schema, { ...row });
-  return result.ok && Object.keys(Object(result.value)).every((field) => field in row);
+/** True if `row` has a value of its own for a field that `old` could only get as a default. */
+function fillsGap(schema: AnySchema, old: Row, row: Row): boolean {
+  const result = validate(schema, { ...old });
+  return result.ok && Object.entries(Object(result.value)).some(([field, value]) =>
+    !(field in old) && !sameValue(row[field] ?? value, value));
 }
 
 const notMigrated = (table: string): OxbowError => new OxbowError(

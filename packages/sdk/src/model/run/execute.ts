@@ -59,6 +59,10 @@ const OPAQUE: Execution = Object.freeze({
 export function execute(app: AppDefinition, reader: Reader, invocation: Invocation): Execution {
   const { update, refusal: unmet } = invocation;
   if (unmet !== undefined) return unread(unmet);
+  if (update.context?.sawFailedRow) {
+    const message = 'The migration of this row had failed. Make the change again once the app is corrected.';
+    return unread(rejected('row-not-migrated', { message }));
+  }
   const parsed = invocation.parsed ?? parseArgs(app, update.name, update.version, update.args);
   switch (parsed.kind) {
     case 'ready':

@@ -58,7 +58,8 @@ export interface Execution {
 
 /** What an execution needs besides the rows: the update, its author, and some options. */
 export interface Invocation {
-  readonly update: Pick<Update, 'id' | 'name' | 'version' | 'args' | 'at'>;
+  readonly update: Pick<Update, 'id' | 'name' | 'version' | 'args' | 'at'>
+    & Partial<Pick<Update, 'context'>>;
   /** The author of the update; null without a sign-in. */
   readonly user: string | null;
   /** The name of the update's home. Default: an empty text. */

@@ -65,7 +65,7 @@ export interface Context {
   readonly isExpendable?: boolean | undefined;
   /**
    * True if the update edits a row that its author saw unconverted, because its step had failed.
-   * The server rejects it even if the step was corrected since. Commits leave it out.
+   * It stays rejected even if the step was corrected since. Commits leave it out.
    */
   readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
