@@ -68,10 +68,10 @@ test('oxbow dev warns of a new mutation without a new version, even if it was ad
   await expect.poll(first.printed).toContain('version 2');
   first.child.kill('SIGINT');
   await first.ended;
-  expect(first.printed()).not.toContain('have changed');
+  expect(first.printed()).not.toContain('unsafe');
   save('app.ts', appSource({ version: 2, names: ['add', 'pin', 'star'] }));
   const { printed } = oxbow(root, ['dev', 'app.ts', '--port', '0']);
-  await expect.poll(printed).toContain("the mutations have changed ('star'), but the app is still at version 2");
+  await expect.poll(printed).toContain("The mutation 'star' is new, but the app is still at version 2");
 });
 
 test('oxbow serve starts an app that declares secret rules only together with them', async () => {

@@ -58,7 +58,7 @@ test('an update that is sent right after a save runs with the saved code', async
   await run('add', 'c');
   expect(notes().map(({ text }) => text)).toEqual(['first', 'first', 'third']);
 
-  await saveAndSee('app.ts', appSource({ names: ['pin'] }), "the mutation 'add' is gone");
+  await saveAndSee('app.ts', appSource({ names: ['pin'] }), "The mutation 'add' is gone");
   expect(await run('add', 'd')).toMatchObject({ kind: 'rejected', code: 'mutation-unknown' });
 });
 

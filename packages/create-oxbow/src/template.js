@@ -7,6 +7,8 @@ export const STARTER = fileURLToPath(new URL('../template', import.meta.url));
 export const MINIMAL = fileURLToPath(new URL('../minimal', import.meta.url));
 /** The name of the app in the template. */
 export const DEFAULT_NAME = 'oxbow-app';
+/** The file oxbow-app.json has that name in every app. */
+const NAME_IN_TEXT = /oxbow-app(?!\.json)/g;
 const NAME_CHARS_MAX = 40;
 /** `defineApp` refuses these. */
 const RESERVED = ['constructor', 'then'];
@@ -37,6 +39,6 @@ export function copyTemplate(template, folder, manager) {
     const target = join(folder, file === '_gitignore' ? '.gitignore' : file);
     mkdirSync(dirname(target), { recursive: true });
     const text = readFileSync(join(template, file), 'utf8');
-    writeFileSync(target, text.replaceAll(DEFAULT_NAME, nameOf(folder)), { flag: 'wx' });
+    writeFileSync(target, text.replaceAll(NAME_IN_TEXT, nameOf(folder)), { flag: 'wx' });
   }
 }

@@ -3,6 +3,7 @@
  * released for it. It carries no promise, and may change with each version.
  */
 export * from '../protocol/internal.js';
+export { validate, type AnySchema } from './values/schema.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
 export { isAboutForm, isBuiltIn, versionOfRow } from './define/form.js';

@@ -64,17 +64,20 @@ export interface DescribedSchema {
   readonly '~standard': {
     readonly vendor: string;
     readonly validate: (value: unknown) => object;
-    readonly jsonSchema?: { readonly input: (options: object) => JsonObject };
+    readonly jsonSchema?: Readonly<Record<'input' | 'output', (options: object) => JsonObject>>;
   };
 }
 
 /** Throws if the schema cannot be described. */
-export function jsonSchemaOf({ '~standard': standard }: DescribedSchema): JsonObject {
+export function jsonSchemaOf(
+  { '~standard': standard }: DescribedSchema, side: 'input' | 'output' = 'input',
+  optionsByLibrary = LIBRARY_OPTIONS,
+): JsonObject {
   if (standard.jsonSchema === undefined) {
     throw new Error('it has no `~standard.jsonSchema`. Use `zod` instead of `zod/mini`, or `toStandardJsonSchema` for Valibot');
   }
-  const libraryOptions = LIBRARY_OPTIONS[standard.vendor];
-  const schema = standard.jsonSchema.input({ target: 'draft-2020-12', libraryOptions });
+  const libraryOptions = optionsByLibrary[standard.vendor];
+  const schema = standard.jsonSchema[side]({ target: 'draft-2020-12', libraryOptions });
   // Some clients send an argument as text if its schema is only a reference.
   const { $ref, ...rest } = schema;
   const target = typeof $ref === 'string' ? own(schema['$defs'], definitionIn($ref)) : undefined;
@@ -137,7 +140,7 @@ export function sharedDefinitions(
   return shared;
 }
 
-const definitionIn = (reference: string): string =>
+export const definitionIn = (reference: string): string =>
   reference.replace(/^#\/\$defs\//, '').replaceAll('~1', '/').replaceAll('~0', '~');
 
 const mapValues = (object: JsonObject, map: (value: unknown, key: string) => unknown): JsonObject =>

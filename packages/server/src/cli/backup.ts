@@ -174,7 +174,7 @@ function databaseIn(flags: DatabaseFlags): DatabaseUrl | undefined {
   return place && readDatabaseUrl(place);
 }
 
-function inputOf(path: string): BackupInput {
+export function inputOf(path: string): BackupInput {
   if (path !== PIPE) return path;
   if (!process.stdin.isTTY) return { name: 'standard input', bytes: process.stdin };
   throw new OxbowError('config-invalid', 'Cannot read a backup from a terminal: name a file, or pipe one in.');

@@ -8,6 +8,7 @@ import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { acceptCommand } from './accept.js';
 import { backupCommand, restoreCommand } from './backup.js';
+import type { CheckFlags } from './check/check.js';
 import { clusterCommand } from './cluster.js';
 import { compactCommand } from './compact.js';
 import type { DevFlags } from './dev.js';
@@ -27,7 +28,8 @@ import type { TokenFlags } from './token.js';
 export const oxbowCommand = (): Command => withVariables(withPaths(new Command('oxbow'))
   .description('The server that Oxbow replicas sync to.')
   .version(SERVER_VERSION)
-  .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
+  .addCommand(serveCommand()).addCommand(devCommand()).addCommand(checkCommand())
+  .addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand()).addCommand(acceptCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
   .addCommand(recoveryCommand()).addCommand(compactCommand())
@@ -96,8 +98,18 @@ function devCommand(): Command {
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--calls', 'offer the mutations and queries that have a description over HTTP and MCP');
   return withFlags(withFlags(command, PORT), TOKENS, 'Tokens (default: --dev-auth, if only this machine can connect):')
-    // No other command loads the bundler.
+    // Only this command and `check` load the bundler.
     .action(async (app: string, flags: DevFlags) => (await import('./dev.js')).dev(app, flags));
+}
+
+function checkCommand(): Command {
+  return new Command('check')
+    .description('Checks that a release of an app is safe to ship, by comparing it with oxbow-app.json in the current folder.')
+    .argument('<app>', 'module that exports what defineApp returned; it may be TypeScript')
+    .option('--update', 'writes oxbow-app.json, if the change is safe')
+    .option('--force', 'with --update, writes it even if the change is unsafe')
+    .option('--from <file>', 'also tries the steps and schemas on the rows of this backup; - for standard input')
+    .action(async (app: string, flags: CheckFlags) => (await import('./check/check.js')).check(app, flags));
 }
 
 function peersKeyCommand(): Command {

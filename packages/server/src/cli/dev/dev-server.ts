@@ -23,11 +23,11 @@ import { createServer } from '../../host/create-server.js';
 import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
-import { noteMutations } from './changed-mutations.js';
 import { finishDeletion, identityOfState } from './deleted-data.js';
 import { DevBackend } from './dev-backend.js';
 import { loadSource, type Alias } from './load-source.js';
 import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from './mistake.js';
+import { releaseWarnings } from './release-warnings.js';
 import { shadowOf } from './shadowed-port.js';
 import { mustFitRows } from './stored-rows.js';
 import { terminalLogger, type Terminal } from './terminal-log.js';
@@ -79,6 +79,8 @@ export class DevServer {
   /** The identity of the state that the last server had open, until the next restart. */
   #servedState: string | undefined;
   #mistake: Mistake | undefined;
+  /** The warnings about the app that is served, which the next save doesn't repeat. */
+  #warnings: readonly string[] = [];
   #rebuildAtMs = Infinity;
   /** Each connection that waits, with what it has sent. */
   readonly #waiting = new Map<Duplex, Buffer>();
@@ -259,7 +261,9 @@ export class DevServer {
     if (isNew) hideFromGit(data);
 
     terminal.info(`serves '${app.name}' version ${app.version}`);
-    for (const warning of noteMutations(app, data)) terminal.warn(warning);
+    const warnings = releaseWarnings(app, data);
+    for (const warning of warnings) if (!this.#warnings.includes(warning)) terminal.warn(warning);
+    this.#warnings = warnings;
     this.#letThrough();
     if (this.#mistake === undefined) return;
     this.#mistake = undefined;

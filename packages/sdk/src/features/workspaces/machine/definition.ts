@@ -8,6 +8,7 @@
  * the members' space they would never receive the commit.
  */
 import { mutation, reject, type ReadTx, type Rejection, type Tx } from '../../../model/index.js';
+import { builtIn } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { addToHome, HOMES_PER_UPDATE_MAX, removeFromHome } from './homes.js';
 import { defineInvitations, mustBeHome, revokeAllOf } from './invitations.js';
@@ -231,5 +232,6 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       return workspace === undefined ? 'w' : invitations.guestRight(tx, space);
     },
   };
+  Object.values({ ...tables, ...mutations }).forEach(builtIn);
   return { roles, tables, mutations, access };
 }

@@ -4,6 +4,7 @@ import {
   type ServerContext,
 } from '../../../model/index.js';
 import { isRecoveringHistory, OxbowError } from '../../../protocol/index.js';
+import { builtIn } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
 import {
@@ -54,7 +55,8 @@ const DAY_MS = 86_400_000;
  * Defines the table of invitations, which your app must name `invitation`. A rewind leaves it as it
  * is, because used and revoked links must not work again.
  */
-export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id', rewind: false });
+export const invitationTable = <Role>() =>
+  builtIn(table<InvitationRow<Role>>()({ key: 'id', rewind: false }));
 
 /**
  * A restore ends all invitations, because nobody knows which were used after the backup. In a
@@ -142,6 +144,7 @@ export function defineInvitations<Role extends string, AppTx>(
       },
     }),
   };
+  Object.values(mutations).forEach(builtIn);
   return {
     mutations,
     /** The answer of `access.right` for a stranger: `w` to a members' space with an invitation. */

@@ -1,0 +1,29 @@
+/** A reason not to ship a release, as `oxbow check` and the dev server print it. */
+
+export interface Finding {
+  /** What has changed, with the name of the table, mutation or field. */
+  readonly problem: string;
+  readonly examples?: readonly string[];
+  /** Who would be harmed, and how. */
+  readonly harm: string;
+  readonly cure: string;
+}
+
+export const findingText = ({ problem, examples = [], harm, cure }: Finding): string =>
+  [problem, ...examples.map((example) => `  - ${example}`), `  Risk: ${harm}`, `  Fix:  ${cure}`].join('\n');
+
+/** The cure for rows that need a new step. `step` is the first version that has not shipped. */
+export const addStep = (table: string, version: number, step: number): string =>
+  `${version < step ? `Raise the app's \`version\` to ${step}, and give` : 'Give'} the table '${table}' ` +
+  `\`migrate: { ${step}: (row: object) => ({ ...row, … }) }\`.`;
+
+export const needsMinVersion = (change: string, step: number): Finding => ({
+  problem: `${change}, but \`minVersion\` is below ${step}.`,
+  harm: 'Users with an old page still open would misread the migrated rows, and overwrite them with wrong values.',
+  cure: `Set \`minVersion: ${step}\` in defineApp. Work that was done before the migration still commits.`,
+});
+
+export const countOf = (count: number, noun: string): string =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+
+export const quoted = (names: Iterable<string>): string => `'${[...names].join("', '")}'`;

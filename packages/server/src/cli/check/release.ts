@@ -1,0 +1,94 @@
+/**
+ * Describes a release of an app by what outlives it: the form of its stored rows, and of the calls
+ * that devices may still send. `oxbow-app.json` holds such a description.
+ */
+import type { AnySchema } from '@oxbow/sdk/internal';
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { errorMessage } from '@oxbow/sdk/protocol';
+import type { Schema } from './canonical-schema.js';
+import { describeArguments, describeRows, NO_ARGUMENTS } from './describe-schema.js';
+import { blindSpots } from './narrowings.js';
+
+/**
+ * What stands in place of a schema. Oxbow itself keeps the first two compatible, but the app names
+ * a `text` table or mutation, whereas a `built-in` one may arrive with an update of Oxbow.
+ */
+export const PLACEHOLDERS = ['built-in', 'text', 'unknown'] as const;
+export type Described = Schema | typeof PLACEHOLDERS[number];
+
+export interface ReleasedTable {
+  readonly key: string;
+  readonly steps: readonly number[];
+  readonly schema: Described;
+}
+
+export interface ReleasedMutation {
+  readonly version: number;
+  readonly upgrades: readonly number[];
+  readonly schema: Described;
+}
+
+export interface Release {
+  readonly name: string;
+  readonly version: number;
+  readonly minVersion: number;
+  readonly tables: ReadonlyMap<string, ReleasedTable>;
+  readonly mutations: ReadonlyMap<string, ReleasedMutation>;
+}
+
+/** `gaps` names each schema or field that can't be described, with the reason. */
+export function describeRelease(app: AppDefinition): { release: Release; gaps: readonly string[] } {
+  const gaps: string[] = [];
+  function attempt(
+    subject: (path: string) => string, schema: AnySchema | undefined,
+    describe: (schema: AnySchema) => Schema,
+  ): Described {
+    if (schema === undefined || schema['~standard'].vendor === 'oxbow') {
+      gaps.push(`${subject('')}: ${schema ? 'the schema is `unchecked`' : 'it has no schema'}.`);
+      return 'unknown';
+    }
+    try {
+      const described = describe(schema);
+      gaps.push(...blindSpots(described).map((path) => `${subject(path)}: the schema doesn't describe its contents.`));
+      return described;
+    } catch (error) {
+      gaps.push(`${subject('')}: the schema can't be described (${errorMessage(error)}).`);
+      return 'unknown';
+    }
+  }
+
+  const textTables = new Set<unknown>();
+  const mutations = new Map<string, ReleasedMutation>();
+  for (const [name, definition] of app.definitions) {
+    const { version = 1, upgrade = {}, args } = definition;
+    let schema: Described = NO_ARGUMENTS;
+    if ('text' in definition) {
+      schema = 'text';
+      textTables.add(Object(definition.text).table);
+    } else if (isBuiltIn(name, definition, args)) schema = 'built-in';
+    else if (args) schema = attempt((path) => inMutation(name, path), args, describeArguments);
+    mutations.set(name, { version, upgrades: Object.keys(upgrade).map(Number), schema });
+  }
+
+  const tables = new Map<string, ReleasedTable>();
+  for (const [name, { key, steps, schema: rows }] of app.shapes) {
+    let schema: Described;
+    if (textTables.has(name)) schema = 'text';
+    else if (isBuiltIn(name, Object(app).tables[name], rows)) schema = 'built-in';
+    else schema = attempt((path) => inTable(name, path), rows, describeRows);
+    tables.set(name, { key, steps: [...steps.keys()], schema });
+  }
+  const { name, version, minVersion = 1 } = app;
+  return { release: { name, version, minVersion, tables, mutations }, gaps };
+}
+
+/** Workspaces mark their parts, and the other features give theirs names like `oxbowJob`. */
+const isBuiltIn = (name: string, definition: object, schema: AnySchema | undefined): boolean =>
+  ('isBuiltIn' in definition || /^oxbow[A-Z]/u.test(name)) &&
+  (schema === undefined || schema['~standard'].vendor === 'oxbow');
+
+export const inTable = (name: string, path = ''): string =>
+  (path === '' ? `The table '${name}'` : `The field '${name}${path}'`);
+
+export const inMutation = (name: string, path: string): string =>
+  `The argument ${path === '' ? '' : `'${path.replace(/^\./u, '')}' `}of the mutation '${name}'`;

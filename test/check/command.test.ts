@@ -1,0 +1,88 @@
+/** `oxbow check` as a process of the built packages. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readRelease } from '../../packages/server/src/cli/check/release-file.js';
+import { Stage } from '../stage/stage.js';
+import { checkedProject, fillingApp, oxbowCheck } from './project.js';
+
+const ends = (code: number, text: string | RegExp) => ({ code, out: expect.stringMatching(text) });
+
+test('a safe change must be recorded, and an unsafe one is recorded only by force', async () => {
+  const { file, edit, check } = checkedProject();
+  expect(await check()).toEqual(ends(1, 'There is no oxbow-app.json'));
+  expect(existsSync(file)).toBe(false);
+  expect(await check('--update')).toEqual(ends(0, "Recorded 'notes' version 1"));
+  const first = readFileSync(file, 'utf8');
+
+  edit({ fields: 'due: z.number().optional()' });
+  expect(await check()).toEqual(ends(1, /can be rolled back.*lacks the changes to the table 'note'/s));
+  edit({ fields: 'due: z.number()' });
+  expect(await check('--update')).toEqual(ends(1, /'note.due' is now required.\n {2}Risk: Users.*\n {2}Fix: .*migrate: \{ 2/));
+  expect(readFileSync(file, 'utf8')).toBe(first);
+  expect(await check('--update', '--force')).toEqual(ends(0, 'Recorded'));
+  expect(await check()).toEqual(ends(0, 'matches'));
+});
+
+test('the file means the same however it was saved, and a damaged one is refused with the cause', async () => {
+  const { file, check } = checkedProject();
+  await check('--update');
+  const [text, release] = [readFileSync(file, 'utf8'), readRelease(file)];
+  const onWindows = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
+  for (const saved of [onWindows, Buffer.from(onWindows, 'utf16le'), JSON.stringify(JSON.parse(text))]) {
+    writeFileSync(file, saved);
+    expect(readRelease(file)).toEqual(release);
+  }
+  for (const [saved, cause] of [
+    ['', 'JSON'], [`<<<<<<< HEAD\n${text}`, 'merge conflict'], [text.replace('"key"', '"id"'), "'key' is missing"],
+    [text.replace('"format": 1', '"format": 2'), 'newer version of Oxbow'],
+  ] as const) {
+    writeFileSync(file, saved);
+    expect(() => readRelease(file)).toThrow(cause);
+  }
+  expect(await check('--update')).toEqual(ends(1, 'release-file-invalid'));
+});
+
+test('a backup reveals the rows that a refinement or a step rejects, and nothing is changed', async () => {
+  const stage = await Stage.start(fillingApp());
+  const team = await (await stage.device('ann')).open('team');
+  team.mutate.fill({ from: 0, count: 9, text: 'fine' });
+  await team.mutate.fill({ from: 9, count: 1, text: '' }).until('committed');
+  const backup = await stage.backUp();
+  const { root, file, edit, check } = checkedProject();
+  expect(await check('--update', '--from', backup)).toEqual(ends(0, 'Tried 10 rows in 1 space'));
+  const state = () => [readdirSync(root), readFileSync(file), readFileSync(backup)];
+  const before = state();
+
+  edit({ fields: "text: z.string().refine((text) => text !== '', 'is blank')" });
+  expect(await check('--from', backup)).toEqual(ends(1, /^1 row of the table 'note'.*\n.*id 'n9' in the space 'team'.*'text' \(is blank\)/));
+  edit({ version: 2, fields: 'initial: z.string()', table: 'migrate: { 2: (row) => ({ ...row, initial: row.text[0].trim() }) }' });
+  expect(await check('--from', backup, '--update')).toEqual(ends(1, /^1 row .* fail to migrate:\n.*'n9'.*Found 1 problem/s));
+  edit({ version: 2, table: 'migrate: { 2: (row) => ({ ...row, text: btoa(row.text) }) }' });
+  expect(await check('--from', backup)).toEqual(ends(1, "stored values of 'note.text', but `minVersion` is below 2"));
+  expect(state()).toEqual(before);
+
+  writeFileSync(backup, readFileSync(backup).subarray(0, -100));
+  expect(await check('--from', backup)).toEqual(ends(1, 'bad-snapshot'));
+});
+
+test('a step is tried only on the rows that still need it, including one for which it has failed', async () => {
+  const stage = await Stage.start(fillingApp());
+  const ann = await stage.device('ann');
+  for (const space of ['opened', 'dormant']) await (await ann.open(space)).mutate.fill({ from: 0, count: 5, text: '' }).until('committed');
+  await ann.close();
+  const app = fillingApp((note) => {
+    if (note.id === 'n3') throw new Error('an odd row');
+    return { ...note, due: 0 };
+  });
+  await stage.restart({ app });
+  await (await (await stage.device('ben', { app })).open('opened')).mutate.fill({ from: 0, count: 0, text: '' }).until('committed');
+  const { edit, check } = checkedProject();
+  edit({ version: 2, fields: 'due: z.number()', table: 'migrate: { 2: (row) => ({ ...row, due: 0 }) }' });
+  expect(await check('--update', '--from', await stage.backUp())).toEqual(ends(0, /Tried 10 rows.*convert 6 rows/));
+});
+
+test('the starter matches its own oxbow-app.json, with nothing left unchecked', async () => {
+  expect(await oxbowCheck(join(import.meta.dirname, '../../packages/create-oxbow/template'), 'src/app.ts'))
+    .toEqual({ code: 0, out: "'oxbow-app' version 1 matches oxbow-app.json.\n" });
+});

@@ -1,0 +1,126 @@
+/** The comparison behind `oxbow check`, with Zod. libraries.long.test.ts has the other libraries. */
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import * as mini from 'zod/mini';
+import { base } from '../../packages/create-oxbow/template/src/base.js';
+import { canonicalSchema } from '../../packages/server/src/cli/check/canonical-schema.js';
+import { newlyDescribed, rollbackAdvice } from '../../packages/server/src/cli/check/compare.js';
+import { describeRows } from '../../packages/server/src/cli/check/describe-schema.js';
+import { narrowings } from '../../packages/server/src/cli/check/narrowings.js';
+import { unrecordedParts } from '../../packages/server/src/cli/check/release-file.js';
+import { describeRelease } from '../../packages/server/src/cli/check/release.js';
+import { runs } from '../chance.js';
+import {
+  appWith, described, edited, problemsBetween, RAISED, recorded, STEP, testEdits, UPGRADE, zodLibrary, type Edit,
+} from './edits.js';
+
+const zod = zodLibrary(z);
+
+describe('the comparison', () => {
+  testEdits(zod);
+
+  test.each<[string, Edit, Edit]>([
+    ["app's version went down", RAISED, {}],
+    ['`minVersion` went down', { app: { minVersion: 2 } }, {}],
+    ["mutation 'save' went down", UPGRADE, RAISED],
+    ['no `upgrade` from version 1', UPGRADE, { ...RAISED, mutation: { version: 2 } }],
+    ['version 3 is already released', RAISED, STEP],
+    ['changed from undefined to object', { mutation: { args: undefined } }, RAISED],
+  ])('reports "%s"', (problem, was, is) => {
+    expect(problemsBetween(edited(zod, was), edited(zod, is))).toEqual([expect.stringContaining(problem)]);
+  });
+
+  test('lets a mutation without arguments get optional ones', () => {
+    const is = edited(zod, { ...RAISED, mutation: { args: z.object({ a: z.string() }).optional() } });
+    expect(problemsBetween(edited(zod, { mutation: { args: undefined } }), is)).toEqual([]);
+  });
+
+  test.each<[Edit, RegExp]>([
+    [{ row: { by: 'optional' } }, /^This release can be rolled back\.$/],
+    [{ row: { note: 'nullish' } }, /can be rolled back.*values in 'job.note'/],
+    [UPGRADE, /can be rolled back.*calls of 'save' would then wait/],
+    [STEP, /can't be rolled back, because it migrates 'job'/],
+  ])('says whether %j can be rolled back', (edit, advice) => {
+    expect(rollbackAdvice(recorded(edited(zod)), described(edited(zod, edit)))).toMatch(advice);
+  });
+
+  test('names each schema that it cannot describe', () => {
+    const app = defineApp({
+      name: 'jobs', version: 1,
+      tables: { job: table<{ id: string }>()({ key: 'id' }), tag: table({ schema: z.object({ id: z.string(), more: z.unknown() }), key: 'id' }) },
+      mutations: { one: mutation({ args: unchecked<string>(), apply() {} }), two: mutation({ args: mini.string(), apply() {} }) },
+    });
+    const gaps = [/'one'.*`unchecked`/, /'two'.*zod\/mini/, /'job': it has no schema/, /'tag.more'/];
+    expect(describeRelease(app).gaps).toEqual(gaps.map((gap) => expect.stringMatching(gap)));
+    expect(newlyDescribed(recorded(app), described(edited(zod)))).toEqual([expect.stringContaining("table 'job'")]);
+  });
+
+  test("is silent when Oxbow's own tables and mutations appear, but not when they go", () => {
+    const was = defineApp({ name: base.name, version: 1, tables: {}, mutations: {} });
+    const is = defineApp({ ...base, version: 1 });
+    expect([...problemsBetween(was, is), ...describeRelease(is).gaps, ...unrecordedParts(recorded(was), described(is))]).toEqual([]);
+    expect(problemsBetween(is, was)).toContain("The table 'member' is gone.");
+  });
+});
+
+const treeOf = (label: z.ZodType): z.ZodType => {
+  const tree: z.ZodType = z.object({ label, children: z.array(z.lazy(() => tree)) });
+  return tree;
+};
+const [circle, square] = [z.object({ kind: z.literal('circle'), r: z.number() }), z.object({ kind: z.literal('square'), side: z.number() })];
+
+test.each<[string, z.ZodType, z.ZodType]>([
+  ['changed from null or string to string', z.string().nullable(), z.string()],
+  ['changed from Date or null to Date', z.date().nullable(), z.date()],
+  ['exclusiveMinimum 0', z.number().min(0), z.number().positive()],
+  ['format "email"', z.string(), z.email()],
+  ['offset: false', z.iso.datetime({ offset: true }), z.iso.datetime()],
+  ['pattern "^a"', z.email(), z.email().regex(/^a/)],
+  ['objects whose kind is "square"', z.discriminatedUnion('kind', [circle, square]), circle],
+  ["title.side'", z.union([circle, square]), z.union([square.extend({ side: z.int() }), circle])],
+  ["title.label'", treeOf(z.number()), treeOf(z.int())],
+  ["title.*'", z.record(z.string(), z.number()), z.record(z.string(), z.int())],
+  ["title[1]'", z.tuple([z.string(), z.number()]), z.tuple([z.string(), z.int()])],
+  ["title.toString'", z.object({ toString: z.string().optional() }), z.object({})],
+  ['no longer keeps fields', circle.loose(), circle],
+])('a narrower field is reported as "%s", and the wider one passes', (problem, wide, narrow) => {
+  expect(problemsBetween(appWith(zod, wide), appWith(zod, narrow, 3))).toEqual(Array(2).fill(expect.stringContaining(problem)));
+  expect(problemsBetween(appWith(zod, narrow), appWith(zod, wide, 3))).toEqual([]);
+});
+
+test('whenever a change of a random schema passes, Zod keeps each old value as it is', () => {
+  const leaves = [
+    z.string(), z.string().max(1), z.string().min(1), z.enum(['a']), z.enum(['a', 'bb']), z.number(), z.int(),
+    z.int().positive(), z.number().min(1), z.number().lt(1), z.literal(1), z.boolean(), z.literal(true), z.date(),
+  ];
+  const wrappers: ((inner: z.ZodType) => z.ZodType)[] = [
+    (inner) => inner, (inner) => inner.nullable(), (inner) => inner.or(z.int()), (inner) => z.array(inner),
+    (inner) => z.array(inner).max(1), (inner) => z.tuple([inner]), (a) => z.object({ a }), (a) => z.object({ a }).partial(),
+    (a) => z.object({ a, b: a.optional() }), (inner) => z.record(z.string(), inner),
+  ];
+  const nest = (values: unknown[]): unknown[] => [[], {}, ...values.flatMap((a) => [a, [a], [a, a], { a }, { a, b: a }, { c: a }])];
+  const values = nest(nest(['', 'a', 'bb', 'c', 0, 0.5, 1, 2, true, false, null, new Date(0)]));
+  const pairOf = <T>(all: T[]) => fc.tuple(fc.constantFrom(...all), fc.option(fc.constantFrom(...all), { freq: 2 }))
+    .map(([was, is]) => [was, is ?? was] as const);
+  fc.assert(fc.property(pairOf(wrappers), pairOf(wrappers), pairOf(leaves), (outer, inner, leaf) => {
+    const [was, is] = [outer[0](inner[0](leaf[0])), outer[1](inner[1](leaf[1]))];
+    expect(narrowings(describeRows(was), describeRows(was))).toEqual([]);
+    fc.pre(narrowings(describeRows(was), describeRows(is)).length === 0);
+    const stored = values.map((value) => was.safeParse(value)).filter(({ success }) => success).map(({ data }) => data);
+    expect(stored.map((value) => is.safeParse(value).data)).toEqual(stored);
+  }), { numRuns: runs(500) });
+});
+
+test('any JSON in the place of a schema can be read and compared', () => {
+  const keyword = fc.constantFrom('$ref', '$defs', 'a', 'type', 'enum', 'const', 'anyOf', 'allOf', 'not', 'items',
+    'prefixItems', 'properties', 'required', 'additionalProperties', 'propertyNames', 'maximum', 'pattern', '__proto__');
+  const { object } = fc.letrec<{ object: Record<string, unknown>; value: unknown }>((tie) => ({
+    object: fc.dictionary(keyword, tie('value'), { maxKeys: 5 }),
+    value: fc.oneof({ maxDepth: 4 }, fc.constantFrom('#', '#/$defs/a', 'object', 'array', 1, null, true, false), tie('object'), fc.array(tie('value'), { maxLength: 3 })),
+  }));
+  fc.assert(fc.property(object, object, (was, is) => {
+    expect(() => narrowings(canonicalSchema(was), canonicalSchema(is))).not.toThrow();
+  }), { numRuns: runs(3_000) });
+});
