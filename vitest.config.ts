@@ -28,7 +28,8 @@ const last = [
   'test/cluster/{busy,released,throttled}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
 ];
 const inBrowsers = [
-  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo}*.test.ts', 'test/docs/frameworks.long.test.ts',
+  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo,releases}*.test.ts',
+  'test/docs/frameworks.long.test.ts',
 ];
 const simulated = ['test/sim/**/*.test.ts'];
 /**

@@ -2,7 +2,7 @@
  * Follows the quick start and the starter's page in a browser. Their commands run as printed, in a
  * fresh copy of the repository, and neither the terminal nor a page may show a warning.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
@@ -68,7 +68,8 @@ test('the quick start syncs two windows, and moves the second of two offline boo
   await press(ann, 'Book 10:00');
   await ann.getByText('You did not get a room.').waitFor();
   expect(warnings).toEqual([]);
-  await bench.run(join(bench.folder, 'rooms'), 'npm', 'run', 'check');
+  await bench.run(join(bench.folder, 'rooms'), 'npm', 'run', 'build');
+  expect(readFileSync(join(bench.folder, 'rooms/dist/index.html'), 'utf8')).toContain('/assets/');
 }, INSTALL_MS);
 
 test('a new starter becomes a shopping list', async () => {
@@ -77,7 +78,7 @@ test('a new starter becomes a shopping list', async () => {
   await bench.run(await cloneIn(bench), 'sh', '-ec', create);
   const folder = join(bench.folder, 'my-app');
   for (const [name, code] of filesOf('starter')) writeFileSync(join(folder, name), code);
-  expect(await bench.run(folder, 'sh', '-ec', check)).toMatch(/Tests +1 passed/);
+  expect(await bench.run(folder, 'sh', '-ec', check)).toMatch(/Tests +2 passed/);
 
   const { child, url, warnings } = await startVite(bench, folder, 'npm run dev');
   const ann = await signUpByPrintedLink(await visit(browser, url), child, 'Ann');

@@ -103,7 +103,7 @@ async function addPermissions(reader: Reader): Promise<void> {
 async function testRule(reader: Reader): Promise<void> {
   const { app: { bench, folder }, tutorial } = reader;
   tutorial.edit('Write the tests');
-  expect(await bench.run(folder, 'sh', '-ec', tutorial.next('sh'))).toMatch(/Tests +4 passed/);
+  expect(await bench.run(folder, 'sh', '-ec', tutorial.next('sh'))).toMatch(/Tests +5 passed/);
 
   await editAndReload(reader, 'Watch the fuzzer find a bug');
   const failingRun = bench.run(folder, 'sh', '-ec', tutorial.next('sh'));
@@ -133,8 +133,8 @@ async function deploy(reader: Reader): Promise<void> {
   const { app, tutorial, dev, ann, ben } = reader;
   await ben.context().close();
   await dev.stop();
-  const [build = '', serve] = tutorial.next('sh').split('\n');
-  await app.bench.run(app.folder, 'sh', '-ec', build);
+  const [check, build, serve] = tutorial.next('sh').split('\n');
+  await app.bench.run(app.folder, 'sh', '-ec', `${check}; ${build}`);
   // `production` runs this command on a free port.
   expect(serve).toBe('npm start');
   const { origin, start } = await production(app);

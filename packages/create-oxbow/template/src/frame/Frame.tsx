@@ -5,13 +5,16 @@ import { useAccountDeleted } from '../account/deleted.ts';
 import { client, signOut, type Session } from '../session.ts';
 import { Card, Form } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
+import { Outdated } from './NewVersion.tsx';
 import { countOf, Notice } from './Notice.tsx';
+import { StuckWork, useStall } from './StuckWork.tsx';
 import { UnfinishedWork } from './UnfinishedWork.tsx';
 import { unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
   const replica = useReplica(client, session.user.id);
   const isAccountDeleted = useAccountDeleted();
+  const isOutdated = useHealth(session.home, (health) => health.reloadRequired);
   const askAndSignOut = () => signOut(session.user);
 
   if (replica === undefined) return <Card title="Signing out…" />;
@@ -28,7 +31,8 @@ export function Frame({ session, children }: { session: Session; children: React
       <UnsavedChanges session={session} />
       <ExpiredSession session={session} />
       <UnfinishedWork replica={replica} />
-      {children}
+      <StuckWork session={session} />
+      {isOutdated ? <Outdated session={session} /> : children}
     </>
   );
 }
@@ -37,6 +41,8 @@ function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => voi
   const { user, replica, home } = session;
   const { online, stalled, links } = useHealth(home);
   const unsent = useHealth(replica, unsentOf);
+  const stall = useStall(session);
+  const connection = online ? 'Online' : 'Offline';
   const worksOffline = links.some(({ state }) => state === 'offline');
 
   function toggleOffline() {
@@ -46,8 +52,12 @@ function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => voi
 
   return (
     <header className="row">
-      <span role="status" className={online ? 'online' : ''} title={stalled?.message}>
-        <b>{user.name}</b> · {online ? 'Online' : 'Offline'}
+      <span
+        role="status"
+        className={online && !stall ? 'online' : ''}
+        title={(stall ?? stalled)?.message}
+      >
+        <b>{user.name}</b> · {stall ? 'Not syncing' : connection}
         {unsent > 0 && ` · ${unsent} pending`}
       </span>
       <label>

@@ -1,4 +1,4 @@
-/** Registers the service worker, and tells the user when it has fetched a new version. */
+/** Registers the service worker, and tells the user when the server has another version. */
 import { useHealth } from '@oxbow/sdk/react';
 import { useRegisterSW } from 'virtual:pwa-register/react';
 import type { Session } from '../session.ts';
@@ -18,16 +18,50 @@ function keepChecking(registration: ServiceWorkerRegistration | undefined): void
   document.addEventListener('visibilitychange', check);
 }
 
+/** A plain reload would get the same version again from the service worker. */
+async function loadDeployedVersion(): Promise<void> {
+  const registration = await navigator.serviceWorker?.getRegistration();
+  await registration?.update().catch(() => {
+    // The device is offline, but it may have fetched that version earlier.
+  });
+  const worker = registration?.installing ?? registration?.waiting;
+  while (worker && worker.state !== 'activated' && worker.state !== 'redundant') {
+    worker.postMessage({ type: 'SKIP_WAITING' });
+    await new Promise((changed) => worker.addEventListener('statechange', changed, { once: true }));
+  }
+  location.reload();
+}
+
 export function NewVersion({ session }: { session: Session | null }) {
-  const cannotSave = useHealth(session?.replica, (health) => health.cannotSave);
-  const { needRefresh, updateServiceWorker } = useRegisterSW({
+  const isOutdated = useHealth(session?.home, (health) => health.reloadRequired);
+  const isAhead = useHealth(session?.home, (health) => health.stalled?.code === 'app-newer');
+  const { needRefresh } = useRegisterSW({
     onRegisteredSW: (_url, registration) => keepChecking(registration),
   });
   const [isAvailable] = needRefresh;
-  if (!isAvailable || cannotSave) return null;
+  if (isAhead) {
+    return (
+      <Reload
+        session={session}
+        why="The server runs an earlier version, so this page cannot sync."
+      />
+    );
+  }
+  if (!isAvailable || isOutdated) return null;
+  return <Reload session={session} why="There is a new version of this app." />;
+}
+
+/** Replaces the screens of a page below the app's `minVersion`, which would misread the rows. */
+export function Outdated({ session }: { session: Session }) {
+  return <Reload session={session} why="This page is out of date, and must be reloaded." />;
+}
+
+function Reload({ session, why }: { session: Session | null; why: string }) {
+  const cannotSave = useHealth(session?.replica, (health) => health.cannotSave);
+  if (cannotSave) return <p role="alert">{why} Wait until your changes have synced.</p>;
   return (
-    <Notice button="Reload" onClick={updateServiceWorker}>
-      There is a new version of this app. Reloading keeps your changes.
+    <Notice button="Reload" onClick={loadDeployedVersion}>
+      {why} Reloading keeps your changes.
     </Notice>
   );
 }

@@ -8,17 +8,17 @@ interface Change {
 }
 
 /** The changes must be in their old order, because later ones build on earlier ones. */
+export function retryAll(changes: readonly Change[]): void {
+  try {
+    for (const change of changes) change.retry();
+  } catch (error) {
+    alert(`That did not work, but your change is kept. (${error})`);
+  }
+}
+
 export function RolledBack({ changes }: { changes: readonly Change[] }) {
   if (changes.length === 0) return null;
   const count = countOf(changes.length, 'change');
-
-  function sendAgain() {
-    try {
-      for (const change of changes) change.retry();
-    } catch (error) {
-      alert(String(error));
-    }
-  }
 
   function discard() {
     if (!confirm(`Permanently discard ${count}?`)) return;
@@ -28,7 +28,7 @@ export function RolledBack({ changes }: { changes: readonly Change[] }) {
   return (
     <p role="alert" className="wrapping">
       <span>The server was restored from a backup and has lost {count} of yours.</span>
-      <button onClick={sendAgain}>Send again</button>
+      <button onClick={() => retryAll(changes)}>Send again</button>
       <button onClick={discard}>Discard</button>
     </p>
   );

@@ -1,10 +1,10 @@
 /** Tells the user about changes that did not go as planned, in any workspace, open or not. */
-import type { FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
+import type { Conflict, FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
 import { useConflicts, useSpace, useUnfinished } from '@oxbow/sdk/react';
 import { Suspense } from 'react';
 import type { Session } from '../session.ts';
 import { countOf, Notice } from './Notice.tsx';
-import { isRecovering, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
+import { isRecovering, Recovering, retryAll, RolledBack, Uncertain } from './RestoredWork.tsx';
 
 type Replica = Session['replica'];
 
@@ -16,7 +16,17 @@ const REASONS: Record<string, string> = {
   'space-deleted': 'The workspace was deleted.',
   'too-late': 'Somebody has changed the same thing since.',
   'text-missing': 'The text that you edited is no longer there.',
+  'mutation-failed': 'The app ran into an error. You can try again once that is fixed.',
+  'row-not-migrated': 'This item could not be converted for the new version of the app yet.',
+  'update-newer': 'It needs a feature that has been withdrawn.',
+  'app-outdated': 'It was made on a page that was out of date.',
 };
+
+/**
+ * A faulty release can reject a change with any code, so the user may try again after all but these,
+ * for which that would be pointless or would overwrite good data.
+ */
+const FINAL = ['app-outdated', 'space-deleted', 'too-late'];
 
 export function UnfinishedWork({ replica }: { replica: Replica }) {
   const spaces = useUnfinished(replica) ?? [];
@@ -42,20 +52,31 @@ function Conflicts({ replica, name }: { replica: Replica; name: string }) {
   // Each keystroke is a change, so changes with the same explanation share a notice.
   const texts = new Set(conflicts.flatMap(({ outcome }) => explain(outcome) ?? []));
 
-  function dismiss(text: string) {
-    for (const conflict of conflicts) if (explain(conflict.outcome) === text) conflict.dismiss();
-  }
-
   return (
     <>
       <RolledBack changes={rolledBack} />
       <Uncertain changes={uncertain} />
       {[...texts].map((text) => (
-        <Notice key={text} onClick={() => dismiss(text)}>
-          {text}
-        </Notice>
+        <ConflictNotice
+          key={text}
+          text={text}
+          changes={conflicts.filter(({ outcome }) => explain(outcome) === text)}
+        />
       ))}
     </>
+  );
+}
+
+function ConflictNotice({ text, changes }: { text: string; changes: readonly Conflict[] }) {
+  const canRetry = changes.every(
+    ({ outcome }) => outcome.kind === 'rejected' && !FINAL.includes(outcome.code),
+  );
+  return (
+    <p role="alert" className="wrapping">
+      <span>{text}</span>
+      {canRetry && <button onClick={() => retryAll(changes)}>Try again</button>}
+      <button onClick={() => changes.forEach((change) => change.dismiss())}>OK</button>
+    </p>
   );
 }
 

@@ -2,6 +2,7 @@
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
 import { workspaceSpace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { teamSpace } from '../base.ts';
+import { Outdated } from '../frame/NewVersion.tsx';
 import { Notice } from '../frame/Notice.tsx';
 import { List } from '../List.tsx';
 import type { Session } from '../session.ts';
@@ -15,11 +16,13 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
   const members = useLive(people, (tx) => tx.member.all());
   const isReadOnly = useRight(team) === 'r';
   const { loading, stalled } = useHealth(people);
+  const isOutdated = useHealth(team, (health) => health.reloadRequired);
 
   function nameOf(id: string): string {
     return members.find((member) => member.user === id)?.name ?? 'A former member';
   }
 
+  if (isOutdated) return <Outdated session={session} />;
   // The user's list of workspaces can be out of date, for example while the backend is down.
   if (members.length === 0 && stalled?.code === 'access-ended') {
     return (
