@@ -34,7 +34,7 @@ async function buildReleases({ bench, folder }: MadeApp): Promise<void> {
     applyEdits(folder, edits);
     await expect(npm('test', '--', 'release')).rejects.toThrow(refusal);
     applyEdits(folder, cure);
-    await npm('run', 'check', '--', '--update');
+    await npm('run', 'record');
     await build(at + 2);
   }
 }

@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
-// README.md explains what to do when this fails, under "Ship a new version".
+const HINT = 'Use `npm run record` for --update, and `npm run record-unsafe` for --update --force.';
+
 test('the app is safe to ship after the release in oxbow-app.json', () => {
   const { status, stdout, stderr } = spawnSync('npm run check', { shell: true, encoding: 'utf8' });
-  expect(status, stdout + stderr).toBe(0);
+  expect(status, stdout + stderr + HINT).toBe(0);
 }, 60_000);
