@@ -26,6 +26,7 @@ export const LONG_IN_GATE: readonly string[] = [
   'test/{files/device,peers/photos}.long.test.ts',
   'packages/server/src/cli/files/{files,files.s3}.long.test.ts',
   // Restores and updates.
+  'test/spaces/forgetting.long.test.ts',
   'test/{set-back/set-back,cluster/upgrade}.long.test.ts',
   'packages/server/src/engine/postgres/backup/moving.postgres.long.test.ts',
   // Tabs, full disks and uploaded scripts in real browsers.
