@@ -42,8 +42,8 @@ export const SET_BACK_BUGS: readonly PlantedBug[] = [
     what: 'a device that was away for long is taken to have lost commits',
     breaks: 'a server that has lost nothing stalls nobody', home,
     file: 'packages/server/src/space/actor.ts',
-    find: ': at <= next.at)',
-    put: ': false)',
+    find: ': at <= next.at;',
+    put: ': false;',
   },
   {
     name: 'offline-trusts-a-longer-copy',
