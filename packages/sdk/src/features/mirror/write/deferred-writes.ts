@@ -12,15 +12,15 @@
 import { keyText, keyValue } from '../../../model/index.js';
 import { OxbowError, type KeyText } from '../../../protocol/index.js';
 import type { FeedControl } from '../../backend/feed/delivery.js';
-import { PassingRefusal, Refusal, REFUSED, rowNameOf, textOf, type RowName } from './changes.js';
+import { PassingRefusal, Refusal, REFUSED, rowNameOf, textOf, type RowName } from './rows/changes.js';
 import { rowsOf, type Queries } from '../base/database.js';
-import type { RefusedWrite } from './evidence.js';
-import { ACCEPTED, rowsKept } from './kept-rows.js';
+import type { RefusedWrite } from './rows/evidence.js';
+import { ACCEPTED, rowsKept } from './rows/kept-rows.js';
 import { isInPattern } from '../base/options.js';
 import { LOOK_MS, requestSql, type Run } from '../base/run.js';
 import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../base/status.js';
 import type { LeftOut } from './sql/sifting.js';
-import { Tombstones, type Expected, type Tombstone } from './tombstones.js';
+import { Tombstones, type Expected, type Tombstone } from './rows/tombstones.js';
 
 /** A retry reads the whole space, so the pauses of a large one grow beyond those of the feed. */
 const REPAIR_PAUSE_MS = { min: 1_000, usual: 30_000, perRow: 30, max: 3_600_000 };

@@ -7,7 +7,7 @@ import type { AnyChange } from '../../backend/feed/change.js';
 import type { Backlog, FeedControl, FeedObserver, NewRound } from '../../backend/feed/delivery.js';
 import type { FeedCall } from '../../backend/feed/feed.js';
 import type { Place } from '../../backend/feed/space-reader.js';
-import { REFUSED } from './changes.js';
+import { REFUSED } from './rows/changes.js';
 import { MirrorWriter } from './mirror-writer.js';
 import { entriesOf } from '../base/options.js';
 import { requestSql, type Run } from '../base/run.js';

@@ -12,33 +12,33 @@ import type { FeedCall } from '../../backend/feed/feed.js';
 import { CascadeRefusal } from './sql/cascades.js';
 import {
   canMove, Refusal, REFUSED, rowNameOf, textOf, workOf, type RowName, type Work,
-} from './changes.js';
-import { CommitLog, isMigration, type ReadSpace } from './commit-log.js';
-import { decide, type AbsentRow } from './decision.js';
-import { Evidence } from './evidence.js';
+} from './rows/changes.js';
+import { CommitLog, isMigration, type ReadSpace } from './rows/commit-log.js';
+import { decide, type AbsentRow } from './rows/decision.js';
+import { Evidence } from './rows/evidence.js';
 import {
   causeOf, cureOfTable, isAboutTable, isBlocked, isReference, isTimeout, rowsOf,
   type Queries,
 } from '../base/database.js';
 import {
   ACCEPTED, assumeOrigin, checkSpaces, holdSpace, originOf, standingOf,
-} from './kept-rows.js';
+} from './rows/kept-rows.js';
 import { DeferredWrites } from './deferred-writes.js';
 import { entriesOf, type WriteTable } from '../base/options.js';
 import { called, requestSql, sleep, type Run } from '../base/run.js';
 import { CONFIRMED, noteFailures } from '../base/status.js';
 import type { OxbowReads } from './oxbow-reads.js';
-import { progressOf, seenAfter, type Progress } from './progress.js';
-import { Records, tabOf, type SpaceRecord } from './records.js';
-import { adoptTables } from './renamed-tables.js';
+import { progressOf, seenAfter, type Progress } from './rows/progress.js';
+import { Records, tabOf, type SpaceRecord } from './rows/records.js';
+import { adoptTables } from './rows/renamed-tables.js';
 import { adoptCursors, review } from './review.js';
 import { writeWhatFits, type LeftOut } from './sql/sifting.js';
 import { describe, flawOf } from './sql/target-columns.js';
 import { isConflict } from './sql/target.js';
-import { UNKNOWN, type LastWrite, type Tombstones } from './tombstones.js';
+import { UNKNOWN, type LastWrite, type Tombstones } from './rows/tombstones.js';
 import { Turns } from './turns.js';
-import { VolatileColumns } from './volatile-columns.js';
-import { RowLocator, type SpacesWith } from './row-locator.js';
+import { VolatileColumns } from './rows/volatile-columns.js';
+import { RowLocator, type SpacesWith } from './rows/row-locator.js';
 import { NeedsReview, Writing } from './sql/writing.js';
 
 /** Minimum time and attempts for retrying a blocked transaction, before the space is paused. */

@@ -6,9 +6,9 @@ import type { AppDefinition } from '../../../model/index.js';
 import type { TableAccess } from '../../../model/rows/table-access.js';
 import { SpaceReader, type Read } from '../../backend/feed/space-reader.js';
 import { called } from '../base/run.js';
-import type { ReadSpace } from './commit-log.js';
+import type { ReadSpace } from './rows/commit-log.js';
 import { Turns } from './turns.js';
-import type { SpacesWith } from './row-locator.js';
+import type { SpacesWith } from './rows/row-locator.js';
 
 /** Half of the time that the feed gives its handler. */
 const READ_MS = 30_000;

@@ -15,17 +15,17 @@ import type { Run } from '../base/run.js';
 import { noteFailures } from '../base/status.js';
 import {
   canMove, lookUp, rowNameOf, textOf, type Entry, type RowName, type Work,
-} from './changes.js';
-import { lostColumns, type AbsentRow, type RowRecord } from './decision.js';
+} from './rows/changes.js';
+import { lostColumns, type AbsentRow, type RowRecord } from './rows/decision.js';
 import type { DeferredWrites } from './deferred-writes.js';
-import type { Evidence } from './evidence.js';
-import { isInDoubt, type Standing } from './kept-rows.js';
-import type { Progress } from './progress.js';
+import type { Evidence } from './rows/evidence.js';
+import { isInDoubt, type Standing } from './rows/kept-rows.js';
+import type { Progress } from './rows/progress.js';
 import {
   hashOf, recordAfter, recordOf, tabOf, versionOf, type Records, type SpaceRecord,
-} from './records.js';
-import { followRename } from './renamed-tables.js';
-import type { VolatileColumns } from './volatile-columns.js';
+} from './rows/records.js';
+import { followRename } from './rows/renamed-tables.js';
+import type { VolatileColumns } from './rows/volatile-columns.js';
 import { blaming, type Writing } from './sql/writing.js';
 
 export interface ReviewParts {

@@ -5,7 +5,7 @@
  * PostgreSQL would for a foreign key without an action.
  */
 import { invariant } from '../../../../protocol/index.js';
-import { Refusal } from '../changes.js';
+import { Refusal } from '../rows/changes.js';
 import { quoted, rowsOf, type Queries } from '../../base/database.js';
 import type { WriteTable } from '../../base/options.js';
 import { addressOf, type Target } from './target.js';

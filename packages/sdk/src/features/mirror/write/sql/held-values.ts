@@ -3,8 +3,8 @@
  * hash of what `row` returned, which PostgreSQL may give back in another form: 7 for "7", or a date
  * in another time zone. If no usual form matches, the record also gets the hash of the stored one.
  */
-import type { RowRecord } from '../decision.js';
-import { hashOf } from '../records.js';
+import type { RowRecord } from '../rows/decision.js';
+import { hashOf } from '../rows/records.js';
 
 /** A value of the team's table as JSON and as text, and whether it is null or the default. */
 export type HeldValue = readonly [json: unknown, text: string | null, isBlank: boolean];

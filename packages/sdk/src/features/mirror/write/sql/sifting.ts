@@ -4,7 +4,7 @@
  * fit only together.
  */
 import { isAboutTable, type Queries } from '../../base/database.js';
-import { only, Refusal, rowNameOf, textOf, type Entry, type RowName, type Work } from '../changes.js';
+import { only, Refusal, rowNameOf, textOf, type Entry, type RowName, type Work } from '../rows/changes.js';
 import { isConflict, type Target } from './target.js';
 import { blaming, type Writing } from './writing.js';
 

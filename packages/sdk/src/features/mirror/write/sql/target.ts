@@ -7,7 +7,7 @@ import { keyText, type Key } from '../../../../model/index.js';
 import { invariant } from '../../../../protocol/index.js';
 import {
   canMove, keyColumnsOf, PassingRefusal, Refusal, spellingsOf, survives, type Entry, type Work,
-} from '../changes.js';
+} from '../rows/changes.js';
 import {
   attempt, bisect, fieldOf, isAboutRow, isAboutTable, isReference, literal, quoted,
   rowsOf, sqlStateOf, type Queries,
@@ -16,11 +16,11 @@ import { columnsOf } from '../../base/options.js';
 import {
   flawOf, parkingValues, type Column, type Description, type ForeignKey,
 } from './target-columns.js';
-import { lostColumns, type RowRecord, type Write } from '../decision.js';
+import { lostColumns, type RowRecord, type Write } from '../rows/decision.js';
 import { hasHash, isAsWritten, storedHashOf, type HeldValue } from './held-values.js';
-import { isInDoubt, type Standing } from '../kept-rows.js';
-import { recordAfter, recordOf, type Records } from '../records.js';
-import type { RowLocator } from '../row-locator.js';
+import { isInDoubt, type Standing } from '../rows/kept-rows.js';
+import { recordAfter, recordOf, type Records } from '../rows/records.js';
+import type { RowLocator } from '../rows/row-locator.js';
 
 /** What must be written of a row, and its record so far. */
 export type Due = Write & { readonly before: RowRecord | undefined };

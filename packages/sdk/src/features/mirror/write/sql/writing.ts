@@ -12,19 +12,19 @@
  */
 import { keyText } from '../../../../model/index.js';
 import { mustNotCascade } from './cascades.js';
-import { formsOf, Refusal, rowNameOf, type Entry, type Work } from '../changes.js';
+import { formsOf, Refusal, rowNameOf, type Entry, type Work } from '../rows/changes.js';
 import {
   attempt, isAboutRow, isAboutTable, isReference, rowsOf, sqlStateOf, type Queries,
 } from '../../base/database.js';
 import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
-import type { RowRecord } from '../decision.js';
-import type { Evidence } from '../evidence.js';
-import type { Standing } from '../kept-rows.js';
-import { recordAfter, recordOf, versionOf, type Records } from '../records.js';
+import type { RowRecord } from '../rows/decision.js';
+import type { Evidence } from '../rows/evidence.js';
+import type { Standing } from '../rows/kept-rows.js';
+import { recordAfter, recordOf, versionOf, type Records } from '../rows/records.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Due, type Statement } from './target.js';
-import type { RowLocator } from '../row-locator.js';
+import type { RowLocator } from '../rows/row-locator.js';
 
 type Way = 'by table' | 'together' | 'reordered' | 'parked';
 

@@ -5,7 +5,7 @@
  *
  * The first space that is copied makes a new table look used, so `state` remembers the answer.
  */
-import { attempt, isAboutTable, quoted, rowsOf, type Queries } from '../base/database.js';
+import { attempt, isAboutTable, quoted, rowsOf, type Queries } from '../../base/database.js';
 import type { Place } from './changes.js';
 import { tabOf, type Records, type SpaceRecord } from './records.js';
 

@@ -1,5 +1,5 @@
 /** Collects what is known about each row of one change, for `decide`. It runs no SQL. */
-import { keyValue } from '../../../model/index.js';
+import { keyValue } from '../../../../model/index.js';
 import { rowNameOf, textOf, type Entry, type Place, type RowName } from './changes.js';
 import type { Destination } from './tombstones.js';
 import { decide, type PresentDecision, type PresentRow, type RowRecord } from './decision.js';

@@ -12,9 +12,9 @@
  * 5. A row is *hidden*, and never safe to delete, if the mirror cannot follow it to one of its
  *    *destinations*: that is unknown, or not listed, or the commit there has been trimmed.
  */
-import { keyText } from '../../../model/index.js';
-import type { AnyChange } from '../../backend/feed/change.js';
-import type { FeedControl } from '../../backend/feed/delivery.js';
+import { keyText } from '../../../../model/index.js';
+import type { AnyChange } from '../../../backend/feed/change.js';
+import type { FeedControl } from '../../../backend/feed/delivery.js';
 import { isSameRow, type RowName } from './changes.js';
 
 export interface Tombstone extends RowName {

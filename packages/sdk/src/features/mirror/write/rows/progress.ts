@@ -4,8 +4,8 @@
  * versions that the team has seen before. Neither is a change. So a space that may have gone back
  * has *caught up* only if each row that differs from its record does so because of new work.
  */
-import type { CommitEntry, ReceivedBase } from '../../../protocol/index.js';
-import type { AnyChange } from '../../backend/feed/change.js';
+import type { CommitEntry, ReceivedBase } from '../../../../protocol/index.js';
+import type { AnyChange } from '../../../backend/feed/change.js';
 import { authorOf, SERVER, type Commit, type CommitLog } from './commit-log.js';
 import type { SpaceRecord } from './records.js';
 

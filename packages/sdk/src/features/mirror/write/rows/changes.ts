@@ -1,9 +1,9 @@
 /** Turns the writes of a feed's change into the columns of the team's tables. It runs no SQL. */
-import { keyText, type Key } from '../../../model/index.js';
-import type { Row } from '../../../protocol/index.js';
-import type { AnyWrite } from '../../backend/feed/change.js';
-import { causeOf, cureOfTable, isAboutTable, isReference } from '../base/database.js';
-import { columnsOf, type WriteTable } from '../base/options.js';
+import { keyText, type Key } from '../../../../model/index.js';
+import type { Row } from '../../../../protocol/index.js';
+import type { AnyWrite } from '../../../backend/feed/change.js';
+import { causeOf, cureOfTable, isAboutTable, isReference } from '../../base/database.js';
+import { columnsOf, type WriteTable } from '../../base/options.js';
 
 export const REFUSED = 'mirror-row-refused';
 /**

@@ -2,16 +2,16 @@
  * Asks the server what a change of the feed does not say: which commits have led to a space's rows,
  * which update each one first was, and where a deleted row has gone.
  */
-import { keyValue } from '../../../model/index.js';
-import { isRecoveringHistory } from '../../../protocol/data/ids.js';
+import { keyValue } from '../../../../model/index.js';
+import { isRecoveringHistory } from '../../../../protocol/data/ids.js';
 import {
   OxbowError, type CommitEntry, type ReceivedBase, type SpaceId, type UpdateId,
-} from '../../../protocol/index.js';
-import { rowsOf, type AnyChange } from '../../backend/feed/change.js';
-import { FEEDS, PutOff } from '../../backend/feed/delivery.js';
-import type { Read } from '../../backend/feed/space-reader.js';
-import { isInPattern } from '../base/options.js';
-import type { Run } from '../base/run.js';
+} from '../../../../protocol/index.js';
+import { rowsOf, type AnyChange } from '../../../backend/feed/change.js';
+import { FEEDS, PutOff } from '../../../backend/feed/delivery.js';
+import type { Read } from '../../../backend/feed/space-reader.js';
+import { isInPattern } from '../../base/options.js';
+import type { Run } from '../../base/run.js';
 import { textOf } from './changes.js';
 import { UNKNOWN, type Destination } from './tombstones.js';
 

@@ -2,7 +2,7 @@
  * Which space of Oxbow has a key now. A transaction that waited for Oxbow would keep the team's
  * rows locked meanwhile. So it only collects its questions, and begins again with the answers.
  */
-import { keyText, type Key } from '../../../model/index.js';
+import { keyText, type Key } from '../../../../model/index.js';
 
 /** Returns for each key those of the spaces that have it in this table, all at one moment. */
 export type SpacesWith =

@@ -7,7 +7,7 @@
  * 2. No row is inserted a second time.
  * 3. No column is set whose computed value is unchanged.
  */
-import type { KeyText } from '../../../protocol/index.js';
+import type { KeyText } from '../../../../protocol/index.js';
 
 /** By the names of their columns. */
 export type Hashes = Readonly<Record<string, string>>;

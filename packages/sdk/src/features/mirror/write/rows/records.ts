@@ -6,12 +6,12 @@
  * A backend may not create tables. So until the installation SQL has added `written` to a schema of
  * version 0.6, the records are rows of `failure`.
  */
-import { keyText, type Key } from '../../../model/index.js';
-import { sha256 } from '../../../protocol/data/sha256.js';
-import type { KeyText, UpdateId } from '../../../protocol/index.js';
-import { rowsOf, type Queries } from '../base/database.js';
-import type { Run } from '../base/run.js';
-import { UNCHECKED } from '../base/status.js';
+import { keyText, type Key } from '../../../../model/index.js';
+import { sha256 } from '../../../../protocol/data/sha256.js';
+import type { KeyText, UpdateId } from '../../../../protocol/index.js';
+import { rowsOf, type Queries } from '../../base/database.js';
+import type { Run } from '../../base/run.js';
+import { UNCHECKED } from '../../base/status.js';
 import type { Entry, Place } from './changes.js';
 import type { Hashes, RowRecord } from './decision.js';
 

@@ -7,13 +7,13 @@
  * rows are kept and reported until the operator confirms the server's version. A doubt is a row in
  * `failure` with the direction `doubt`.
  */
-import { invariant, OxbowError } from '../../../protocol/index.js';
-import type { NewRound } from '../../backend/feed/delivery.js';
-import { isAboutTable, quoted, rowsOf, type Queries } from '../base/database.js';
-import { entriesOf, isInPattern } from '../base/options.js';
-import { scanInRanges } from '../base/ranges.js';
-import { requestSql, type Run } from '../base/run.js';
-import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../base/status.js';
+import { invariant, OxbowError } from '../../../../protocol/index.js';
+import type { NewRound } from '../../../backend/feed/delivery.js';
+import { isAboutTable, quoted, rowsOf, type Queries } from '../../base/database.js';
+import { entriesOf, isInPattern } from '../../base/options.js';
+import { scanInRanges } from '../../base/ranges.js';
+import { requestSql, type Run } from '../../base/run.js';
+import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../../base/status.js';
 
 /**
  * How far the server's version of a space counts. It is stored, so it outlasts a backend.

@@ -3,8 +3,8 @@
  * release, although the release has not changed them. Calling it again after a pause tells such
  * *volatile* columns from those that it really computes differently.
  */
-import type { Clock } from '../../../drivers/clock.js';
-import { sleep } from '../base/run.js';
+import type { Clock } from '../../../../drivers/clock.js';
+import { sleep } from '../../base/run.js';
 import { workOf, type Entry, type Place } from './changes.js';
 import { hashesOf } from './records.js';
 
