@@ -127,7 +127,8 @@ function copyArray(items: readonly unknown[], depth: number): unknown[] {
     if (!(i in items)) throw badValue('an array with holes');
     copy.push(copyPart(items[i], depth, i));
   }
-  return copy;
+  // `push` reserves room for 16 more items, which triples the memory of a point such as `[x, y]`.
+  return copy.slice();
 }
 
 /**
