@@ -23,6 +23,10 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
     mutations: {
       save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
       patch: mutation({ args: Job.loose(), apply: (tx, patch) => tx.job.update(patch.id, patch) }),
+      remove: mutation({
+        args: z.string(), apply: (tx, id) => tx.job.delete(id),
+        inverse: (id, { before }) => ({ name: 'save', args: [before.job.get(id)] }),
+      }),
       patchIn: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.in(space).job.update('a', { title: 'far' }) }),
     },
   });
@@ -134,6 +138,17 @@ describe('a row whose step fails', () => {
     const after = await deploy(stage, corrected);
     expect(await after.jobs()).toMatchObject([{ tags: ['x', 'y'], rank: 0 }, { tags: ['put'] }, { tags: ['repaired'] }]);
     expect(await resultOf(after.team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
+  });
+
+  test('does not come back unconverted by an undo', async () => {
+    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'x' }]);
+    const { team, jobs } = await deploy(stage, faulty);
+    await jobs();
+    const [failed, sound] = [team.mutate.remove('a'), team.mutate.remove('b')];
+    expect(() => failed.undo()).toThrow('migration had failed');
+    await sound.until('committed');
+    expect(() => failed.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+    expect(await resultOf(sound.undo())).toBe('applied');
   });
 
   test('closes its space if very many others fail too, until the step is corrected', async () => {

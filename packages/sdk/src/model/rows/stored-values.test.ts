@@ -40,6 +40,14 @@ describe('a field that the schema does not know', () => {
     expect(job.get('a')).toEqual({ id: 'a' });
   });
 
+  test.each(['a', 'b'])('survives if its row is deleted and put under the key %s', (id) => {
+    const { job } = tableWith(Job, { code: 7 });
+    const old = job.get('a');
+    job.delete('a');
+    job.put({ ...old, id, isAdmin: true });
+    expect(job.all()).toEqual([{ id, code: 7 }]);
+  });
+
   test('cannot be added or changed by the arguments', () => {
     expect(updated(Job, { code: 7 }, { isAdmin: true, code: 8 })).toEqual({ code: 7 });
     expect(() => updated(Job.strict(), { code: 7 }, { isAdmin: true })).toThrow('isAdmin');

@@ -31,7 +31,13 @@ export class TableAccess {
   }
 
   get(key: Value): Row | undefined {
-    return this.#part.row(keyText(key));
+    const { shape, transaction } = this.#part;
+    const text = keyText(key);
+    const row = this.#part.row(text);
+    if (row && shape.schema && transaction.isWriting) {
+      transaction.lastGot = { table: shape.name, key: text, row };
+    }
+    return row;
   }
 
   has(key: Value): boolean {
@@ -113,7 +119,7 @@ export class TableAccess {
     if (!result.ok && transaction.call?.isBehind === true) return input;
 
     // Only now does a `put` depend on the row that it replaces.
-    const old = updated ?? this.#replacedBy(result.ok ? result.value : input);
+    const old = updated ?? this.#sourceOf(result.ok ? result.value : input);
     if (old !== undefined) {
       const stored = new StoredValues(schema, old);
       let row = result.ok ? stored.restore(result.value, input) : stored.excuse(input);
@@ -132,15 +138,23 @@ export class TableAccess {
     throw badRow(name, issuesText(result.issues));
   }
 
-  #replacedBy(row: Value): Row | undefined {
+  /** The stored row whose values a `put` may pass along: the one that it replaces, or moves. */
+  #sourceOf(row: Value): Row | undefined {
+    const { shape, transaction } = this.#part;
     let key: KeyText;
     try {
-      key = keyOfRow(this.#part.shape, Object(row));
+      key = keyOfRow(shape, Object(row));
     } catch {
       // A row without a proper key replaces nothing, and the caller refuses it.
       return undefined;
     }
-    return this.#part.row(key);
+    const present = this.#part.row(key);
+    if (present !== undefined) return present;
+    // The mutation may have deleted the row itself.
+    transaction.readKey(shape.name, key);
+    const { reader, lastGot } = transaction;
+    const moved = lastGot?.table === shape.name ? lastGot.row : undefined;
+    return reader.row(shape.name, key) ?? moved ?? undefined;
   }
 
   /** The list need not count as read, because a row leaves it only by being written. */

@@ -72,6 +72,7 @@ export class Transaction {
   others: Others | undefined;
   /** True if a written row has stored values that its schema doesn't know (stored-values.ts). */
   hasSparedValues = false;
+  #lastGot: Effect | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1. `#exceeded` is set as soon as a limit is
   // exceeded, and stays set even if the mutation catches the error.
@@ -101,6 +102,15 @@ export class Transaction {
   enter(phase: Phase): void {
     this.#phase = phase;
     this.#chance = undefined;
+  }
+
+  /** The row that `get` has found last, in any space. A `put` may move or copy it. */
+  get lastGot(): Effect | undefined {
+    return this.#home.#lastGot;
+  }
+
+  set lastGot(got: Effect | undefined) {
+    this.#home.#lastGot = got;
   }
 
   get isWriting(): boolean {

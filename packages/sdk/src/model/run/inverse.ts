@@ -8,6 +8,7 @@ import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
+import { failedRowsOf, failedVersion } from '../rows/failed-rows.js';
 import { PRIMARY, type Reader } from '../rows/reader.js';
 import { Tables } from '../rows/tables.js';
 import { Transaction, type Others } from '../rows/transaction.js';
@@ -70,6 +71,9 @@ export function findInverse(app: AppDefinition, done: Done): Inverse | undefined
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
   if (inverse === undefined) return undefined;
+  if (hasSettledFailedRow(app, done)) {
+    throw new OxbowError('undo-unknown', 'Cannot undo this update: it replaced a row whose migration had failed.');
+  }
 
   const call = (hasAllRows: boolean): Inverse | undefined => {
     const args = outcome.kind === 'alternative'
@@ -107,6 +111,14 @@ export function findInverse(app: AppDefinition, done: Done): Inverse | undefined
       : 'The inverse of a mutation threw, or returned something that cannot be sent.';
     throw new OxbowError('bad-inverse', message, { cause });
   }
+}
+
+/** An undo would write the old values of such a row as if they were converted. */
+function hasSettledFailedRow({ shapes }: AppDefinition, done: DoneThere): boolean {
+  const replaced = undone(done).filter(({ table, row }) => row && shapes.get(table)?.steps.size);
+  if (replaced.length === 0 || done.rowsWith === undefined) return false;
+  const failed = failedRowsOf(done.rowsWith([]));
+  return replaced.some(({ table, key, row }) => row && failedVersion(failed, table, key, row));
 }
 
 /** The effects that bring back the rows which an update has replaced. */
