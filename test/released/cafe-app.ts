@@ -1,5 +1,5 @@
 /**
- * Two apps with which released builds have written data since version 0.7: a cafe with an undo, jobs
+ * Two apps with which released builds have written data since version 0.7: a cafe with undo, jobs
  * and a mirror, and its menu, whose releases migrate a table. Never change them or the mirror's
  * options, because that data must still fit.
  */

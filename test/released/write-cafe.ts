@@ -1,6 +1,6 @@
 /**
  * The part of `npm run fixtures` that uses cafe-app.ts: expired commits and undos, a held recovery
- * with jobs, a migration that has failed for one row, and a mirror's records of what it has written.
+ * with jobs, a migration that has failed for one row, and a mirror's table `written`.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,7 +66,7 @@ async function writeExpired(folder: string): Promise<void> {
 /**
  * The backup has one order, whose job is open. The server has lost the orders of Ann and Bob, and
  * the tickets of all three. Ann and the backend have reconnected, but Bob hasn't, so his ticket
- * waits in the backend's store. Version 0.7 has marked its job with `isDone`. Cem's new order is held.
+ * waits in the backend's store. Version 0.7 has marked its job with `isDone`. Cem's order is held.
  */
 async function writeHeld(folder: string): Promise<void> {
   const [data, backup] = [join(folder, 'node'), join(folder, 'node.backup')];
