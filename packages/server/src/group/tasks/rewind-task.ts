@@ -5,7 +5,7 @@
  */
 import { failedRowsOf, isAboutForm } from '@oxbow/sdk/internal';
 import {
-  ALL, formRowOf, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
+  ALL, formRowOf, keyValue, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
 } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
 import { withoutDroppedSteps } from '@oxbow/sdk/several-spaces';
@@ -99,7 +99,7 @@ function* migrated(
       failed: (error, table, key) => {
         // A row that still waits for a corrected step is not written.
         if (sameValue(tables.row(table, key), present.row(table, key))) return;
-        throw new OxbowError(error.code, 'A row of that moment cannot be migrated to this version of the app. Nothing was changed.');
+        throw new OxbowError(error.code, `A row of that moment cannot be migrated to this version of the app: '${String(keyValue(key))}' in '${table}'. Nothing was changed.`);
       },
     });
     if (end === 'stopped') {
