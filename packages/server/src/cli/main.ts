@@ -8,7 +8,7 @@ import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { acceptCommand } from './accept.js';
 import { backupCommand, restoreCommand } from './backup.js';
-import type { CheckFlags } from './check/check.js';
+import type { CheckFlags } from './check.js';
 import { clusterCommand } from './cluster.js';
 import { compactCommand } from './compact.js';
 import type { DevFlags } from './dev.js';
@@ -109,7 +109,7 @@ function checkCommand(): Command {
     .option('--update', 'writes oxbow-app.json, if the change is safe')
     .option('--force', 'with --update, writes it even if the change is unsafe')
     .option('--from <file>', 'also tries the steps and schemas on the rows of this backup; - for standard input')
-    .action(async (app: string, flags: CheckFlags) => (await import('./check/check.js')).check(app, flags));
+    .action(async (app: string, flags: CheckFlags) => (await import('./check.js')).check(app, flags));
 }
 
 function peersKeyCommand(): Command {

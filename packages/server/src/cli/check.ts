@@ -6,16 +6,16 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { inputOf } from '../backup.js';
-import { loadSource } from '../dev/load-source.js';
-import { WatchedFiles } from '../dev/watched-files.js';
-import { withProgress } from '../program/progress.js';
-import { say } from '../program/terminal.js';
-import { tryBackup, type BackupTrial } from './backup-trial.js';
-import { compareReleases, newlyDescribed, rollbackAdvice } from './compare.js';
-import { countOf, findingText } from './finding.js';
-import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from './release-file.js';
-import { describeRelease } from './release.js';
+import { inputOf } from './backup.js';
+import { loadSource } from './dev/load-source.js';
+import { WatchedFiles } from './dev/watched-files.js';
+import { withProgress } from './program/progress.js';
+import { say } from './program/terminal.js';
+import { tryBackup, type BackupTrial } from './check/backup-trial.js';
+import { compareReleases, newlyDescribed, rollbackAdvice } from './check/compare.js';
+import { countOf, findingText } from './check/finding.js';
+import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from './check/release-file.js';
+import { describeRelease } from './check/release.js';
 
 export interface CheckFlags {
   readonly update?: boolean;
