@@ -61,7 +61,7 @@ describe('a streamed answer', () => {
   });
 
   it('has only the text of the last attempt, if one has failed and another is still running', async () => {
-    const { start, shows, rows } = await asked();
+    const { robot, start, shows, rows } = await asked();
     const failing = start('One');
     await shows('One');
     failing.tokens.destroy(new Error('overloaded'));
@@ -70,10 +70,12 @@ describe('a streamed answer', () => {
     await shows('Two');
     const last = start('Three');
     await shows('Three');
-    for (const { tokens, done } of [stale, last]) {
-      tokens.end('!');
-      await done;
-    }
+    stale.tokens.end('?');
+    await expect(stale.done).rejects.toThrow('replaced');
+    const lateStart = robot.mutate.append({ id: 'a', run: 'late', n: 0, text: '', isLast: false });
+    expect(await lateStart.until('committed')).toMatchObject({ code: 'replaced' });
+    last.tokens.end('!');
+    await last.done;
     expect(await rows()).toMatchObject([{ text: 'Three!', isOpen: false }]);
   });
 
