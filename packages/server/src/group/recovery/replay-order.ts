@@ -319,7 +319,8 @@ export class ReplayOrder {
 
   /** Call it before a commit changes the rows. */
   changing(space: SpaceId, effects: readonly Effect[], rows: Reader): void {
-    if (this.#period.holdsAnywhere(this.#node.turn.now)) this.earlierRows.note(space, effects, rows);
+    const { now } = this.#node.turn;
+    if (this.#period.holdsAnywhere(now)) this.earlierRows.note(space, effects, rows);
   }
 
   /** Call it for each executed update. */
