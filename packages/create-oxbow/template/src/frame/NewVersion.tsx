@@ -1,4 +1,5 @@
 /** Registers the service worker, and tells the user when the server has another version. */
+import type { ReplicaHealth } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { useRegisterSW } from 'virtual:pwa-register/react';
 import type { Session } from '../session.ts';
@@ -32,11 +33,18 @@ async function loadDeployedVersion(): Promise<void> {
   location.reload();
 }
 
+/** True if the server refuses this page, as it does after a rollback. */
+export function isAheadOfServer({ links }: Pick<ReplicaHealth, 'links'>): boolean {
+  return links.some(({ code }) => code === 'app-newer');
+}
+
 export function NewVersion({ session }: { session: Session | null }) {
   const isOutdated = useHealth(session?.home, (health) => health.reloadRequired);
-  const isAhead = useHealth(session?.home, (health) => health.stalled?.code === 'app-newer');
+  const isAhead = useHealth(session?.home, isAheadOfServer);
   const { needRefresh } = useRegisterSW({
     onRegisteredSW: (_url, registration) => keepChecking(registration),
+    // By default, one tab's reload would also reload the others, and lose what was typed there.
+    onNeedReload: () => undefined,
   });
   const [isAvailable] = needRefresh;
   if (isAhead) {

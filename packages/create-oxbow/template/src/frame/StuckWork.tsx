@@ -2,6 +2,7 @@
 import type { UnfinishedSpace } from '@oxbow/sdk';
 import { useHealth, useUnfinished } from '@oxbow/sdk/react';
 import type { Session } from '../session.ts';
+import { isAheadOfServer } from './NewVersion.tsx';
 import { countOf, Notice } from './Notice.tsx';
 import { isRecovering } from './RestoredWork.tsx';
 
@@ -9,7 +10,9 @@ import { isRecovering } from './RestoredWork.tsx';
 export function useStall({ replica, home }: Session) {
   const { online, stalled } = useHealth(home);
   const spaces = useUnfinished(replica) ?? [];
-  if (!online) return stalled?.code === 'app-newer' ? stalled : undefined;
+  const isAhead = useHealth(home, isAheadOfServer);
+  if (isAhead) return { message: 'The server runs an earlier version of the app.' };
+  if (!online) return undefined;
   return stalled ?? spaces.find((space) => space.stalled)?.stalled;
 }
 
