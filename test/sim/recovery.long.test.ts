@@ -15,6 +15,9 @@ test('pending work does not hold back the update that it follows', () => mustHol
 test('a held recovery changes no result although expiry has left gaps', () =>
   mustHold(3, 7, { recovery: { ...CALM, groups: 3, holds: true, hasBooks: true, keptMs: 1_000 } }));
 
+test('a courier\'s update does not undo its correction in silence after a second restore', () =>
+  mustHold(70_025, 70_025, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

@@ -9,10 +9,11 @@ import {
   type Remark,
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
-import { calledAt } from '@oxbow/sdk/protocol';
+import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
+import { begunMs } from './history-ids.js';
 import type { RecoveredRow } from './ledger/recovered.js';
 import { NewWork } from './new-work.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';
@@ -84,6 +85,7 @@ export class Review {
     const seemsNew = this.#isUnplaced(update) && madeIn === undefined && byId.length === 0;
     const isOutOfOrder = given.replacesNewWork === true
       || this.#newWork?.isReplacedBy(madeIn, replacing, now) === true
+      || this.#overtaken.disturbs(this.#gapsOfEarlierLoss(update), given.effects, now)
       || this.#overtaken.disturbs(late, seemsNew ? blind : given.effects, now);
     const result = this.resultOf(update, given);
     const remark = result !== 'result' && isOutOfOrder ? 'order' : result;
@@ -187,6 +189,17 @@ export class Review {
   #latePlaces(places: readonly Position[]): Position[] {
     return places.map(([history, after]): Position => [history, after + 1])
       .filter((one) => this.#overtaken.skipped(one));
+  }
+
+  /**
+   * An update that was pending in an earlier recovery names only the commit that it got there. It
+   * may have had one before that, in any gap of the history that was lost first.
+   */
+  #gapsOfEarlierLoss(update: Update): Position[] {
+    const { was } = update.context;
+    if (was === undefined || !isRecoveringHistory(was.history)) return [];
+    if (calledAt(update) >= (begunMs(was.history) ?? 0)) return [];
+    return this.#overtaken.skippedAfter(calledAt(update)).filter(([of]) => of !== was.history);
   }
 
   /** Anybody can claim to have seen an id, but not that of an update which follows the claim. */
