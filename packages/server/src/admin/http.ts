@@ -73,12 +73,6 @@ export interface HttpServer {
   close(done: () => void): void;
 }
 
-/**
- * How many connections the kernel may queue. Beyond Node's default of 511, it drops them, and their
- * clients wait for seconds before they try again.
- */
-export const LISTEN_BACKLOG = 4_096;
-
 /** Starts to listen. Errors: `port-in-use`, `listen-failed`. */
 export function listenHttp(options: HttpOptions): Promise<HttpServer> {
   const { headersMs = socketLimits.headersMs } = options;
@@ -121,7 +115,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
   return new Promise((resolve, reject) => {
     const refuse = (error: Error): void => reject(listenError(error, options));
     server.once('error', refuse);
-    server.listen(options.port, options.host, LISTEN_BACKLOG, () => {
+    server.listen(options.port, options.host, () => {
       server.off('error', refuse);
       server.on('error', (error) => options.failedToAccept(error));
       const address = server.address();
