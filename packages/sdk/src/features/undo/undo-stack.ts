@@ -136,6 +136,7 @@ export class UndoStack<L = string> {
   readonly #undone: Step<L>[] = [];
   /** The group that takes new updates. */
   #open: Step<L> | undefined;
+  #groupDepth = 0;
   /** The step that takes the undos of another one. */
   #turning: { readonly step: Step<L>; hasInverse: boolean } | undefined;
   readonly #owner: StepOwner = { count: 0, changed: () => this.#changed() };
@@ -170,18 +171,22 @@ export class UndoStack<L = string> {
   /** Records everything that `act` writes as one step. A group within a group is part of it. */
   group<R>(label: L, act: () => R): R {
     const end = this.#open === undefined ? this.begin(label) : undefined;
+    this.#groupDepth += 1;
     try {
       return act();
     } finally {
+      this.#groupDepth -= 1;
       end?.();
     }
   }
 
   /**
    * Like `group`, for a step that takes a while, such as a drag or an import. It ends with a call
-   * of the returned function, and with the next `begin`, `undo` or `redo`.
+   * of the returned function, and with the next `begin`, `undo` or `redo`. Inside a `group`, it is
+   * part of that group.
    */
   begin(label: L): () => void {
+    if (this.#groupDepth > 0 && this.#open !== undefined) return () => undefined;
     const step = new Step(label, this.#owner);
     this.#open = step;
     return () => {
