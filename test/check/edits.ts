@@ -99,7 +99,7 @@ const SAFE: Readonly<Record<string, Edit>> = {
 };
 
 export function testEdits(library: Library): void {
-  test.each(UNSAFE)('refuses %s', (_name, edit, ...problems) => {
+  test.for(UNSAFE)('refuses %s', ([, edit, ...problems]) => {
     expect(problemsBetween(edited(library), edited(library, edit))).toEqual(problems.map((text) => expect.stringContaining(text)));
   });
 

@@ -33,7 +33,7 @@ test.each(['a cluster', 'PostgreSQL'])('on %s, releases that go out and back nod
   const nodes = await Nodes.start({ folder, app: moduleOf(1), engine: database?.url, count: 3 });
   onTestFinished(() => nodes.stop());
 
-  async function device(user: string, version: number) {
+  async function open(user: string, version: number) {
     const app: typeof starter = (await import(moduleOf(version))).default;
     const replica = await openReplica({
       app, user, storage: file(join(folder, user)), sync: [server(nodes.urls, { token: `dev:${user}` })], onReport: () => undefined,
@@ -44,8 +44,12 @@ test.each(['a cluster', 'PostgreSQL'])('on %s, releases that go out and back nod
     return {
       replica, team, call,
       add: (id: string) => call('add', { id, [version < 3 ? 'title' : 'label']: `The ${id}` }),
-      reload: (next: number) => replica.close().then(() => device(user, next)),
     };
+  }
+  type Device = Awaited<ReturnType<typeof open>> & { reload(next: number): Promise<Device> };
+  async function device(user: string, version: number): Promise<Device> {
+    const opened = await open(user, version);
+    return { ...opened, reload: (next) => opened.replica.close().then(() => device(user, next)) };
   }
   const mustApply = async (...receipts: Receipt[]) => expect(await endsOf(receipts)).toEqual(receipts.map(() => 'applied'));
 
