@@ -6,6 +6,7 @@ import { file, memory, memoryTransport, server, type Space } from '@oxbow/sdk/no
 import { limits } from '@oxbow/sdk/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
+import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
 import { FakeBrowser } from '../../packages/sdk/src/drivers/testing/fake-browser.js';
 import { unreliable, type LastWrite } from '../../packages/sdk/src/drivers/testing/unreliable.js';
 import { TestServer } from '../../packages/sdk/src/host/testing/test-server.js';
@@ -40,7 +41,7 @@ describe('a till that is set up from a backup, after the server has dropped its 
     /** Sells offline with a clock that shows this hour, and then switches the till off. */
     async function sell(store: string, drink: string, count: number, hour: number): Promise<void> {
       const clock = { ...systemClock, now: () => Date.UTC(2020, 0, 1, hour) };
-      const device = await stage.device('till', { storage: file(stage.path(store)), offline: true, clock });
+      const device = await stage.device('till', { storage: file(stage.path(store)), offline: true, virtual: { clock, entropy: systemEntropy } });
       const bar = await device.open('bar');
       for (let n = 0; n < count; n++) bar.mutate.sell(drink);
       await device.close();
