@@ -102,6 +102,19 @@ it('skips a step that a restored server has lost, even after its conflict was di
   expect([names(), history.canUndo]).toEqual(['', false]);
 });
 
+it('keeps a group whole if a longer step begins inside it', async () => {
+  const { space, add, names } = await device();
+  const history = undoStack(space);
+  history.group('Paste', () => {
+    add('a');
+    const end = history.begin('Drag');
+    add('b');
+    end();
+    add('c');
+  });
+  expect([history.undo()?.label, names()]).toEqual(['Paste', '']);
+});
+
 it('says which updates of a step stay, and takes another way to undo them', async () => {
   const { space, add, remove, names } = await device();
   const history = undoStack<typeof app, number>(space, { record: 'groups' });
