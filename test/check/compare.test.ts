@@ -1,4 +1,6 @@
-/** The comparison behind `oxbow check`, with Zod. libraries.long.test.ts has the other libraries. */
+/**
+ * The comparison behind `oxbow check`, with Zod. libraries.long.test.ts has the other libraries.
+ */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,6 @@
-/** A project in which `oxbow check` runs as a process, and an app that fills a server with its rows. */
+/**
+ * A project in which `oxbow check` runs as a process, and an app that fills a server with its rows.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { defineApp, mutation, table } from '@oxbow/sdk';

@@ -1,4 +1,6 @@
-/** The shop on a PostgreSQL and a server of its own, with a trigger that sees each written order. */
+/**
+ * The shop on a PostgreSQL and a server of its own, with a trigger that sees each written order.
+ */
 import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
 import pg from 'pg';
 import type { TestContext } from 'vitest';

@@ -1,4 +1,6 @@
-/** The globals of a visible page with one timer, in which an hour passes as fast as its code runs. */
+/**
+ * The globals of a visible page with one timer, in which an hour passes as fast as its code runs.
+ */
 let nowMs = 0;
 let timer: { readonly atMs: number; run(): void } | undefined;
 

@@ -1,4 +1,6 @@
-/** Real servers with a limited heap and many light devices, for the benchmark `storm` and for tests. */
+/**
+ * Real servers with a limited heap and many light devices, for the benchmark `storm` and for tests.
+ */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -97,7 +99,9 @@ export class Crowd {
     }
   }
 
-  /** Restarts a single server, or kills the leader of a cluster. Returns the node that serves then. */
+  /**
+   * Restarts a single server, or kills the leader of a cluster. Returns the node that serves then.
+   */
   async replaceServer(): Promise<number> {
     const { nodes } = this;
     if (nodes.numbers.length > 1) {

@@ -49,7 +49,10 @@ export const appOf = (steps: readonly Step[]) => defineApp({
   },
 });
 
-/** The team sets `status`, except in an order that a device has cancelled. Added fields are not copied. */
+/**
+ * The team sets `status`, except in an order that a device has cancelled. Added fields are not
+ * copied.
+ */
 export const columnsOf = ({ cancelled, ...row }: Row): Row => ({
   ...Object.fromEntries(Object.entries(row).filter(([name]) => !name.startsWith('field_'))),
   id: row.id, ...(cancelled === 1 && { status: 'cancelled' }),

@@ -20,7 +20,9 @@ export class Tickets {
   #rows: Rows = new Map();
   /** Each row as the mirror has last been able to copy it. */
   readonly #copied = new Map<string, Placed & { readonly release: Release }>();
-  /** The rows that devices have written since the audit, and whether the server still has a commit. */
+  /**
+   * The rows that devices have written since the audit, and whether the server still has a commit.
+   */
   readonly #edits = new Map<string, 'kept' | 'trimmed'>();
   /** The rows that must stay in the table until an operator confirms their deletion. */
   readonly #untraceable = new Set<string>();

@@ -247,7 +247,10 @@ const firstCommits = (commits: readonly CommitEntry[]): Map<string, CommitEntry>
 
 const isAbout = ({ id, csn }: ConflictRecord, entry: CommitEntry): boolean => csn === entry.csn && updateKey(id) === updateKey(entry.id);
 
-/** An alternative says nothing about the order. A user who retries a lost update knows that it is late. */
+/**
+ * An alternative says nothing about the order. A user who retries a lost update knows that it is
+ * late.
+ */
 function warnsOfOrder({ record, commits }: Listed, late: CommitEntry): boolean {
   const { changed, outcome: { kind } } = record;
   return kind === 'rolled-back' || ((changed !== undefined || kind === 'unknown') && (commits.includes(late) || isAbout(record, late)));

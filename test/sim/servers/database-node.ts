@@ -174,7 +174,10 @@ export class DatabaseNode {
     const { log, store, among } = group;
     const [timestamp, readPast] = [log.timestamp?.bind(log), store.readPast.bind(store)];
     const load = store.load.bind(store);
-    /** The node does not use the load of a space that it has given away or asked for again meanwhile. */
+    /**
+     * The node does not use the load of a space that it has given away or asked for again
+     * meanwhile.
+     */
     const given = new Set<SpaceId>();
     const newest = new Map<SpaceId, unknown>();
     store.load = (space, done, bytesMax, permit) => {

@@ -15,7 +15,7 @@ function space() {
   const overtaken = new Overtaken(rows);
   const newWork = new NewWork(rows, overtaken, recoveryAt(BEGUN));
   const commit = (effect: Effect, now = BEGUN, madeIn?: string): number => {
-    const records = newWork.recording(madeIn, [effect], 1, now, (more) => overtaken.using(more, [effect], undefined, now));
+    const records = newWork.recording(madeIn, [effect], { csn: 1, now }, (more) => overtaken.using(more, [effect], undefined, now));
     rows.apply([effect, ...records]);
     return records.length;
   };

@@ -46,7 +46,8 @@ export class NewWork {
    * for some more positions. The new work of an earlier recovery counts when it returns, too.
    */
   recording(
-    madeIn: string | undefined, effects: readonly Effect[], csn: number, now: number,
+    madeIn: string | undefined, effects: readonly Effect[],
+    { csn, now }: { readonly csn: number; readonly now: number },
     listing: (more: readonly Position[]) => Effect[],
   ): Effect[] {
     if (!isRecoveringHistory(madeIn ?? this.#history) || !effects.some(isOfApp)) return listing([]);

@@ -109,7 +109,7 @@ export class Review {
   #recording(effects: readonly Effect[], { madeIn, seen = [], reads }: Use, now: number): Effect[] {
     const listing = (more: readonly Position[]): Effect[] =>
       this.#overtaken.using([...seen, ...more], effects, reads, now);
-    return this.#newWork?.recording(madeIn, effects, this.#parts.nextCsn(), now, listing)
+    return this.#newWork?.recording(madeIn, effects, { csn: this.#parts.nextCsn(), now }, listing)
       ?? listing([]);
   }
 

@@ -23,8 +23,8 @@ const REASONS: Record<string, string> = {
 };
 
 /**
- * A faulty release can reject a change with any code, so the user may try again after all but these,
- * for which that would be pointless or would overwrite good data.
+ * A faulty release can reject a change with any code, so the user may try again after all but
+ * these, for which that would be pointless or would overwrite good data.
  */
 const FINAL = ['app-outdated', 'space-deleted', 'too-late'];
 

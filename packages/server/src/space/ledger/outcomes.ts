@@ -9,8 +9,8 @@
  * The same commits write the rows by which a reissued update is recognized (first-ids.ts).
  *
  * A bundle can show an update under its first id at any later time. So each replica whose updates
- * were committed under new ids has one row for good, with the highest of their first numbers. So has
- * each replica whose clock was set back, with its latest time (the SDK's latest-time.ts).
+ * were committed under new ids has one row for good, with the highest of their first numbers. So
+ * has each replica whose clock was set back, with its latest time (the SDK's latest-time.ts).
  *
  * Older versions of the server do not write such rows. So one more row in the table, the coverage,
  * says for which commits the results are complete. If there is a gap after these commits when a

@@ -1,6 +1,6 @@
 /**
- * Connects the mirror's feed to a `MirrorWriter`. It also stores the feed's lag and failures for the
- * status, and requests a comparison when an operator has changed a space past the mirror.
+ * Connects the mirror's feed to a `MirrorWriter`. It also stores the feed's lag and failures for
+ * the status, and requests a comparison when an operator has changed a space past the mirror.
  */
 import { OxbowError, type CommitEntry } from '../../../protocol/index.js';
 import type { AnyChange } from '../../backend/feed/change.js';

@@ -87,7 +87,7 @@ export async function review(parts: ReviewParts, works: readonly Work[]): Promis
   const tables: TableReview[] = [];
   for (const work of works) {
     await blaming(work, async () => {
-      before = await followRename(db, schema, records, work, before);
+      before = await followRename(parts, schema, work, before);
       tables.push(await reviewTable(parts, work, before, isRequested));
     });
   }

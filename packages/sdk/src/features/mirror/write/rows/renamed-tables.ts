@@ -28,7 +28,8 @@ export async function adoptTables(db: Queries, schema: string): Promise<void> {
 
 /** Returns the space's record, which no longer names a former table of this place. */
 export async function followRename(
-  db: Queries, schema: string, records: Records, place: Place, before: SpaceRecord | undefined,
+  { db, records }: { readonly db: Queries; readonly records: Records },
+  schema: string, place: Place, before: SpaceRecord | undefined,
 ): Promise<SpaceRecord | undefined> {
   const { isNew } = await identify(db, schema, place);
   const former = before?.tables.find((tab) => tab.startsWith(`${place.name} `));
