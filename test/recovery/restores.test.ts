@@ -40,6 +40,20 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
   expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('1 came back, 0 wait, 1 rejected');
 });
 
+test.for([0, 5])('a device is told of a deletion that follows a restore which has lost %i commits', async (lost) => {
+  const stage = await Stage.start(app);
+  const ann = await stage.device('ann');
+  const team = await ann.open('team');
+  await team.mutate.count('a').until('committed');
+  const backup = await stage.backUp();
+  for (let commit = 0; commit < lost; commit++) await team.mutate.count('a').until('committed');
+  ann.goOffline();
+  await stage.restore(backup);
+  await stage.oxbow('space', 'delete', 'team', '--yes', ...stage.accessFlags);
+  ann.goOnline();
+  await expect.poll(() => stage.reports.map(({ error }) => error.code), PATIENT).toContain('space-deleted');
+});
+
 test('after a restore that loses nothing, an edit waits for the pending edit that it builds on', async () => {
   const stage = await Stage.start(app);
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];

@@ -635,7 +635,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   }
 
   receiveBase(base: ReceivedBase): Reception {
-    const { history, csn } = this.#state;
+    const { history, csn, at } = this.#state;
     if (history === base.history && base.csn <= csn) return OK;
     const isSameHistory = realHistory(history) === realHistory(base.history);
     if (isDroppedHistory(base.history)) {
@@ -654,7 +654,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const { deletedCsn } = this.#state;
     // Undo records contain deleted rows. The server rejects unsent updates.
     this.#settler.forgetUndos(deletedCsn);
-    if (isSameHistory && 0 < csn && csn < deletedCsn && this.isLeaderTab) {
+    // After a restore, a new deletion can have a lower number than our last commit.
+    const isNewDeletion = csn < deletedCsn || (deletedCsn === base.csn && base.at > at);
+    if (csn > 0 && deletedCsn > 0 && isNewDeletion && this.isLeaderTab) {
       this.#report(spaceDeletedError(this.#state.space));
     }
     const isNewHistory = history !== '' && !isSameHistory;
