@@ -33,7 +33,7 @@ export function metrics(site: Site): void {
     const first = await site.get('/metrics');
     await expect.poll(() => site.get('/metrics'), PATIENT).not.toBe(first);
     const before = await scrape();
-    const ann = await site.device('ann');
+    const ann = await site.device('ann', { rights: { '*': 'rw' } });
     const spaces = Array.from({ length: SPACES }, (_, i) => site.own(`counted/${i}`));
     for (const space of spaces) await put(ann, space, 'roof');
     const [space = ''] = spaces;
