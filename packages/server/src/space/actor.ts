@@ -171,8 +171,11 @@ export class SpaceActor {
   #head: SpaceHead;
   // The number of the last chosen commit. It is never above `head.csn`.
   #chosenCsn: number;
-  /** The times of that commit, which may not be in memory itself. */
-  #chosenAt: number;
+  /**
+   * The times of that commit, which may not be in memory itself. A deputy that has taken over with
+   * rows but no commits does not know them.
+   */
+  #chosenAt: number | undefined;
   #chosenUs: number | undefined;
   /** The commits that are executed and not chosen yet. */
   readonly #inFlight: CommitEntry[] = [];
@@ -204,7 +207,7 @@ export class SpaceActor {
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
     const entries = recentOf(stored, mark?.endCsn);
     const newest = entries.findLast(isDecoded);
-    this.#chosenAt = newest?.at ?? 0;
+    this.#chosenAt = newest?.at;
     this.#chosenUs = newest?.timestampUs;
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, loaded.bytes);
     const { keptEntriesMax, keptCharsMax } = config.limits;
@@ -543,7 +546,7 @@ export class SpaceActor {
     // A reissued update follows newer commits of its home than its author had. Older clients do not
     // tell the date, so the author's clock counts, too.
     if (formerly !== undefined) return { csn, at, knownAt: Math.min(knownAt ?? at, at) };
-    if (context.csn === this.#chosenCsn) return { csn, at, knownAt, afterAt: this.#chosenAt };
+    if (context.csn === this.#chosenCsn) return { csn, at, knownAt, afterAt: this.#chosenAt ?? 0 };
     const seen = this.#recent.after(context.csn - 1, 1);
     return { csn, at, knownAt, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
@@ -787,7 +790,8 @@ export class SpaceActor {
 
   /** False if the chosen commit with this number is known to have another time. */
   mayHaveCommitted(csn: number, at: number): boolean {
-    if (csn > 0 && csn === this.#chosenCsn) return at === this.#chosenAt;
+    if (this.#chosenAt === undefined) return true;
+    if (csn === this.#chosenCsn) return at === this.#chosenAt;
     const kept = this.#recent.after(Math.max(csn, this.#recent.firstCsn) - 1, 1);
     const next = kept === 'trimmed' ? undefined : kept[0];
     if (next === undefined) return csn >= this.#chosenCsn || at <= this.#chosenAt;
