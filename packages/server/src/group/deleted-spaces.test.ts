@@ -19,7 +19,7 @@ describe.each([
     const send = (name: string, args: unknown, more: Partial<Update> = {}) => {
       ann.bring('home/ann', ann.update(name, args, { at: server.now, ...more }));
       groups.settle(500);
-      return ann.entries('home/ann').at(-1)?.outcome;
+      return ann.entries('home/ann').findLast(({ id }) => id.replica === ann.replica)?.outcome;
     };
     const give = (more: Partial<Update> = {}) => send('give', { to: 'home/bob', amount: 1 }, more);
     give();
