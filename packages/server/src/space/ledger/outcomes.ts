@@ -110,7 +110,6 @@ export class Outcomes {
   #hasNewTime = false;
 
   constructor({ tables, bounds, entries, csn, isAnothers, present }: OutcomesConfig) {
-    this.#present = present;
     this.#isAnothers = isAnothers;
     this.#tables = tables;
     this.#bounds = bounds;
@@ -119,6 +118,9 @@ export class Outcomes {
     const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
+    // In a new space, `noteTime` sees every commit, so none has to be decoded a second time.
+    if (csn > 0) this.#present = present;
+    else if (present !== undefined) this.#coverage = { ...this.#coverage, timesSince: 0 };
     const [oldest] = entries;
     const erased = (isDecoded(oldest) ? erasureIn(oldest) : undefined) ?? stored?.erased;
     if (erased !== undefined) this.#coverage = { ...this.#coverage, erased };
