@@ -32,4 +32,4 @@ test('without the check, the fuzzer prints a history like the one on the page', 
   const shown = /```\n(The invariant[^`]*)```/.exec(page)?.[1] ?? 'missing';
   const anonymous = (text: string) => text.replaceAll(/\b(ann|bob|cid):/g, 'user:').replaceAll('food', 'hall');
   expect(await run().then(() => '', (error: Error) => anonymous(error.message))).toContain(anonymous(shown));
-}, 60_000);
+});
