@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { StoredValues } from '../../packages/sdk/src/model/rows/stored-values.js';
 import { unrecordedParts } from '../../packages/server/src/cli/check/release-file.js';
 import { describeRelease } from '../../packages/server/src/cli/check/release.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
@@ -62,4 +63,12 @@ test.each(Object.entries(FIELDS))('an update from Zod 4.2 changes nothing for %s
   expect(describeRelease(is).gaps).toEqual([]);
   expect(problemsBetween(was, is)).toEqual([]);
   expect(unrecordedParts(recorded(was), described(is))).toEqual([]);
+});
+
+test('a strict Valibot schema lets an edit keep several fields of a newer release', () => {
+  const v = load('valibot');
+  const stored = new StoredValues(v.strictObject({ title: v.string() }), { title: 'Roof', code: 7, tags: ['x'] });
+  const edited = { title: 'Wall', code: 7, tags: ['x'] };
+  expect(stored.excuse(edited)).toEqual(edited);
+  expect(stored.excuse({ ...edited, isAdmin: true })).toBeUndefined();
 });

@@ -48,6 +48,16 @@ describe('a field that the schema does not know', () => {
     expect(job.all()).toEqual([{ id, code: 7 }]);
   });
 
+  test('survives if its row is found by a scan, and copied after other rows were read', () => {
+    const { job } = tableWith(Job, { code: [7] });
+    const [old] = job.all();
+    job.put({ id: 'b' });
+    job.get('b');
+    for (const id of ['b', 'c']) job.put({ ...structuredClone(old), id, isAdmin: true });
+    job.put({ id: 'd', code: [8] });
+    expect(job.all()).toEqual([...['a', 'b', 'c'].map((id) => ({ id, code: [7] })), { id: 'd' }]);
+  });
+
   test('cannot be added or changed by the arguments', () => {
     expect(updated(Job, { code: 7 }, { isAdmin: true, code: 8 })).toEqual({ code: 7 });
     expect(() => updated(Job.strict(), { code: 7 }, { isAdmin: true })).toThrow('isAdmin');

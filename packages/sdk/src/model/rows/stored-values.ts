@@ -20,6 +20,8 @@ interface Complaint {
   readonly value: Value;
   /** A value that the schema would accept there, if it names one. */
   readonly standIn: Value;
+  /** Only set for Valibot. */
+  readonly isUnknownKey: boolean;
 }
 
 export class StoredValues {
@@ -27,7 +29,7 @@ export class StoredValues {
   readonly #row: Row;
   readonly #complaints: readonly Complaint[];
   /** The values that the schema strips from the stored row, by their paths. */
-  readonly #unknown = new Map<string, Set<Value>>();
+  readonly unknown = new Map<string, Set<Value>>();
 
   constructor(schema: AnySchema, row: Row) {
     this.#schema = schema;
@@ -42,7 +44,7 @@ export class StoredValues {
 
   #note(path: readonly string[], value: Value): false {
     const place = path.join('.');
-    this.#unknown.set(place, (this.#unknown.get(place) ?? new Set()).add(value));
+    this.unknown.set(place, (this.unknown.get(place) ?? new Set()).add(value));
     return false;
   }
 
@@ -58,7 +60,7 @@ export class StoredValues {
    */
   restore(output: Value, input: Value): Value {
     return withStripped(output, input, (path, value) => {
-      const stored = this.#unknown.get(path.join('.'));
+      const stored = this.unknown.get(path.join('.'));
       return !!stored && (stored.has(value) || [...stored].some((one) => sameValue(one, value)));
     });
   }
@@ -113,10 +115,15 @@ function judge(
     const paths = Array.isArray(keys) ? keys.map((key) => [...at, String(key)]) : [at];
     return paths.map((path) => ({
       path, place: path.filter((part) => typeof part === 'string').join('.'),
-      value: valueAt(row, path), standIn,
+      value: valueAt(row, path), standIn, isUnknownKey: expected === 'never',
     }));
   });
-  return { complaints };
+  // Valibot names only the first unknown key of a strict object, so ask again without that one.
+  const tried = new Set(replaced.map(({ path }) => path.join('.')));
+  const fresh = complaints.filter(({ path, isUnknownKey }) => isUnknownKey && !tried.has(path.join('.')));
+  if (fresh.length === 0) return { complaints };
+  const further = judge(schema, row, [...replaced, ...fresh]).complaints;
+  return { complaints: [...complaints, ...further.filter(({ isUnknownKey }) => isUnknownKey)] };
 }
 
 /** A path cannot lead into a `Map` or a `Set`, so it ends there. */

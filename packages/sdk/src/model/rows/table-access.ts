@@ -32,11 +32,8 @@ export class TableAccess {
 
   get(key: Value): Row | undefined {
     const { shape, transaction } = this.#part;
-    const text = keyText(key);
-    const row = this.#part.row(text);
-    if (row && shape.schema && transaction.isWriting) {
-      transaction.lastGot = { table: shape.name, key: text, row };
-    }
+    const row = this.#part.row(keyText(key));
+    transaction.noteSeen(shape, row);
     return row;
   }
 
@@ -118,28 +115,30 @@ export class TableAccess {
     if (result.ok && withStripped(result.value, input) === result.value) return result.value;
     if (!result.ok && transaction.call?.isBehind === true) return input;
 
-    // Only now does a `put` depend on the row that it replaces.
-    const old = updated ?? this.#sourceOf(result.ok ? result.value : input);
-    if (old !== undefined) {
-      const stored = new StoredValues(schema, old);
-      let row = result.ok ? stored.restore(result.value, input) : stored.excuse(input);
+    // Only now does a `put` depend on the row that it replaces, and on those that it may copy.
+    const old = updated ?? this.#replacedBy(result.ok ? result.value : input);
+    const seen = updated ? undefined : transaction.seenIn(name);
+    const sources = result.ok
+      ? [old, ...seen?.sourcesOf(schema, result.value, input) ?? []] : [old ?? seen?.rows.at(-1)];
+    let row = result.ok ? result.value : undefined;
+    for (const source of new Set(sources)) {
+      if (source === undefined) continue;
+      const stored = new StoredValues(schema, source);
+      let whole = result.ok ? stored.restore(row, input) : stored.excuse(input);
       // A patch cannot set an unknown field, so it must not erase the stored value either.
-      if (updated && row) row = stored.restore(row, { ...updated, ...row });
-      if (result.ok && row === result.value) return row;
-      if (row !== undefined) {
-        // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
-        if (this.#hasFailed(keyOfRow(shape, old), old) && !isRepair(shape, old, input)
-          && !fillsGap(schema, old, Object(row))) throw notMigrated(name);
-        transaction.hasSparedValues = true;
-        return row;
-      }
+      if (updated && whole) whole = stored.restore(whole, { ...updated, ...whole });
+      if (whole === row) continue;
+      // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
+      if (this.#hasFailed(keyOfRow(shape, source), source) && !isRepair(shape, source, input)
+        && !fillsGap(schema, source, Object(whole))) throw notMigrated(name);
+      transaction.hasSparedValues = true;
+      row = whole;
     }
-    if (result.ok) return result.value;
+    if (result.ok || row !== undefined) return row;
     throw badRow(name, issuesText(result.issues));
   }
 
-  /** The stored row whose values a `put` may pass along: the one that it replaces, or moves. */
-  #sourceOf(row: Value): Row | undefined {
+  #replacedBy(row: Value): Row | undefined {
     const { shape, transaction } = this.#part;
     let key: KeyText;
     try {
@@ -152,9 +151,7 @@ export class TableAccess {
     if (present !== undefined) return present;
     // The mutation may have deleted the row itself.
     transaction.readKey(shape.name, key);
-    const { reader, lastGot } = transaction;
-    const moved = lastGot?.table === shape.name ? lastGot.row : undefined;
-    return reader.row(shape.name, key) ?? moved ?? undefined;
+    return transaction.reader.row(shape.name, key);
   }
 
   /** The list need not count as read, because a row leaves it only by being written. */

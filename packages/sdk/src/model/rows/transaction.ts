@@ -11,6 +11,8 @@ import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
+import { SeenRows } from './seen-rows.js';
+import type { TableShape } from './table-shape.js';
 
 /** What a mutation can learn about the update that it executes. */
 export interface Call {
@@ -72,7 +74,7 @@ export class Transaction {
   others: Others | undefined;
   /** True if a written row has stored values that its schema doesn't know (stored-values.ts). */
   hasSparedValues = false;
-  #lastGot: Effect | undefined;
+  #seen: Map<string, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1. `#exceeded` is set as soon as a limit is
   // exceeded, and stays set even if the mutation catches the error.
@@ -104,13 +106,15 @@ export class Transaction {
     this.#chance = undefined;
   }
 
-  /** The row that `get` has found last, in any space. A `put` may move or copy it. */
-  get lastGot(): Effect | undefined {
-    return this.#home.#lastGot;
+  /** Call it for each row that the app gets, because a `put` may move or copy that row. */
+  noteSeen({ name, schema }: TableShape, row: Row | undefined): void {
+    if (row === undefined || schema === undefined || !this.isWriting) return;
+    const seen = this.seenIn(name) ?? new SeenRows();
+    if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(name, seen);
   }
 
-  set lastGot(got: Effect | undefined) {
-    this.#home.#lastGot = got;
+  seenIn(table: string): SeenRows | undefined {
+    return this.#home.#seen?.get(table);
   }
 
   get isWriting(): boolean {
