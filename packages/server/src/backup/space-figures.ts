@@ -1,7 +1,7 @@
 /** Counts the rows and bytes of each space, for operators. */
-import { decodeStoredRows } from '@oxbow/sdk/internal';
+import { decodeStoredRows, isAboutForm } from '@oxbow/sdk/internal';
 import { decodeRows, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
-import { rowLine } from '../space/import/row-line.js';
+import { SpaceLines } from '../space/import/row-line.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import type { RowBatch, StateStore, StoredSpace } from '../space/store/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
@@ -108,21 +108,21 @@ export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
 export async function readPart(
   store: Pick<StateStore, 'load' | 'readRowBatches'>, space: SpaceId, part: SpacePart,
 ): Promise<Iterable<string> | undefined> {
-  const batches = part === 'rows' ? await batchesOfApp(store, space) : [];
-  if (batches.length > 0) return linesOfBatches(batches);
+  const batches = part === 'rows' ? await batchesOf(store, space) : [];
+  if (batches.some(({ table }) => isOfApp(table))) return linesOfBatches(batches);
   // Only a load can tell an empty space from an unknown or deleted one.
   const stored = await readSpace(store, space);
   if (stored === undefined) return undefined;
   return part === 'rows' ? rowLines(stored) : [`${JSON.stringify(detailsOf(space, stored))}\n`];
 }
 
-function batchesOfApp(
+function batchesOf(
   store: Pick<StateStore, 'readRowBatches'>, space: SpaceId,
 ): Promise<readonly RowBatch[]> {
   return new Promise((resolve, reject) => {
     store.readRowBatches(space, (batches, error) => {
       if (batches === undefined) reject(error);
-      else resolve(batches.filter(({ table }) => isOfApp(table)));
+      else resolve(batches);
     });
   });
 }
@@ -130,8 +130,12 @@ function batchesOfApp(
 /** Parses each batch only when its lines are needed, so that its objects die young. */
 function* linesOfBatches(batches: readonly RowBatch[]): Generator<string> {
   const decoder = new TextDecoder();
-  for (const { table, json } of batches) {
-    for (const [, row] of decodeStoredRows(decoder.decode(json))) yield `${rowLine(table, row)}\n`;
+  const lines = new SpaceLines();
+  for (const { table, json } of inExportOrder(batches)) {
+    for (const [key, row] of decodeStoredRows(decoder.decode(json))) {
+      const line = lines.lineOf(table, key, row);
+      if (line !== '') yield line;
+    }
   }
 }
 
@@ -162,16 +166,23 @@ export function detailsOf(space: SpaceId, stored: StoredSpace): SpaceDetails {
 
 /** Writes each row as one line of JSON that people can read. */
 export function* rowLines(stored: StoredSpace): Generator<string> {
-  for (const { table, row } of stored.rows) if (isOfApp(table)) yield `${rowLine(table, row)}\n`;
+  const lines = new SpaceLines();
+  for (const { table, key, row } of inExportOrder(stored.rows)) {
+    const line = lines.lineOf(table, key, row);
+    if (line !== '') yield line;
+  }
 }
 
-/** The same for the rows among these records. */
-export function rowLinesIn(records: readonly TravellingRecord[]): string {
-  return records.filter(({ key }) => isRowKey(key) && isOfApp(tableOf(key)))
+/** The same for the rows among these records, in which the server's own tables come first. */
+export function rowLinesIn(records: readonly TravellingRecord[], lines: SpaceLines): string {
+  return records.filter(({ key }) => isRowKey(key))
     .flatMap(({ key, value }) =>
-      decodeRows(`[${textOf(value)}]`).map(([, row]) => `${rowLine(tableOf(key), row)}\n`))
+      decodeRows(`[${textOf(value)}]`).map((keyed) => lines.lineOf(tableOf(key), ...keyed)))
     .join('');
 }
+
+const inExportOrder = <T extends { readonly table: string }>(parts: readonly T[]): readonly T[] =>
+  [isAboutForm, isOfApp].flatMap((isDue) => parts.filter(({ table }) => isDue(table)));
 
 const rowsOf = ({ rows }: StoredSpace): StoredSpace['rows'] =>
   rows.filter(({ table }) => isOfApp(table));

@@ -10,6 +10,7 @@ import {
 import { sourceOf } from '../backup/file-copying.js';
 import { momentText, pastWanted } from '../backup/past-state.js';
 import { rowLinesIn, spaceUnknown } from '../backup/space-figures.js';
+import { SpaceLines } from '../space/import/row-line.js';
 import { DatabaseData } from '../engine/postgres/backup/database-data.js';
 import { restoreDatabase } from '../engine/postgres/backup/restore.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
@@ -313,9 +314,10 @@ async function exportFrom(
       throw new OxbowError(spaceUnknown(space).code, message);
     }
     const { records } = first.value;
+    const spaceLines = new SpaceLines();
     await write((async function* lines() {
-      yield rowLinesIn(records);
-      for await (const chunk of chunks) yield rowLinesIn(chunk.records);
+      yield rowLinesIn(records, spaceLines);
+      for await (const chunk of chunks) yield rowLinesIn(chunk.records, spaceLines);
     })());
   } finally {
     await backup.close();

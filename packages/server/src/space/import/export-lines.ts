@@ -25,6 +25,8 @@ export interface RowItem {
   readonly row: Row;
   /** False: the row may have lost its dates, bigints, sets and maps. */
   readonly hasTypes: boolean;
+  /** Set if the row is older than the rest of its space, because a step has failed for it. */
+  readonly version?: number;
 }
 
 export type ExportLine =
@@ -84,7 +86,8 @@ function fieldsIn(text: string, number: number): Fields {
   return value;
 }
 
-function readRow(table: string, { key, row, types, ...rest }: Fields, number: number): RowItem {
+function readRow(table: string, fields: Fields, number: number): RowItem {
+  const { key, row, types, version, ...rest } = fields;
   const stray = Object.keys(rest).find((name) => name !== 'table');
   if (stray !== undefined) {
     throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
@@ -97,7 +100,10 @@ function readRow(table: string, { key, row, types, ...rest }: Fields, number: nu
   }
   mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
   const hasTypes = types !== undefined || key !== undefined;
-  return { kind: 'row', table, key, row: asRow(row), hasTypes };
+  const item: RowItem = { kind: 'row', table, key, row: asRow(row), hasTypes };
+  if (version === undefined) return item;
+  if (isCount(version) && version > 0) return { ...item, version };
+  throw badLine(number, 'has a `version` that is no version of the app. Correct it, or move it into `row`.');
 }
 
 /** `JSON.parse` rounds a long integer, such as an id of another database, without a word. */

@@ -1,13 +1,33 @@
 /**
  * A row as one line of JSON that people can read: `{"table":"event","row":{…}}`. If JSON loses
  * something, or a text looks like a date, the line also has `types` (typed-json.ts in the SDK).
+ * A row that lacks a step which the rest of its space has had also has its `version`.
  */
-import { withTypes } from '@oxbow/sdk/internal';
+import { FAILED_KEY, MIGRATION_TABLE, withTypes } from '@oxbow/sdk/internal';
+import { FIRST_FORM, FORM_TABLE, formAt, formOf } from '@oxbow/sdk/model';
 import type { KeyText, Row } from '@oxbow/sdk/protocol';
+import { FailureList } from '../running/failure-list.js';
+
+/** Writes the lines of `oxbow space export`. It must get the server's own tables first. */
+export class SpaceLines {
+  #form = FIRST_FORM;
+  #failures: FailureList | undefined;
+
+  /** Returns an empty text for a row that isn't the app's. */
+  lineOf(table: string, key: KeyText, row: Row): string {
+    if (table === FORM_TABLE) this.#form = formOf({ row: () => row });
+    if (table === MIGRATION_TABLE && key === FAILED_KEY) {
+      this.#failures = new FailureList({ row: () => row });
+    }
+    if (table.startsWith('.')) return '';
+    const version = this.#failures?.versionOf(table, key, row) ?? formAt(this.#form, table, key);
+    return `${rowLine(table, row, undefined, version < this.#form.version ? version : undefined)}\n`;
+  }
+}
 
 /** `key`: only for an export that also has the server's own tables, whose rows lack their keys. */
-export function rowLine(table: string, row: Row, key?: KeyText): string {
+export function rowLine(table: string, row: Row, key?: KeyText, version?: number): string {
   const { json, types, hasDateText } = withTypes(row);
-  const line = { table, key, row: json };
+  const line = { table, key, row: json, version };
   return JSON.stringify(types.length > 0 || hasDateText ? { ...line, types } : line);
 }

@@ -13,7 +13,7 @@ export class FailureList {
   readonly #entries = new Map<string, FailedRow>();
   #isChanged = false;
 
-  constructor(rows: Reader) {
+  constructor(rows: Pick<Reader, 'row'>) {
     for (const entry of failedRowsOf(rows)) this.#entries.set(`${entry[0]} ${entry[1]}`, entry);
   }
 

@@ -8,6 +8,7 @@ import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
   rowLinesIn, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../../../backup/space-figures.js';
+import { SpaceLines } from '../../../space/import/row-line.js';
 import { SERVER_REPLICA } from '../../../space/running/migrate.js';
 import { headOf } from '../batch.js';
 import type { DatabaseUrl } from '../sql/url.js';
@@ -70,7 +71,8 @@ export class DatabaseData {
       // A space fits into the memory of a node. So a slow reader need not hold the snapshot.
       const lines: string[] = [];
       const records = await DatabaseRecords.open(snapshot, space);
-      for await (const page of records.records('row')) lines.push(rowLinesIn(page));
+      const spaceLines = new SpaceLines();
+      for await (const page of records.records('row')) lines.push(rowLinesIn(page, spaceLines));
       return lines;
     } finally {
       close();
