@@ -56,6 +56,8 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
 
   edit({ fields: "text: z.string().refine((text) => text !== '', 'is blank')" });
   expect(await check('--from', backup)).toEqual(ends(1, /^1 row of the table 'note'.*\n.*id 'n9' in the space 'team'.*'text' \(is blank\)/));
+  edit({ fields: 'text: z.string().transform((text) => text.length)' });
+  expect(await check('--from', backup)).toEqual(ends(1, "transforms 'text' into a value that it refuses"));
   edit({ version: 2, fields: 'initial: z.string()', table: 'migrate: { 2: (row) => ({ ...row, initial: row.text[0].trim() }) }' });
   expect(await check('--from', backup, '--update')).toEqual(ends(1, /^1 row .* fail to migrate:\n.*'n9'.*Found 1 problem/s));
   edit({ version: 2, table: 'migrate: { 2: (row) => ({ ...row, text: btoa(row.text) }) }' });

@@ -5,7 +5,7 @@
  */
 import { MIGRATION_TABLE, validate, versionOfRow } from '@oxbow/sdk/internal';
 import {
-  fieldText, FORM_TABLE, migrateRow, type AppDefinition, type TableShape,
+  fieldText, FORM_TABLE, migrateRow, sameValue, type AppDefinition, type TableShape,
 } from '@oxbow/sdk/model';
 import { decodeRows, errorMessage, type KeyText, type Row } from '@oxbow/sdk/protocol';
 import { ifReadable } from '../../space/store/stored-commits.js';
@@ -95,7 +95,10 @@ function issueOf({ schema }: TableShape, row: Row): string | undefined {
     }
     // The default of a field is filled in only when a row is written.
     const lacking = fieldMissingIn(row, result.value);
-    return lacking && `the field '${lacking}' is missing`;
+    if (lacking !== undefined) return `the field '${lacking}' is missing`;
+    // The next edit stores this output, and the edit after it starts from there.
+    const again = sameValue(row, result.value) ? result : validate(schema, result.value);
+    return again.ok ? undefined : `the schema transforms '${again.issues[0]?.path}' into a value that it refuses`;
   } catch (error) {
     return `the schema throws (${errorMessage(error)})`;
   }
