@@ -18,6 +18,10 @@ const app = defineApp({
   tables: { sale: table<{ id: string; count: number }>()({ key: 'id' }), noise: table<{ id: string; text: string }>()({ key: 'id' }) },
   mutations: {
     sell: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.sale.put({ id, count: (tx.sale.get(id)?.count ?? 0) + 1 }) }),
+    openTabs: mutation({
+      args: unchecked<number>(), description: 'Opens empty tabs.',
+      apply: (tx, count) => Array.from({ length: count }, () => tx.id()).forEach((id) => tx.sale.put({ id, count: 0 })),
+    }),
     noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
   },
 });
@@ -131,4 +135,15 @@ test('a page that returns from the cache after very many others does not repeat 
   await last.until('committed');
   expect(await resultIn(first.bar)).toEqual({ water: 1, tea: 1, cider: count, conflicts: ['maybe-applied'] });
   await first.device.close();
+});
+
+test.each([[1_000, undefined], [2_000, true]])('a repeated call says whether it lists all of its %i new IDs', async (count, hasMoreIds) => {
+  const stage = await Stage.start(app);
+  const call = async () => (await fetch(`http://127.0.0.1:${stage.port}/sync/call/openTabs`, {
+    method: 'POST', body: JSON.stringify({ space: 'bar', args: count }),
+    headers: { authorization: 'Bearer till', 'content-type': 'application/json', 'idempotency-key': 'k' },
+  })).json();
+  await call();
+  const repeat = Object(await call());
+  expect([repeat.repeated, repeat.ids.length, repeat.hasMoreIds]).toEqual([true, 1_000, hasMoreIds]);
 });

@@ -35,6 +35,7 @@ const REPLIES = {
       type: 'array', description: 'The generated IDs in the keys of new rows, if the call has an idempotency key. A repeat has them too.',
       items: object({ table: { type: 'string' }, id: { type: 'string' } }, ['table', 'id']),
     },
+    hasMoreIds: { type: 'boolean', description: 'True if the call has generated more IDs than the 1,000 in `ids`.' },
     truncated: { type: 'boolean', description: 'True if `rows` and `ids` are left out because the user has too many unread answers.' },
     repeated: { type: 'boolean', description: 'True if an earlier call with this key has taken effect.' },
     types: TYPES,

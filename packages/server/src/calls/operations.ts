@@ -7,6 +7,7 @@ import { keyValue, type AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, LISTED_NAMES_MAX, OxbowError, valueForm } from '@oxbow/sdk/protocol';
 import type { SpaceId, Value } from '@oxbow/sdk/protocol';
 import { reduceParts } from '@oxbow/sdk/several-spaces';
+import { IDS_MAX } from '../space/ledger/call-keys.js';
 import { wasStopped, type AppCall, type Ran } from '../space/running/app-code.js';
 import type { Called } from './call-link.js';
 import type { Caller, Credentials, Requester } from './caller.js';
@@ -137,8 +138,10 @@ function replyTo(called: Called): Reply {
     ? called.entry.effects.filter(({ table }) => !table.startsWith('.'))
       .map(({ table, key, row }) => ({ table, key: keyValue(key), row }))
     : undefined;
+  const ids = called.ids?.slice(0, IDS_MAX);
+  const hasMoreIds = ids?.length !== called.ids?.length || undefined;
   return {
-    ...replyWith(200, { outcome, timestamp, repeated, rows, ids: called.ids }),
+    ...replyWith(200, { outcome, timestamp, repeated, rows, ids, hasMoreIds }),
     // The call has taken effect, so a refusal would be a lie.
     shorter: replyWith(200, { outcome, timestamp, repeated, truncated: true }),
   };

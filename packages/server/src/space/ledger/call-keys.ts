@@ -54,8 +54,8 @@ export function keyEffects(
 
 /** What `tx.id()` returns: a UUID of version 8. */
 const GENERATED_ID = /[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}/g;
-/** A retry lists no further ids. Only the first answer has them, in its rows. */
-const IDS_MAX = 1_000;
+/** An answer lists no further ids. One more is stored, so that it can say `hasMoreIds`. */
+export const IDS_MAX = 1_000;
 
 /** A caller whose answer was lost has no other way to find the rows that its call has added. */
 function newIdsIn(effects: readonly Effect[], before: Reader): readonly NewId[] {
@@ -63,7 +63,7 @@ function newIdsIn(effects: readonly Effect[], before: Reader): readonly NewId[] 
   for (const { table, key, row } of effects) {
     if (row === null || table.startsWith('.') || before.row(table, key) !== undefined) continue;
     for (const id of key.match(GENERATED_ID) ?? []) {
-      if (ids.size < IDS_MAX) ids.set(`${table} ${id}`, { table, id });
+      if (ids.size <= IDS_MAX) ids.set(`${table} ${id}`, { table, id });
     }
   }
   return [...ids.values()];
