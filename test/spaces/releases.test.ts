@@ -100,6 +100,19 @@ describe('a rollback', () => {
     expect(await back.jobs()).toEqual([{ id: 'a', code: 7 }, { id: 'b' }]);
   });
 
+  test.each(['saved', 'committed'] as const)('reports that the undo of a %s deletion lacks a newer field', async (until) => {
+    const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }, { id: 'b' }]);
+    await first.replica.close();
+    const { team, jobs } = await deploy(stage, older);
+    await jobs();
+    for (const [id, codes] of [['b', []], ['a', ['undo-partial']]] as const) {
+      const removal = team.mutate.remove(id);
+      await removal.until(until);
+      expect(await resultOf(removal.undo())).toBe('applied');
+      expect(stage.reports.map(({ error }) => error.code)).toEqual(codes);
+    }
+  });
+
   test('to before a step closes the space, and tells the operator', async () => {
     const { stage } = await startWith(release(1), [{ id: 'a' }]);
     await (await deploy(stage, older)).jobs();
@@ -138,6 +151,15 @@ describe('a row whose step fails', () => {
     const after = await deploy(stage, corrected);
     expect(await after.jobs()).toMatchObject([{ tags: ['x', 'y'], rank: 0 }, { tags: ['put'] }, { tags: ['repaired'] }]);
     expect(await resultOf(after.team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
+  });
+
+  test('gets the corrected step in a copy that was exported and imported', async () => {
+    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'z' }]);
+    await (await deploy(stage, faulty)).jobs();
+    await stage.oxbow('space', 'export', 'team', '--to', stage.path('team.jsonl'), ...stage.accessFlags);
+    await stage.oxbow('space', 'import', stage.path('team.jsonl'), '--space', 'copy', ...stage.accessFlags);
+    const copy = await (await deploy(stage, corrected)).replica.open('copy');
+    expect(await copy.read((tx) => tx.job.all(), { timeoutMs: PATIENT.timeout })).toMatchObject([{ tags: ['x', 'y'] }, { tags: ['z'] }]);
   });
 
   test('does not come back unconverted by an undo', async () => {

@@ -10,6 +10,7 @@ import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
 import { failedRowsOf, failedVersion } from '../rows/failed-rows.js';
 import { PRIMARY, type Reader } from '../rows/reader.js';
+import { StoredValues } from '../rows/stored-values.js';
 import { Tables } from '../rows/tables.js';
 import { Transaction, type Others } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
@@ -18,6 +19,11 @@ import type { TxCore } from '../rows/tx.js';
 export interface Written {
   readonly effects: readonly Effect[];
   readonly before: readonly (Row | undefined)[] | undefined;
+}
+
+export interface KnownInverse extends Inverse {
+  /** True if a deleted row had fields that its schema doesn't know, which arguments cannot set. */
+  readonly isPartial?: true | undefined;
 }
 
 export interface DoneThere extends Written {
@@ -66,7 +72,7 @@ export const lacksRows = (error: unknown): boolean =>
   error instanceof OxbowError && error.code === 'undo-unknown';
 
 /** Like `inverseOf`, but throws `undo-unknown` if this device lacks rows that it needs. */
-export function findInverse(app: AppDefinition, done: Done): Inverse | undefined {
+export function findInverse(app: AppDefinition, done: Done): KnownInverse | undefined {
   const { parsed, outcome, others, dev = false, space = '' } = done;
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
@@ -103,7 +109,8 @@ export function findInverse(app: AppDefinition, done: Done): Inverse | undefined
     // It needs more than the written rows. If it has a fault, the next call throws again.
   }
   try {
-    return call(true);
+    const found = call(true);
+    return found && hasDeletedUnknown(app, done) ? { ...found, isPartial: true } : found;
   } catch (cause) {
     if (lacksRows(cause)) throw cause;
     const message = Object(cause).code === 'value-too-large'
@@ -112,6 +119,12 @@ export function findInverse(app: AppDefinition, done: Done): Inverse | undefined
     throw new OxbowError('bad-inverse', message, { cause });
   }
 }
+
+const hasDeletedUnknown = ({ shapes }: AppDefinition, { effects, before }: Written): boolean =>
+  effects.some(({ table, row }, at) => {
+    const [schema, old] = [shapes.get(table)?.schema, before?.[at]];
+    return row === null && schema && old && new StoredValues(schema, old).unknown.size > 0;
+  });
 
 /** An undo would write the old values of such a row as if they were converted. */
 function hasSettledFailedRow({ shapes }: AppDefinition, done: DoneThere): boolean {

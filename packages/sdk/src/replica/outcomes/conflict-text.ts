@@ -56,8 +56,8 @@ export function readConflict(text: string): ConflictRecord {
   };
 }
 
-export const undoText = ({ id, csn, name, version, args }: UndoRecord): string =>
-  JSON.stringify({ id, csn, name, version, args: pack(args) });
+export const undoText = ({ id, csn, name, version, args, isPartial }: UndoRecord): string =>
+  JSON.stringify({ id, csn, name, version, args: pack(args), isPartial });
 
 /** `text` must be an undamaged result of `undoText`. */
 export function readUndo(text: string): UndoRecord {

@@ -25,6 +25,8 @@ export interface UndoRecord {
   /** The version of the mutation when the inverse was created. */
   readonly version: number;
   readonly args: Value;
+  /** See `KnownInverse`. */
+  readonly isPartial?: true | undefined;
 }
 
 /** A committed update that cannot be undone, or, without an `error`, that has nothing to undo. */

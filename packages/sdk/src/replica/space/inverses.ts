@@ -66,8 +66,8 @@ function found<A extends AppDefinition>(
   try {
     const inverse = find();
     if (inverse === undefined) return { id, csn, error: undefined };
-    const { name, args } = inverse;
-    return { id, csn, name, version: app.definitions.get(name)?.version ?? 1, args };
+    const version = app.definitions.get(inverse.name)?.version ?? 1;
+    return { ...inverse, id, csn, version, args: inverse.args };
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
     return { id, csn, error };

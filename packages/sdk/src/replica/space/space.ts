@@ -179,6 +179,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   undo(id: UpdateId, now: number): Receipt {
     return takeBack({
       state: this.#state,
+      report: this.#report,
       write: (name, args, undoes) => this.mutate(name, args, now, { undoes }),
       receiptOf: (entry) => this.#receiptOf(entry),
       outcomeOf: (of) => this.receipt(of)?.outcome,

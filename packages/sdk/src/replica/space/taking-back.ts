@@ -3,7 +3,8 @@
  * has replaced. While the update waits for the server, those rows are known here. When it is
  * committed, the inverse is created and stored (undo.ts).
  */
-import type { AppDefinition, Inverse } from '../../model/index.js';
+import type { AppDefinition } from '../../model/index.js';
+import type { KnownInverse } from '../../model/run/inverse.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Undone } from './built-on.js';
@@ -17,6 +18,7 @@ import { mustAccept } from './writing.js';
 export interface TakingBack<A extends AppDefinition> {
   readonly state: SpaceState<A>;
   write(name: string, args: Value, undoes: Undone): Receipt;
+  report(error: OxbowError): void;
   receiptOf(entry: LogEntry): Receipt;
   outcomeOf(id: UpdateId): FinalOutcome | undefined;
 }
@@ -35,6 +37,9 @@ export function takeBack<A extends AppDefinition>(space: TakingBack<A>, id: Upda
   const entry = log.get(id);
   const receipt = space.write(inverse.name, inverse.args, entry?.own ? { id, entry } : { id });
   undos.done(id, receipt);
+  if (inverse.isPartial) {
+    space.report(new OxbowError('undo-partial', 'A deleted row is back without the fields that this version of the app does not know.'));
+  }
   return receipt;
 }
 
@@ -49,12 +54,12 @@ export function checkUndo<A extends AppDefinition>(state: SpaceState<A>, id: Upd
 /** Returns undefined if the update has nothing to undo, and throws if it cannot be undone. */
 function inverseFor<A extends AppDefinition>(
   state: SpaceState<A>, id: UpdateId, outcomeOf?: TakingBack<A>['outcomeOf'],
-): Inverse | undefined {
+): KnownInverse | undefined {
   const entry = state.layers.log.get(id);
   if (entry?.own === true) return pendingInverse(state, entry);
   const record = state.undos.get(id);
   if (record === undefined) throw impossible(state, outcomeOf?.(id));
-  if ('name' in record) return { name: record.name, args: state.runner.migrate(record) };
+  if ('name' in record) return { ...record, args: state.runner.migrate(record) };
   if (record.error !== undefined) throw record.error;
   return undefined;
 }
@@ -62,7 +67,7 @@ function inverseFor<A extends AppDefinition>(
 /** The inverse of a pending update, from the rows that it has replaced on this device. */
 export function pendingInverse<A extends AppDefinition>(
   state: SpaceState<A>, entry: LogEntry,
-): Inverse | undefined {
+): KnownInverse | undefined {
   const { runner, layers } = state;
   const { execution: { effects, outcome }, rank } = entry;
   if (!isInvertible(state, entry, outcome)) throw impossible(state, outcome);
