@@ -5,6 +5,7 @@ import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 import { file, memory, memoryTransport, server, type Space } from '@oxbow/sdk/node';
 import { limits } from '@oxbow/sdk/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
 import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
 import { FakeBrowser } from '../../packages/sdk/src/drivers/testing/fake-browser.js';
@@ -19,7 +20,7 @@ const app = defineApp({
   mutations: {
     sell: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.sale.put({ id, count: (tx.sale.get(id)?.count ?? 0) + 1 }) }),
     openTabs: mutation({
-      args: unchecked<number>(), description: 'Opens empty tabs.',
+      args: z.number(), description: 'Opens empty tabs.',
       apply: (tx, count) => Array.from({ length: count }, () => tx.id()).forEach((id) => tx.sale.put({ id, count: 0 })),
     }),
     noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
@@ -138,7 +139,7 @@ test('a page that returns from the cache after very many others does not repeat 
 });
 
 test.each([[1_000, undefined], [2_000, true]])('a repeated call says whether it lists all of its %i new IDs', async (count, hasMoreIds) => {
-  const stage = await Stage.start(app);
+  const stage = await Stage.start(app, { server: { calls: true } });
   const call = async () => (await fetch(`http://127.0.0.1:${stage.port}/sync/call/openTabs`, {
     method: 'POST', body: JSON.stringify({ space: 'bar', args: count }),
     headers: { authorization: 'Bearer till', 'content-type': 'application/json', 'idempotency-key': 'k' },
