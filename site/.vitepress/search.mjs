@@ -35,7 +35,7 @@ function boostDocument(id, term, { title, titles }) {
     if (isPageTitle && term === `#${title.replace('()', '').toLowerCase()}`) return 20;
     if (/[-_]/.test(term) && /\/(errors|server-errors|flags|metrics)\.html/.test(id)) return 10;
   }
-  const isForContributors = /\/(source|internals|decisions)\/|\/(guarantees|start-here|stored-formats)\.html/.test(id);
+  const isForContributors = /\/(source|internals|decisions)\//.test(id);
   const isListOfLinks = /^(API reference|Next steps)$/.test(title);
   if (id.includes('/api/') || isForContributors || isListOfLinks) return 0.2;
   if (/\/(README|benchmarks|errors|server-errors|flags|glossary|log-events|metrics)\.html/.test(id)) return isPageTitle ? 0.6 : 0.2;

@@ -81,8 +81,8 @@ test('every file of the repository that the docs name exists', () => {
   expect(missing).toEqual([]);
 });
 
-test('every function that docs/start-here.md lists is in the file that it names', () => {
-  const steps = [...read('docs/start-here.md').matchAll(/\| `(?:\w+\.)?(\w+)` \| \[.*?\]\(\.\.\/(.*?)\) \|/g)];
+test('every function that docs/internals/start-here.md lists is in the file that it names', () => {
+  const steps = [...read('docs/internals/start-here.md').matchAll(/\| `(?:\w+\.)?(\w+)` \| \[.*?\]\(\.\.\/\.\.\/(.*?)\) \|/g)];
   expect(steps.length).toBeGreaterThan(10);
   const wrong = steps.filter(([, name = '', file = '']) =>
     !new RegExp(`^(  |export function )${name}\\b[^;]*?\\(`, 'm').test(read(file)));

@@ -12,7 +12,7 @@ const NOT_ABOUT_DATA = [
   'Each secret can be rotated without a failed request',
   '20 nodes on one database share the spaces evenly',
   'No space is migrated while a node with an older app runs',
-  'In [the dev loop](dev-loop.md)',
+  'In [the dev loop](../dev-loop.md)',
 ];
 
 const inRoot = (file: string) => new URL(`../../${file}`, import.meta.url);
@@ -32,7 +32,7 @@ function reachedByGate(): Set<string> {
 
 test('every promise about lost, doubled or leaked data names a test of the gate', () => {
   const reached = reachedByGate();
-  const rows = read('docs/guarantees.md').split('\n').filter((line) => /^\| (?!promise \||---)/.test(line));
+  const rows = read('docs/internals/guarantees.md').split('\n').filter((line) => /^\| (?!promise \||---)/.test(line));
   const outside = rows.filter((row) => !row.split('`').some((name) => reached.has(name)));
   expect(rows.length).toBeGreaterThan(150);
   expect(outside).toEqual(NOT_ABOUT_DATA.map((start) => expect.stringContaining(`| ${start}`)));

@@ -78,8 +78,8 @@ test('every file that the docs link to exists', () => {
   expect(broken).toEqual([]);
 });
 
-test('every test that docs/guarantees.md names exists', () => {
-  const guarantees = read('docs/guarantees.md');
+test('every test that docs/internals/guarantees.md names exists', () => {
+  const guarantees = read('docs/internals/guarantees.md');
   const named = [...guarantees.matchAll(/`((?:packages|test)\/[^`]+\.ts)`/g)].map(([, file = '']) => file);
   expect(named.length).toBeGreaterThan(10);
   expect(named.filter((file) => !existsSync(join(root, file)))).toEqual([]);

@@ -100,8 +100,8 @@ export class Authors {
 }
 
 /**
- * False if the order across spaces is not promised (docs/guarantees.md). An update names those
- * before it by their numbers, which a copy or a program without power uses twice. And after a
+ * False if the order across spaces is not promised (docs/internals/guarantees.md). An update names
+ * those before it by their numbers, which a copy or a program without power uses twice. And after a
  * restore, the updates of a file get new numbers behind those that the replica has already.
  */
 function keepsOrder({ programs, restore, mesh, sharing, members }: Swarm): boolean {

@@ -1,6 +1,6 @@
 /**
- * Checks the guarantees of docs/guarantees.md. They must hold in every run, whatever faults
- * happened. A check throws a `Violation` that names the broken guarantee.
+ * Checks the guarantees of docs/internals/guarantees.md. They must hold in every run, whatever
+ * faults happened. A check throws a `Violation` that names the broken guarantee.
  *
  * A `Truth` has all commits of one space in the order that the servers chose, as the simulation
  * recorded them. The checks compare what clients and servers show with it.

@@ -189,7 +189,7 @@ export class Drawer {
 
   /**
    * True if two updates have this id, and this replica has given one of them a new id. Then it
-   * cannot tell which of the two the file has (docs/guarantees.md).
+   * cannot tell which of the two the file has (docs/internals/guarantees.md).
    */
   #isMistakable({ id }: Update, { insides }: SpaceReplica<typeof app>): boolean {
     return this.#givenTwice.has(updateKey(id)) && id.seq <= (insides.state.ids.anew[id.replica] ?? 0);
