@@ -62,6 +62,13 @@ describe('a pairing', () => {
     await pair(ann, bob);
   });
 
+  it('ends on both sides if the devices were connected already', async () => {
+    const { ann, bob } = await twoMembers();
+    await pair(ann, bob);
+    await Promise.all([ann.start(), bob.start()]);
+    await pair(ann, bob);
+  });
+
   it('shows the answer if a code is entered before its own invitation is ready', async () => {
     const { ann, bob } = await twoMembers();
     await Promise.all([bob.start(), bob.enter(linkOf(ann))]);

@@ -153,6 +153,7 @@ test.for(['ann', 'mallory'])('a pairing with a revoked device never says that it
   await inviter.enter(other.state.link ?? '');
   const message = expect.stringContaining(who === 'ann' ? 'the other device' : 'this device');
   expect(inviter.state).toMatchObject({ step: 'inviting', error: { code: 'peer-revoked', message } });
+  await expect.poll(() => other.state, WAIT).toMatchObject({ step: 'idle', link: undefined, error: { code: 'peer-revoked' } });
   expect(steps).not.toContain('connected');
 });
 

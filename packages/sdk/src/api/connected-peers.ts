@@ -1,6 +1,14 @@
 import type { PeerSnapshot, SnapshotOptions } from '../replica/links/peer-snapshot.js';
 import type { PeerStatus, WhyAlone } from '../replica/links/peer-status.js';
 
+/** What has become of an answer to an invitation. */
+export interface EndedAnswer {
+  /** The text that `answer` had returned. */
+  readonly answer: string;
+  /** Undefined if the two devices have connected. */
+  readonly error?: { readonly code: string; readonly message: string } | undefined;
+}
+
 /** The replicas that are connected directly to this one. You get it from `replica.peers`. */
 export interface ConnectedPeers {
   /** The replicas that are connected now. */
@@ -15,6 +23,8 @@ export interface ConnectedPeers {
    * `prepare`. Undefined if there is no such problem.
    */
   readonly whyAlone: WhyAlone | undefined;
+  /** @internal */
+  readonly endedAnswer?: EndedAnswer | undefined;
   /** Calls `fn` when any of these values changes. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void;
   /**

@@ -140,6 +140,11 @@ export class Group extends GroupTransport {
     return answerText(permit, await this.#opened.peers.answer(offer));
   }
 
+  /** @internal */
+  get peers(): ConnectedPeers {
+    return this.#opened.peers;
+  }
+
   /**
    * Call this on the primary with the answer to its invitation. It resolves once the other device
    * is a member.

@@ -34,9 +34,10 @@ export interface PairingState {
   /**
    * - `idle`: this device has no code to show, but can read one.
    * - `inviting`: `link` is an invitation.
-   * - `answering`: `link` is the answer to the other device's invitation.
+   * - `answering`: `link` is the answer to the other device's invitation. If it is refused or
+   *   expires, the step becomes `idle`, with an `error`.
    * - `connecting`: this device has read an answer, and is trying to reach the other device.
-   * - `connected`: it has succeeded, or a new peer has appeared while this device was answering.
+   * - `connected`: the two devices have greeted each other.
    */
   readonly step: 'idle' | 'inviting' | 'answering' | 'connecting' | 'connected';
   /** The link for the other device, which you show as a QR code and as text. */
@@ -199,26 +200,39 @@ export class Pairing {
       const answer = await (group?.join(invitation) ?? peers?.answer(invitation));
       if (signal.aborted) return;
       this.#show('answering', answer);
+      this.#awaitInviter(answer ?? '', group, signal);
     } catch (error) {
       if (!signal.aborted && error instanceof OxbowError && error.code === 'no-address') {
         this.#needsCamera = (later) => this.#answer(invitation, later);
       }
       throw error;
     }
-    // An invitation doesn't name its device, so the next one to arrive is taken for the inviter.
-    const present = (): readonly string[] => {
-      if (group !== undefined) return group.state.isReached ? ['primary'] : [];
-      return peers?.list.map(({ replica }) => replica) ?? [];
+  }
+
+  /** Ends the step `answering` when the connection of this answer succeeds or fails. */
+  #awaitInviter(answer: string, group: Group | undefined, signal: AbortSignal): void {
+    const peers = group?.peers ?? this.#options.peers;
+    const { link } = this.#state;
+    let earlier = group?.state.error;
+    const look = (): void => {
+      if (this.#state.step !== 'answering' || this.#state.link !== link) return;
+      const { endedAnswer } = peers ?? {};
+      // The answer of a group contains that of its peers.
+      const ended = endedAnswer && answer.includes(endedAnswer.answer) ? endedAnswer : undefined;
+      const refusal = group?.state.error;
+      const problem = (refusal?.code === earlier?.code ? undefined : refusal) ?? ended?.error;
+      earlier = refusal;
+      if (problem !== undefined) {
+        const error = new OxbowError(problem.code, problem.message);
+        this.#set({ step: 'idle', link: undefined, error });
+      } else if (ended !== undefined && group?.state.isReached !== false) {
+        this.stopScanning();
+        this.#set({ step: 'connected', link: undefined, error: undefined });
+      }
     };
-    let known = present();
-    const unsubscribe = (group ?? peers)?.subscribe(() => {
-      const hasArrived = present().some((device) => !known.includes(device));
-      known = present();
-      if (!hasArrived || this.#state.step !== 'answering') return;
-      this.stopScanning();
-      this.#set({ step: 'connected', link: undefined, error: undefined });
-    });
-    signal.addEventListener('abort', () => unsubscribe?.());
+    for (const source of [peers, group]) {
+      if (source !== undefined) signal.addEventListener('abort', source.subscribe(look));
+    }
   }
 
   async #connect(answer: string, signal: AbortSignal): Promise<void> {

@@ -18,6 +18,7 @@ import { PeerMachine, REVOKED } from './machine/peer-machine.js';
 import { peerStore } from './peer-store.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { LinkId, Token } from '../../replica/primitives/outputs.js';
+import type { EndedAnswer } from '../../api/connected-peers.js';
 import { replicaClosed } from '../../host/closing.js';
 import type { ExtendedHost } from '../../host/host-config.js';
 import { loaded } from '../../host/on-demand.js';
@@ -47,7 +48,7 @@ export class PeerLinks {
   #invited: RtcEnd | undefined;
   /** Connections whose answer a person carries, the oldest one first. */
   readonly #answered = new Set<RtcEnd>();
-  /** The calls of `connect` that wait. `link`: set as soon as the channel is open. */
+  /** Connections by hand that wait for the greeting. `link` is set once the channel is open. */
   readonly #connecting = new Map<RtcEnd, { link?: LinkId; end(problem?: string): void }>();
   /** The code of the last error that kept us from making a connection by ourselves. */
   #reported: string | undefined;
@@ -122,16 +123,24 @@ export class PeerLinks {
   }
 
   /** Errors: `invitation-invalid`, and those of `invite`. */
-  async answer(invitation: string): Promise<string> {
+  async answer(invitation: string, onEnd: (ended: EndedAnswer) => void): Promise<string> {
     const offer = descriptionOf(invitation, 'offer');
     const end = this.newEnd();
     this.#answered.add(end);
     const [oldest] = this.#answered;
     if (this.#answered.size > ANSWERS_MAX && oldest !== undefined) {
       this.#answered.delete(oldest);
+      this.#connecting.get(oldest)?.end('too many answers are waiting');
       oldest.close();
     }
-    return textOf(await end.answer(offer, ANSWER_MS));
+    const answer = textOf(await end.answer(offer, ANSWER_MS));
+    void this.#greeting(end).then((problem) => {
+      this.#connecting.delete(end);
+      const error = problem === undefined ? undefined : this.#failure(problem, false);
+      if (this.#isClosed) return;
+      onEnd({ answer, error: error && { code: error.code, message: error.message } });
+    });
+    return answer;
   }
 
   /**
@@ -147,22 +156,28 @@ export class PeerLinks {
     this.#invited = undefined;
     const [sdp = ''] = end.descriptions;
     const areHidden = hidesAddress(answer) && hidesAddress(invitationOf({ type: 'offer', sdp }) ?? '');
-    const ended = new Promise<string | undefined>((resolve) => {
-      this.#connecting.set(end, { end: resolve });
-    });
+    const ended = this.#greeting(end);
     try {
       const problem = await Promise.race([ended, end.accept(description).then(() => ended)]);
-      if (problem === undefined) return;
-      if (problem === REVOKED) throw revoked('the other device');
-      if (this.machine.isRevoked) throw revoked('this device');
-      let advice = 'Try again with a new invitation.';
-      if (isUnreachable(problem)) {
-        advice = areHidden ? HIDDEN_ADVICE : `Check that both devices are on the same network, and that it lets them talk to each other, which guest Wi-Fi often doesn't. ${advice}`;
-      }
-      throw new OxbowError('peer-failed', `Cannot connect: ${problem}. ${advice}`);
+      if (problem !== undefined) throw this.#failure(problem, areHidden);
     } finally {
       this.#connecting.delete(end);
     }
+  }
+
+  /** Resolves when the replicas have greeted each other, or with the reason why they never will. */
+  #greeting(end: RtcEnd): Promise<string | undefined> {
+    return new Promise((resolve) => void this.#connecting.set(end, { end: resolve }));
+  }
+
+  #failure(problem: string, areHidden: boolean): OxbowError {
+    if (problem === REVOKED) return revoked('the other device');
+    if (this.machine.isRevoked) return revoked('this device');
+    let advice = 'Try again with a new invitation.';
+    if (isUnreachable(problem)) {
+      advice = areHidden ? HIDDEN_ADVICE : `Check that both devices are on the same network, and that it lets them talk to each other, which guest Wi-Fi often doesn't. ${advice}`;
+    }
+    return new OxbowError('peer-failed', `Cannot connect: ${problem}. ${advice}`);
   }
 
   /** Also call this before a link ends, which a duplicate may do within the same turn. */

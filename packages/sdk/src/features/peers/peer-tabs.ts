@@ -2,6 +2,7 @@
  * Only the tab that writes to the disk connects with other devices. The other tabs of the browser
  * show what that tab says, and ask it to connect.
  */
+import type { EndedAnswer } from '../../api/connected-peers.js';
 import type { SpaceNotes } from './machine/space/signed-space.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PeerStatus, WhyAlone } from '../../replica/links/peer-status.js';
@@ -13,6 +14,7 @@ export interface SharedPeers {
   readonly whyAlone?: WhyAlone | undefined;
   /** The user wants connections to be ready. */
   readonly isPrepared: boolean;
+  readonly endedAnswer?: EndedAnswer | undefined;
   readonly notes?: Readonly<Record<SpaceId, SpaceNotes>> | undefined;
 }
 

@@ -13,7 +13,7 @@ import type { PeerSnapshot, SnapshotOptions } from '../../replica/links/peer-sna
 import { newListeners } from '../../replica/primitives/listeners.js';
 import type { ExtendedHost } from '../../host/host-config.js';
 import { loaded } from '../../host/on-demand.js';
-import type { ConnectedPeers } from '../../api/connected-peers.js';
+import type { ConnectedPeers, EndedAnswer } from '../../api/connected-peers.js';
 import { PeerLinks } from './peer-links.js';
 import { PeerTabs, type PeerCommand, type SharedPeers } from './peer-tabs.js';
 import type { SignedFiles } from './peers.js';
@@ -113,6 +113,11 @@ export class PeersHost implements ConnectedPeers {
     return this.#state.whyAlone;
   }
 
+  /** @internal */
+  get endedAnswer(): EndedAnswer | undefined {
+    return this.#state.endedAnswer;
+  }
+
   subscribe(fn: () => void): () => void {
     return this.#listeners.add(fn);
   }
@@ -201,7 +206,10 @@ export class PeersHost implements ConnectedPeers {
       case 'invite':
         return this.#links.invite();
       case 'answer':
-        return this.#links.answer(text);
+        return this.#links.answer(text, (endedAnswer) => {
+          this.#changed();
+          this.#become({ ...this.#state, endedAnswer });
+        });
       case 'connect':
         await this.#links.connect(text);
         this.#changed();
