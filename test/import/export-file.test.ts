@@ -1,8 +1,10 @@
 /** The reader of `oxbow space import`, with files that were saved anew, cut, damaged or made up. */
+import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import * as fc from 'fast-check';
 import { beforeAll, expect, it } from 'vitest';
+import { withCount } from '../../packages/server/src/cli/import/counted-lines.js';
 import { readExport } from '../../packages/server/src/cli/import/export-file.js';
 import { LINE_CHARS_MAX, textLines } from '../../packages/server/src/cli/import/text-lines.js';
 import { PageSite } from '../../packages/server/src/in-page/testing/page-site.js';
@@ -47,6 +49,17 @@ it('a file means the same after editors and shells have saved it, however it is 
     const expected = await read(text);
     expect(expected[0]?.rows).toBeGreaterThan(0);
     for (const file of saved) for (const size of [5, 1_000]) expect(await read(file, size)).toEqual(expected);
+  }
+});
+
+it.each([1, 1_000])('an export that was written in chunks of %i is refused if it has lost any line', async (size) => {
+  const chunks = PLAIN.repeat(2).match(new RegExp(`.{1,${size}}`, 'gsu')) ?? [];
+  const text = (await Readable.from(withCount(Readable.from(chunks))).toArray()).join('');
+  const lines = text.trimEnd().split('\n');
+  expect(await read(lines.toReversed().join('\n'))).toMatchObject([{ rows: 4 }]);
+  expect(await read(text + PLAIN + text)).toMatchObject([{ rows: 10 }]);
+  for (const lost of lines.keys()) {
+    await expect(read(lines.toSpliced(lost, 1).join('\n'))).rejects.toThrow(lost === 3 ? 'cut off' : 'only 3 of its 4 lines');
   }
 });
 

@@ -121,7 +121,7 @@ test('an export whose connection breaks leaves no file, so it can be repeated, b
     breaks = false;
     await run();
     await expect(run()).rejects.toThrow('exists already');
-    expect(fs.readFileSync(join(folder, 'cut.jsonl'), 'utf8')).toBe(line);
+    expect(fs.readFileSync(join(folder, 'cut.jsonl'), 'utf8')).toBe('{"table":"a","row":{},"first":true,"lines":1}\n');
   } finally {
     node.close().closeAllConnections();
   }

@@ -34,7 +34,7 @@ test('an operator lists, exports and deletes a space, and no later backup has a 
 
     expect((await space('list')).out).toMatch(/home\/ann +5 [^]*team +5 /);
     expect((await space('export', 'home/ann')).out.split('\n')[4])
-      .toBe('{"table":"item","row":{"id":"i4","text":"home/ann wrote 4"}}');
+      .toBe('{"table":"item","row":{"id":"i4","text":"home/ann wrote 4"},"lines":5}');
     expect(await space('delete', 'home/ann')).toMatchObject({ code: 1 });
     expect(await space('delete', 'home/nobody', '--yes')).toMatchObject({
       code: 1, err: expect.stringContaining('space-unknown') as string,

@@ -29,6 +29,7 @@ import { eraseFiles, sweepKept, sweepStopped } from './files/erase-files.js';
 import { exportFiles, notingFiles } from './files/export-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
+import { withCount } from './import/counted-lines.js';
 import { giveThrough, importFile, type ImportFlags } from './import/import-file.js';
 import { withDatabaseOptions } from './asking/database-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
@@ -333,7 +334,8 @@ async function runningNode(flags: SpaceFlags): Promise<NodeFlags> {
 type Lines = AsyncIterable<Uint8Array | string> | Iterable<string>;
 
 /** An export has no last line that shows it to be complete, so a part of one must not remain. */
-async function write(lines: Lines, to: string | undefined): Promise<void> {
+async function write(rows: Lines, to: string | undefined): Promise<void> {
+  const lines = withCount(textIn(rows));
   const refusal = (why: string): OxbowError => new OxbowError(
     'backup-failed', `Cannot write the export: ${why}. Name a new file in a folder that exists and has room.`);
   if (to !== undefined && existsSync(to)) throw refusal(`'${to}' exists already`);

@@ -38,6 +38,8 @@ export async function readExport(
   const spaces: SpaceReading[] = [];
   let app: string | undefined;
   let isEnded = false;
+  // Several exports may have been joined, or their lines sorted.
+  const counted = { unended: 0, lines: 0 };
   for await (const [number, text] of lines) {
     const line = readExportLine(text, number);
     const misplaced = (): OxbowError => badLine(number, 'does not belong there. ' +
@@ -66,6 +68,11 @@ export async function readExport(
       const { facts, hash, texts } = present;
       hash.update(hashed);
       facts.items += 1;
+      if (isPlain && line.isFirst) counted.unended += 1;
+      if (isPlain && line.lines !== undefined) {
+        counted.unended -= 1;
+        counted.lines += line.lines;
+      }
       if (line.kind === 'row' && !line.table.startsWith('.')) {
         facts.rows += 1;
         facts.namesFiles ||= [...fileIdsIn(hashed)].length > 0;
@@ -78,6 +85,9 @@ export async function readExport(
   }
   if (app !== undefined && !isEnded) throw invalid('The file is cut off: its last line is missing. Copy or export it again.');
   if (app === undefined && spaces.length === 0) throw invalid('The file is empty. Copy or export it again.');
+  const found = spaces[0]?.facts.items ?? 0;
+  if (counted.unended > 0) throw incomplete('The file is cut off: its last line is missing.');
+  if (found < counted.lines) throw incomplete(`The file has only ${found} of its ${counted.lines} lines.`);
   return spaces.map(({ facts, hash, texts }) => ({
     ...facts, id: hash.digest('hex'), namesFiles: facts.namesFiles || texts.ids().length > 0,
   }));
@@ -95,6 +105,9 @@ const reading = ({ space, app, version, outcomesSince }: Start) => ({
 });
 
 const invalid = (message: string): OxbowError => new OxbowError('import-invalid', message);
+
+const incomplete = (problem: string): OxbowError => invalid(`${problem} Copy or export it again. ` +
+  "If you have removed rows on purpose, remove the count too, as `jq -c 'del(.first, .lines)'` does.");
 
 const changed = (): OxbowError =>
   invalid('The file does not match its checksum: it is damaged, or was edited. Use it as it was exported.');

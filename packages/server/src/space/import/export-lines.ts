@@ -27,6 +27,9 @@ export interface RowItem {
   readonly hasTypes: boolean;
   /** Set if the row is older than the rest of its space, because a step has failed for it. */
   readonly version?: number;
+  /** Set on the first line of an export, while the last one has the number of all its lines. */
+  readonly isFirst?: true;
+  readonly lines?: number;
 }
 
 export type ExportLine =
@@ -87,7 +90,7 @@ function fieldsIn(text: string, number: number): Fields {
 }
 
 function readRow(table: string, fields: Fields, number: number): RowItem {
-  const { key, row, types, version, ...rest } = fields;
+  const { key, row, types, version, first, lines, ...rest } = fields;
   const stray = Object.keys(rest).find((name) => name !== 'table');
   if (stray !== undefined) {
     throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
@@ -100,7 +103,13 @@ function readRow(table: string, fields: Fields, number: number): RowItem {
   }
   mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
   const hasTypes = types !== undefined || key !== undefined;
-  const item: RowItem = { kind: 'row', table, key, row: asRow(row), hasTypes };
+  const item: RowItem = {
+    kind: 'row', table, key, row: asRow(row), hasTypes,
+    ...(first === true && { isFirst: true }), ...(isCount(lines) && { lines }),
+  };
+  if (item.isFirst !== first || item.lines !== lines) {
+    throw badLine(number, 'has a `first` or `lines` that no export has written. Remove it, or move it into `row`.');
+  }
   if (version === undefined) return item;
   if (isCount(version) && version > 0) return { ...item, version };
   throw badLine(number, 'has a `version` that is no version of the app. Correct it, or move it into `row`.');
