@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
+import { defineApp, memory, mutation, openReplica, reject, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { createServer } from './create-server.js';
 
@@ -33,6 +33,8 @@ const appOf = (version: number, more: object = {}) => defineApp({
   },
   mutations: {
     put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    forget: mutation({ args: unchecked<null>(), apply: () => void reject('full') }),
+    refuse: mutation({ args: unchecked<null>(), apply: () => reject('full') }),
     fail: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after: () => void JSON.parse('{') } }),
     spin: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after: spin } }),
   },
@@ -185,4 +187,11 @@ test('in development, a mutation is not rejected for the time that the checks of
   isEndless = true;
   expect(await (await replica.open('open/a')).mutate.spin(null).until('committed')).toEqual({ kind: 'applied' });
   expect(events('app-code-stopped')).toEqual([]);
+});
+
+test('in production, a rejection that is not returned is logged once', async () => {
+  const { serve, events } = site();
+  const { mutate } = await (await serve(appOf(1))).replica.open('open/a');
+  await Promise.all([mutate.refuse(null), mutate.forget(null), mutate.forget(null)].map((one) => one.until('committed')));
+  expect(events('rejection-unused')).toMatchObject([{ mutation: 'forget', message: expect.stringContaining("return reject('full')") as string }]);
 });

@@ -269,8 +269,10 @@ export class Decider<N extends Neighbour> {
     }, author.payload);
     const definition = isTransact ? transactApp(app) : app;
     const earlierRows = author.replay?.earlierRows;
+    const call = { what: 'mutation', space, user, name, id } as const;
     const invocation = (dev: boolean): Invocation => ({
       update, user, side, dev, refusal, guard, space, serverContext: context,
+      onUnusedRejection: (unused) => code.rejectionUnused(call, unused),
       parsed: isTransact || !dev ? undefined : guard?.parse(update),
       others: neighbours && new OtherSpaces({
         home: space,
@@ -285,7 +287,6 @@ export class Decider<N extends Neighbour> {
     });
     const run = (dev: boolean): Execution =>
       execute(definition, this.#rows, withJobNames(invocation(dev), space, author));
-    const call = { what: 'mutation', space, user, name, id } as const;
     // A transaction holds spaces of other groups, so it does not wait for an index.
     const attempt = elsewhere === undefined ? code.attempt(call, run) : code.run(call, run);
     if (attempt.kind === 'indexing') return { ...FORBIDDEN, isIndexing: true };

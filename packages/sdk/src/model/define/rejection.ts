@@ -32,11 +32,11 @@ export class Rejection {
 }
 
 /**
- * In development, the guard (guard.ts) stores a function here, and `reject` calls it. It is stored
- * in the global object, so that the guard also hears of `reject` in another copy of this package,
- * which a bundled app brings.
+ * While a mutation runs on a server or in development, a function is stored here, and `reject`
+ * calls it. It is stored in the global object, so that it also hears of `reject` in another copy of
+ * this package, which a bundled app brings.
  */
-// reason: only a guard sets this property.
+// reason: only guard.ts and execute.ts set this property.
 export const ear = globalThis as { [MARK]?: ((code: string) => void) | undefined };
 
 /**

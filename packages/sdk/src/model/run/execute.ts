@@ -19,7 +19,7 @@ import type { Guard } from './guard.js';
 import * as modelLimits from '../values/limits.js';
 import { parseArgs } from './parse-args.js';
 import type { Reader } from '../rows/reader.js';
-import { Rejection } from '../define/rejection.js';
+import { ear, MARK, Rejection } from '../define/rejection.js';
 import { isPromise, mustBeDone } from '../values/synchronous.js';
 import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
@@ -104,7 +104,7 @@ function executeParsed(
   // execution would get other ones. In development, that fails here.
   if (dev) freezeValue(args);
   let outcome = guard === undefined
-    ? outcomeOf(run, args)
+    ? unguarded(run, args, invocation)
     : guarded(guard, invocation.update.name, run, args);
   transaction.end();
   // If a limit was exceeded, the update is rejected, even if the mutation caught the error.
@@ -118,6 +118,17 @@ function executeParsed(
 
 const guarded = (guard: Guard, name: string, run: Run, args: Value): Outcome =>
   guard.execute(name, run.transaction, () => outcomeOf(run, args));
+
+function unguarded(run: Run, args: Value, { onUnusedRejection }: Invocation): Outcome {
+  if (onUnusedRejection === undefined) return outcomeOf(run, args);
+  let made: string | undefined;
+  // A check may call `reject` and accept the update all the same.
+  ear[MARK] = (code) => void (made ??= run.transaction.isWriting ? code : undefined);
+  const outcome = outcomeOf(run, args);
+  ear[MARK] = undefined;
+  if (made !== undefined && outcome.kind !== 'rejected') onUnusedRejection(made);
+  return outcome;
+}
 
 function outcomeOf(run: Run, args: Value): Outcome {
   try {

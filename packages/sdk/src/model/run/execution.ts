@@ -79,6 +79,8 @@ export interface Invocation {
    * schemas of this version are then accepted.
    */
   readonly isBehind?: boolean | undefined;
+  /** Without a `guard`, this is called if the mutation makes a rejection but doesn't return it. */
+  readonly onUnusedRejection?: ((code: string) => void) | undefined;
   /**
    * Set if the update must be rejected because another update was rejected that it needs
    * (needs.ts). The mutation does not run then.

@@ -51,6 +51,7 @@ export interface AppCodeParts {
   /** The time for timeouts. */
   readonly elapsedMs: () => number;
   readonly stopped: (call: AppCall, stopped: Stopped) => void;
+  readonly rejectionUnused?: (call: AppCall, code: string) => void;
 }
 
 export const plainly: AsApp = (_call, _limitMs, run) => ({ kind: 'done', result: run() });
@@ -76,6 +77,11 @@ export class AppCode {
   /** True if the present run does not count, so that its mistakes mean nothing. */
   get isVoid(): boolean {
     return this.#unfinished !== undefined;
+  }
+
+  /** Reports that a mutation has called `reject(code)`, but was not rejected. */
+  rejectionUnused(call: AppCall, code: string): void {
+    if (!this.isVoid) this.#parts.rejectionUnused?.(call, code);
   }
 
   /** Builds at once every index that the code needs. Errors: those of `run`. */
