@@ -31,6 +31,7 @@ const inBrowsers = [
   'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo,releases}*.test.ts',
   'test/docs/frameworks.long.test.ts',
 ];
+const long = ['{packages/*/src,packages/examples/*/src,test}/**/*.long.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];
 /**
  * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:
@@ -72,7 +73,7 @@ const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), seque
 
 /** The length and the seed of the fuzzers, as test/chance.ts reads them. */
 function variablesOfFuzzers(): Record<string, string> {
-  if (set === 'gate') return { OXBOW_TESTS: 'brief' };
+  if (set === 'gate' || set === 'short') return { OXBOW_TESTS: 'brief' };
   if (process.env.OXBOW_TESTS !== 'all') return {};
   return { SEED: process.env.SEED ?? String(randomInt(2, 2 ** 31)) };
 }
@@ -137,9 +138,13 @@ export default defineConfig({
         test: {
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...sharing, ...inBrowsers, ...last],
+          exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...sharing, ...inBrowsers, ...long],
           ...waiting,
         },
+      },
+      {
+        extends: true,
+        test: { name: 'long', include: long, exclude: [...exclude, ...simulated, ...pure, ...inBrowsers, ...last], ...waiting },
       },
       {
         extends: true,

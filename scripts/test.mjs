@@ -1,6 +1,6 @@
 // npm test: installs the packages, builds the project, finds the browsers, runs the tests, and
 // prints how many have passed. By default it runs the quick tests, briefly. --gate, --extended and
-// --all run those sets of test/sets.ts at length, and --extended NAME runs one part of that set. All
+// --all run those sets of test/sets.ts at length, and a NAME after the first two selects a part. All
 // other arguments go to vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,8 +16,8 @@ import { printDurations, printLeftOut } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const SET_FLAGS = ['--gate', '--extended', '--all'];
-const afterExtended = process.argv.find((_, at) => process.argv[at - 1] === '--extended');
-const part = ['faults', 'tools', 'examples'].find((name) => name === afterExtended);
+const PARTS = { '--gate': ['simulation', 'ways', 'long', 'short'], '--extended': ['faults', 'tools', 'examples'] };
+const part = process.argv.find((name, at) => SET_FLAGS.includes(process.argv[at - 1]) && PARTS[process.argv[at - 1]]?.includes(name));
 const args = process.argv.slice(2).filter((arg) => !SET_FLAGS.includes(arg) && arg !== part);
 const named = SET_FLAGS.filter((flag) => process.argv.includes(flag));
 const isAtLength = named.length > 0;
@@ -28,11 +28,11 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
 // The tests of these projects only compute, and no delay changes their results. So they run beside
 // everything else, with a lower priority.
-// Node 24 needs a third less time for them. It also runs the tests that share processes, and those in
-// browsers. The others run on the present Node, which in CI is the oldest that Oxbow supports.
+// Node 24 needs a third less time for them. It also runs the long tests, those that share processes, and
+// those in browsers. The others run on the present Node, which in CI is the oldest that Oxbow supports.
 const node24 = findNode24();
 const behind = [];
-if (args.length === 0 && ['quick', 'gate', 'all'].includes(set)) {
+if (args.length === 0 && ['quick', 'gate', 'simulation', 'long', 'short', 'all'].includes(set)) {
   behind.push(vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 }));
 }
 if (args.length === 0 && ['tools', 'extended', 'all'].includes(set)) behind.push(searchPlantedBugs(node24));
@@ -48,10 +48,10 @@ if (absent.length > 0 && process.env.CI) {
   console.log('0 passed, 1 failed');
   process.exit(1);
 }
-const runs = await Promise.all(args.length > 0
+const runs = (await Promise.all(args.length > 0
   ? [vitest('test', args)]
-  : [vitest('test', projects('node', 'fuzzers')), vitest('browsers', projects('shared', 'browsers'), { isQuiet: true, node: node24 })]);
-if (isAtLength && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
+  : [longThenShort(), vitest('browsers', projects('shared', 'browsers'), { isQuiet: true, node: node24 })])).flat();
+if (isAtLength && args.length === 0) runs.push(await vitest('last', projects('last'), { node: node24 }));
 runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
 
@@ -68,7 +68,13 @@ console.log(`${files.reduce((sum, file) => sum + file.passed, 0)} passed, ${fail
 process.exitCode = failures.length === 0 ? 0 : 1;
 
 function projects(...names) {
-  return names.map((name) => `--project=${name}`);
+  // A part of a set has no tests in some projects. test/house/sets.test.ts checks that none is lost.
+  return [...names.map((name) => `--project=${name}`), '--passWithNoTests'];
+}
+
+async function longThenShort() {
+  const long = isAtLength ? [await vitest('long', projects('long'), { node: node24 })] : [];
+  return [...long, await vitest('test', projects('node', 'fuzzers'))];
 }
 
 /** Runs `npm run sim -- --planted` with a lower priority, and reports it as one test. */

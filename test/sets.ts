@@ -78,7 +78,10 @@ export const EXAMPLES: readonly string[] = [
 /** `faults` has all long tests that no list names, so a new file cannot be forgotten. */
 export const PARTS = ['faults', 'tools', 'examples'] as const;
 
-export type TestSet = 'quick' | 'gate' | typeof PARTS[number] | 'extended' | 'all';
+/** The GitHub workflow runs these parts of the gate side by side. */
+export const GATE_PARTS = ['simulation', 'ways', 'long', 'short'] as const;
+
+export type TestSet = 'quick' | 'gate' | typeof GATE_PARTS[number] | typeof PARTS[number] | 'extended' | 'all';
 
 const find = (patterns: readonly string[], ignore: readonly string[] = []): string[] => globSync(patterns, {
   cwd: fileURLToPath(new URL('..', import.meta.url)),
@@ -92,6 +95,10 @@ export function filesOf(set: TestSet): string[] {
   switch (set) {
     case 'quick': return find(QUICK, long);
     case 'gate': return [...find(everyTest, long), ...find(LONG_IN_GATE)];
+    case 'simulation': return find(['test/sim/**/*.test.ts']);
+    case 'ways': return filesOf('gate').filter((file) => file.startsWith('test/ways/'));
+    case 'long': return find(LONG_IN_GATE, ['test/{sim,ways}/**']);
+    case 'short': return find(everyTest, [...long, 'test/{sim,ways}/**']);
     case 'faults': return find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES]);
     case 'tools': return find([...TOOLS, ...FUZZERS]);
     case 'examples': return find(EXAMPLES);

@@ -9,6 +9,21 @@ permissions:
   contents: read
 
 jobs:
+  new-seeds:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm ci
+      - run: npm run sim -- --for 20m
+
   extended:
     runs-on: ubuntu-latest
     timeout-minutes: 150

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
 import { needsOf } from '../../scripts/programs.mjs';
-import { EXAMPLES, filesOf, FUZZERS, LONG_IN_GATE, PARTS, QUICK, TOOLS } from '../sets.js';
+import { EXAMPLES, filesOf, FUZZERS, GATE_PARTS, LONG_IN_GATE, PARTS, QUICK, TOOLS } from '../sets.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -22,6 +22,11 @@ test('every test file runs once, in the gate or in a part of the extended set, a
   const [gate, ...parts] = await Promise.all([listedFor('gate'), ...PARTS.map(listedFor)]);
   expect([...gate, ...parts.flat()].sort()).toEqual([...filesOf('all'), ...fuzzers].sort());
   expect(gate).toEqual(expect.arrayContaining([...filesOf('quick'), ...fuzzers]));
+});
+
+test('the jobs of the GitHub workflow run each file of the gate once', () => {
+  expect(GATE_PARTS.flatMap(filesOf).sort()).toEqual(filesOf('gate').sort());
+  expect(readFileSync(`${root}/.github/workflows/gate.yml`, 'utf8')).toContain(`part: [${GATE_PARTS.join(', ')}]`);
 });
 
 test('the gate has all short tests, every seed and every kind of server', () => {
