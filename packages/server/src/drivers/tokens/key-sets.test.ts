@@ -97,3 +97,17 @@ test('a client whose token has a newer key is told to try again, and old keys st
   later(25 * 3_600_000);
   expect(await ask(second.token)).toMatchObject({ code: 'auth-unavailable', isPassing: true });
 });
+
+test('a key that was withdrawn while the server was idle lets nobody in', async () => {
+  const [first, second] = [await issued('one'), await issued('two')];
+  let keys = [first.jwk, second.jwk];
+  web = createServer((_request, response) => response.end(JSON.stringify({ keys })));
+  await new Promise<void>((done) => web?.listen(0, '127.0.0.1', done));
+  const { ask } = verifierOf(`http://127.0.0.1:${Object(web.address()).port}/keys`);
+  expect(await ask(first.token)).toMatchObject({ user: 'ann' });
+  keys = [second.jwk];
+  vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 20 * 3_600_000);
+  vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 20 * 3_600_000);
+  expect(await Promise.all([first, first, second].map(({ token }) => ask(token))))
+    .toMatchObject([{ code: 'token-invalid' }, { code: 'token-invalid' }, { user: 'ann' }]);
+});

@@ -14,7 +14,7 @@ import { stampOf } from '../settings/settings-file.js';
 /** Thrown if no keys can be loaded now. The token may be valid. */
 export class KeysUnavailable extends Error {}
 
-/** When the keys from a URL are older than this, newer ones are loaded in the background. */
+/** When the keys from a URL are older than this, newer ones are loaded. */
 const RENEWED_MS = 10 * 60_000;
 /** The shortest time between two attempts to load newer keys. */
 const PAUSE_MS = 30_000;
@@ -106,9 +106,19 @@ export function remoteKeys(url: URL, logger: Logger): JWTVerifyGetKey {
     const set = keys.jwks();
     if (set !== undefined) tell(set);
   };
-  const renewBesides = (): void => {
-    if (performance.now() - askedMs < PAUSE_MS) return;
-    renew().catch((error: unknown) => logger.log('warn', 'keys-old', { url: url.href, error }));
+  let catchingUp: Promise<void> | undefined;
+  /**
+   * Tokens wait for the new keys only after an idle time, in which a key may have been withdrawn
+   * unnoticed. Otherwise a hanging issuer would slow down every connection.
+   */
+  const renewIfDue = async (): Promise<void> => {
+    const idleMs = performance.now() - askedMs;
+    if (idleMs >= PAUSE_MS) {
+      const renewal = renew()
+        .catch((error: unknown) => logger.log('warn', 'keys-old', { url: url.href, error }));
+      if (idleMs > RENEWED_MS + PAUSE_MS) catchingUp = renewal;
+    }
+    await catchingUp;
   };
   return async (header, token) => {
     // `jose` has loaded the keys a moment ago, and will not load them again so soon. So the token
@@ -117,7 +127,7 @@ export function remoteKeys(url: URL, logger: Logger): JWTVerifyGetKey {
     try {
       const ageMs = performance.now() - loadedMs;
       if (ageMs > KEPT_MS) await renew();
-      else if (ageMs > RENEWED_MS) renewBesides();
+      else if (ageMs > RENEWED_MS) await renewIfDue();
       return await keys(header, token);
     } catch (cause) {
       const isOfToken = (cause instanceof errors.JWKSNoMatchingKey && !isRecent) ||
