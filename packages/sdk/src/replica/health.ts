@@ -124,7 +124,7 @@ export function stallOf(facts: StallFacts): Stall | undefined {
   if (!isOnline) return { code: 'offline', message: 'The app went offline. Call goOnline() to send pending updates.' };
   // A connection that was lost a moment ago and is being replaced is no reason for a warning yet.
   const isLinked = links.some(({ state }) => state === 'live' || state === 'resuming');
-  if (!isLinked) return notConnected(links);
+  if (!isLinked) return notConnected(links, forbidden);
   if (forbidden !== undefined || idleMs < limits.stallMs) return forbidden;
   const seconds = Math.round(idleMs / 1000);
   const message = facts.isOutrun ? 'The space changes faster than this connection can load it.'
@@ -150,10 +150,12 @@ const LOSSES: Readonly<Record<IdentityLoss, Stall>> = {
   },
 };
 
-function notConnected(links: readonly LinkHealth[]): Stall {
+function notConnected(links: readonly LinkHealth[], forbidden: Stall | undefined): Stall {
   const { code, reason } = links.find((link) => link.code !== undefined)
     ?? links.find((link) => link.reason !== undefined) ?? {};
   if (code !== undefined) return { code, message: reason ?? code };
+  // The rows are gone for this reason, and a connection would not bring them back.
+  if (forbidden?.code === 'access-ended') return forbidden;
   const message = reason ? `The server cannot be reached: ${reason}` : 'No connection yet.';
   return { code: 'not-connected', message };
 }

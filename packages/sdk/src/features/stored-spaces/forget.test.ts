@@ -93,6 +93,26 @@ describe('forget', () => {
 });
 
 describe('when the right to read ends', () => {
+  it('the tabs still say so without a server and under a new leader tab, until it returns', async () => {
+    const { device, fill, server, pass } = world();
+    await fill('room');
+    const { tab } = device();
+    const [leaderTab, ...others] = [await tab(), await tab(), await tab()] as const;
+    for (const one of [leaderTab, ...others]) await one.open();
+    const codes = () => others.map(({ host }) => host.facts(id('room'))?.stalled?.code);
+    server.deny('room');
+    await pass();
+    server.isDown = true;
+    await leaderTab.end();
+    await pass(10_000);
+    expect(codes()).toEqual(['access-ended', 'access-ended']);
+    server.isDown = false;
+    server.grant('room');
+    await pass(60_000);
+    expect(codes()).toEqual([undefined, undefined]);
+    expect(ids(await others[1].open())).toEqual(['theirs']);
+  });
+
   it('all tabs and the disk lose the rows, and waiting updates are sent when it returns', async () => {
     const { device, fill, server, pass, reports } = world();
     await fill('room');

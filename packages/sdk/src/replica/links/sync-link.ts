@@ -524,9 +524,11 @@ export class SyncLink {
     else if (retryMs !== 0) this.#onLeaderless(space, { code, message });
     if (code === 'access-ended') this.refusingHistory = history;
     if (code === 'forbidden') this.#renewSoon(talk);
-    const isNews = talk.space.forbidden?.code !== code || deletedAt !== undefined;
+    const isNews = talk.space.forbidden?.code !== code || deletedAt !== undefined
+      || talk.space.isRefusalInherited;
     if (code === 'access-ended' && sendingOnly !== true && isNews) {
       talk.space.forbidden = talk.refusal;
+      talk.space.isRefusalInherited = false;
       this.#owner.onAccessEnded?.(talk.space, history, deletedAt);
     }
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);

@@ -83,6 +83,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * What that server said, perhaps on an earlier connection. Unset when a server opens the space.
    */
   forbidden: Stall | undefined;
+  /** True if `forbidden` is from the last leader tab, which may not have finished deleting. */
+  isRefusalInherited = false;
   readonly right: KnownRight;
   /** What could not be read when the space was opened. */
   readonly damage: OxbowError | undefined;

@@ -296,6 +296,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       const { identity, sessions, spaces } = this.#machine;
       const isOnline = this.isOnline;
       for (const [space, { stored }] of readings) this.#dropsBorrowed(space, stored?.head);
+      const told = this.#status?.spaces ?? [];
       this.#isLeaderTab = true;
       this.#status = undefined;
       this.#wish = undefined;
@@ -303,6 +304,13 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       for (const open of spaces.values()) {
         const reading = readings.get(open.space);
         if (reading !== undefined) this.#adopt(open, reading);
+      }
+      for (const { space, stalled } of told) {
+        const open = spaces.get(space);
+        // If the disk has rows, this tab has slept through the return of the right.
+        if (stalled?.code !== 'access-ended' || open?.replica.isLoaded !== false) continue;
+        open.forbidden = stalled;
+        open.isRefusalInherited = true;
       }
       this.#useTransports();
       if (!isOnline) sessions.goOffline();
