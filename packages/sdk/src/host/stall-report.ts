@@ -7,6 +7,7 @@ import type { Clock } from '../drivers/clock.js';
 import type { AppDefinition } from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
 import { unreachableMs } from '../protocol/data/limits.js';
+import { alsoUnavailable } from '../replica/links/token-errors.js';
 import type { Stall } from '../replica/primitives/stall.js';
 import type { Page } from './page.js';
 
@@ -43,6 +44,10 @@ export function reportStalls<A extends AppDefinition>(
     if (told.has(once)) return;
     told.add(once);
     onReport(new OxbowError(code, message));
+    if (code !== 'login-required') return;
+    // Only the leader tab has called the token function.
+    const failed = page.present.machine.sessions.all.find(({ loginError }) => loginError);
+    if (failed?.loginError) onReport(alsoUnavailable(failed.loginError));
   };
   let downSinceMs: number | undefined;
   const look = (): void => {

@@ -20,6 +20,7 @@ import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
 import { KeptSlices } from './link-slices.js';
 import { isOfOneNode, remedyFor } from './refusal.js';
+import { alsoUnavailable } from './token-errors.js';
 
 type State =
   | { readonly kind: 'offline' }
@@ -144,6 +145,8 @@ export class Session {
    * next server needs a while to say the same.
    */
   readonly leaderless = new Map<SpaceId, Stall>();
+  /** The latest `login-required`. Unlike `health`, it has the app's own error as its cause. */
+  loginError: OxbowError | undefined;
   readonly #config: SessionConfig;
   readonly #backoff: Backoff;
   readonly #addresses: Addresses;
@@ -407,12 +410,16 @@ export class Session {
   tokenFailed(ask: Token, error: OxbowError, now: number): void {
     if (this.#ask !== ask) return;
     if (error.code === 'login-required' && !this.isLive) {
+      this.loginError = error;
       this.#refusal = { code: error.code, reason: error.message };
       // Only the token function can tell that the user has logged in again, so keep asking it.
       return this.#become({ kind: 'refused', deadlineMs: now + this.#backoff.nextMs() });
     }
     // A client that is offline all day fails at every attempt. Report that once.
-    if (error.message !== this.#tokenFailure) this.#config.out.report(error);
+    if (error.message !== this.#tokenFailure) {
+      this.#config.out.report(error);
+      if (error.code === 'login-required') this.#config.out.report(alsoUnavailable(error));
+    }
     this.#tokenFailure = error.message;
     // No other address can help without a token.
     if (!this.isLive) this.#pause(error.message, now);
