@@ -3,6 +3,7 @@ import './dom.js';
 import { history, undo } from '@codemirror/commands';
 import { EditorState } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
+import { destroyStorage, memory } from '@oxbow/sdk';
 import { bindTextarea } from '@oxbow/sdk/text';
 import { codeMirrorText } from '@oxbow/sdk/text/codemirror';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -187,4 +188,23 @@ describe('CodeMirror', () => {
     view.dispatch({ changes: { from: 0, insert: 'x' } });
     expect([view.state.doc.toString(), view.dom.querySelector('.oxbow-cursor')]).toEqual(['one two', null]);
   });
+});
+
+it('a logout empties and locks the editors, and deletes nothing for the others', async () => {
+  const [person, storage] = [newTeam({ cursors: true }), memory()];
+  const [ann, bob] = [await person('ann', { storage }), await person('bob')];
+  const element = document.createElement('textarea');
+  onTestFinished(bindTextarea(ann.text, element));
+  const view = new EditorView({ parent: document.body, extensions: [codeMirrorText(ann.text)] });
+  onTestFinished(() => view.destroy());
+  type(ann, 0, 'secret');
+  bob.text.select({ anchor: 0, head: 0 });
+  await settle(ann, bob);
+  const shown = () => [element.value, view.state.doc.toString(), element.readOnly, view.state.readOnly];
+  await ann.replica.close();
+  expect(shown().slice(0, 2)).toEqual(['secret', 'secret']);
+  await destroyStorage(storage);
+  expect(shown()).toEqual(['', '', true, true]);
+  await settle(bob);
+  expect([storedOf(bob), ann.reports]).toEqual(['secret', []]);
 });

@@ -1,5 +1,6 @@
 // The editors need `globalThis.document`, so this file has a process of its own.
 import './dom.js';
+import { destroyStorage, memory } from '@oxbow/sdk';
 import { docOf, proseMirrorText, type RichTextOptions } from '@oxbow/sdk/text/prosemirror';
 import { openText, paragraphsOf, passagesOf } from '@oxbow/sdk/text';
 import { Editor, Extension } from '@tiptap/core';
@@ -279,4 +280,15 @@ it.each(seeds(runs(60)))('random commands on three devices give one valid docume
       if (alive.has(cursors[at] ?? '')) expect(selection.$head.nodeBefore?.text?.at(-1)).toBe(cursors[at]);
     });
   }
+});
+
+it('a logout empties and locks a rich text editor', async () => {
+  const storage = memory();
+  const ann = await writer(await newTeam({ cursors: true })('ann', { storage }));
+  ann.change((tr) => tr.insertText('secret'));
+  await ann.replica.close();
+  expect(ann.view.dom.textContent).toBe('secret');
+  await destroyStorage(storage);
+  ann.run(undo);
+  expect([ann.view.dom.textContent, ann.view.editable, ann.reports]).toEqual(['', false, []]);
 });

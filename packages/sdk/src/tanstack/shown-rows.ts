@@ -13,6 +13,8 @@ export type RowChange<R, K> =
 /** The rows of a collection. `take` returns what has changed since its last call. */
 export interface RowSource<R, K> extends Pick<LiveQuery<unknown>, 'subscribe' | 'close'> {
   take(): RowChange<R, K>[];
+  /** Returns the changes that empty the collection. */
+  clear(): RowChange<R, K>[];
 }
 
 export function rowsOfQuery<R extends object, K>(
@@ -20,7 +22,7 @@ export function rowsOfQuery<R extends object, K>(
 ): RowSource<R, K> {
   const shown = new ShownRows(getKey);
   return {
-    take: () => shown.showAll(live.get()),
+    take: () => shown.showAll(live.get()), clear: () => shown.showAll([]),
     subscribe: (fn) => live.subscribe(fn), close: () => live.close(),
   };
 }
@@ -41,7 +43,10 @@ export function rowsOfTable<R extends object, K>(
     }
     return shown.show(rows);
   };
-  return { take, subscribe: (fn) => watch.subscribe(fn), close: () => watch.close() };
+  return {
+    take, clear: () => shown.showAll([]),
+    subscribe: (fn) => watch.subscribe(fn), close: () => watch.close(),
+  };
 }
 
 /** Remembers the rows that the collection has received. An equal row is not a change. */

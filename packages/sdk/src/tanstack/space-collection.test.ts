@@ -360,3 +360,15 @@ it('a table keeps a row that moves between spaces, whichever write comes first',
   expect([shelfAfter(b.remove({ id: 'x' })), shelfAfter(a.remove({ id: 'x' }))]).toEqual(['a', undefined]);
   expect(() => spaceCollection({ space, table: 'missing' as 'item' })).toThrow(/table/);
 });
+
+describeBoth('after a logout', () => {
+  it('a collection is empty', async () => {
+    space.mutate.place(place(item('secret')));
+    const items = createCollection(spaceCollection({ space, ...source() }));
+    await items.preload();
+    await replicas[0]?.close();
+    expect(items.size).toBe(1);
+    space.withdrawal.begin((error) => { throw error; });
+    expect(items.size).toBe(0);
+  });
+});

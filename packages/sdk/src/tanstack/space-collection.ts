@@ -219,7 +219,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     const { space } = this.#options;
     const live = this.#source();
     const takeOver = (): void => {
-      const changes = live.take();
+      const changes = space.withdrawal.hasBegun ? live.clear() : live.take();
       if (changes.length === 0) return;
       begin();
       for (const change of changes) write(change);
@@ -232,6 +232,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
       throw error;
     }
     const stop = live.subscribe(takeOver);
+    const stopWithdrawal = space.withdrawal.subscribe(takeOver);
     this.#takeOver = takeOver;
     const stopWaiting = whenLoaded(isAcross(space) ? space : space.health, () => {
       takeOver();
@@ -240,6 +241,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     return () => {
       this.#takeOver = undefined;
       stopWaiting();
+      stopWithdrawal();
       stop();
       live.close();
     };

@@ -99,11 +99,13 @@ export function openText<A extends AppDefinition>(
     release: () => {
       release();
       stopWatching();
+      stopWithdrawal();
       closing.drafts.delete(text.rest);
       forget();
     },
   });
   const forget = untilClosed(() => text.close());
+  const stopWithdrawal = closing.withdrawal.subscribe(() => text.withdraw());
   closing.drafts.add(text.rest);
   let wasReader = isReader();
   const stopWatching = space.health.subscribe(() => {

@@ -238,6 +238,14 @@ export class SharedText {
     this.#bindings.clear();
   }
 
+  /** Empties the editors and closes the text, because its user has logged out. @internal */
+  withdraw(): void {
+    this.rest();
+    const update = this.editor.clear();
+    if (update !== undefined) this.#tell(update, undefined);
+    this.close();
+  }
+
   /** @internal */
   bind(binding: Binding): () => void {
     this.#bindings.add(binding);

@@ -7,6 +7,7 @@ export interface TextField {
   value: string;
   readOnly: boolean;
   scrollTop: number;
+  autocomplete?: string;
   readonly selectionStart: number;
   readonly selectionEnd: number;
   readonly selectionDirection: 'forward' | 'backward' | 'none';
@@ -26,6 +27,8 @@ export interface TextField {
  */
 export function bindTextarea(text: SharedText, element: TextField): () => void {
   let shown = element.value = text.toString();
+  // Otherwise the browser keeps what was typed, and the Back button shows it even after a logout.
+  element.autocomplete ||= 'off';
   let isComposing = false;
   /** True if this binding has made the element read-only, and not the app. */
   let isLocked = false;

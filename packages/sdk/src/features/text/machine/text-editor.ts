@@ -351,6 +351,12 @@ export class TextEditor<R> {
     return update;
   }
 
+  /** Shows an empty text, whatever the replica has. */
+  clear(): TextUpdate | undefined {
+    const head: TextRow = { id: this.shown.prefix, parts: [], next: null };
+    return this.shown.compareAll((id) => (id === HEAD ? head : undefined));
+  }
+
   #insert(
     at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
     place?: Pick<Insert, 'before' | 'shares' | 'was' | 'line' | 'right' | 'block'>,
