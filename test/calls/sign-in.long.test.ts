@@ -1,15 +1,15 @@
 /** Users sign in at oidc-provider: through the official MCP client, and as a page would. */
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import {
   Client, StreamableHTTPClientTransport, UnauthorizedError,
   type OAuthClientProvider, type StoredOAuthClientInformation, type StoredOAuthTokens,
 } from '@modelcontextprotocol/client';
+import { deleteSpace, work } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import Provider, { type Configuration } from 'oidc-provider';
 import { expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../packages/server/src/cli/testing/server-process.js';
-import { app } from '../../packages/server/src/drivers/testing/test-app.js';
 import { freePort } from '../bench/free-ports.js';
 import { newProject } from '../dev/project.js';
 import { Shop } from './shop.js';
@@ -100,26 +100,74 @@ it.each([
   expect(await stock('home/ann')).toMatchObject({ isError: false });
 });
 
-it("with flags alone, a token without a claim of ours opens the user's space and no other", async () => {
+const TEAM_APP = `import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
+import { coordination, enqueue } from '@oxbow/sdk/backend';
+
+export default defineApp({
+  name: 'team', version: 1,
+  tables: { ...coordination.tables, note: table()({ key: 'id' }) },
+  mutations: {
+    ...coordination.mutations,
+    add: mutation({ args: unchecked(), apply: (tx, id) => tx.note.put({ id, by: tx.user }) }),
+    order: mutation({ args: unchecked(), apply() {}, server: { after: (tx, id) => void enqueue(tx, 'deliver', id) } }),
+  },
+});`;
+
+it('with flags alone, an organisation shares its space, outsiders are refused, and a backend runs a job there', async () => {
   const [resource, redirectUrl] = ['https://sync.example', 'http://127.0.0.1/back'];
   const client = { client_id: 'page', client_secret: 'of the test' };
+  const orgs: Record<string, object> = { ann: { id: 'acme' }, bob: { id: 'acme' }, cy: { id: 'other' }, dee: { id: '*' } };
   const issuer = await startIssuer({
-    extraTokenClaims: () => undefined,
+    extraTokenClaims: (_, token) => ('accountId' in token ? { o: orgs[token.accountId] } : undefined),
     clients: [{ ...client, redirect_uris: [redirectUrl], token_endpoint_auth_method: 'client_secret_post' }],
   });
-  const asked = { client_id: 'page', redirect_uri: redirectUrl, resource };
-  const signInUrl = new URL(`${issuer}/auth?${new URLSearchParams({ ...asked, response_type: 'code', scope: SCOPE })}`);
-  const code = (await signIn({ signInUrl, redirectUrl }, 'ann')).get('code') ?? '';
-  const body = new URLSearchParams({ ...asked, ...client, code, grant_type: 'authorization_code' });
-  const { access_token: token } = Object(await (await fetch(`${issuer}/token`, { method: 'POST', body })).json());
+  async function tokenOf(user: string): Promise<string> {
+    const asked = { client_id: 'page', redirect_uri: redirectUrl, resource };
+    const signInUrl = new URL(`${issuer}/auth?${new URLSearchParams({ ...asked, response_type: 'code', scope: SCOPE })}`);
+    const code = (await signIn({ signInUrl, redirectUrl }, user)).get('code') ?? '';
+    const body = new URLSearchParams({ ...asked, ...client, code, grant_type: 'authorization_code' });
+    return Object(await (await fetch(`${issuer}/token`, { method: 'POST', body })).json()).access_token;
+  }
 
-  const node = await startServer(`${newProject().root}/data`, [
-    '--default-spaces', 'home/{sub}=rw', 'team/*=ask', '--jwks', `${issuer}/jwks`, '--issuer', issuer, '--audience', resource,
+  const { root, save } = newProject();
+  const [secret, nextSecret] = [randomUUID(), randomUUID()];
+  save('team.mjs', TEAM_APP);
+  save('backend-token', `\uFEFF${secret}\r\n`);
+  const node = await startServer(`${root}/data`, [
+    '--app', `${root}/team.mjs`, '--default-spaces', 'home/{sub}=rw', 'org/{o.id}=rw', '--backend-token-file', `${root}/backend-token`,
+    '--jwks', `${issuer}/jwks`, '--issuer', issuer, '--audience', resource,
   ]);
   onTestFinished(async () => void await node.end('SIGTERM'));
-  const ann = await openReplica({ app, user: 'ann', storage: memory(), sync: [server(node.url, { token })], onReport: () => undefined });
-  onTestFinished(() => ann.close());
-  const [own, bobs] = [await ann.open('home/ann'), await ann.open('home/bob')];
-  expect(await own.mutate.put({ id: 'a', text: 'milk' }).until('committed')).toEqual({ kind: 'applied' });
-  await expect.poll(() => bobs.health.stalled?.code).toBe('forbidden');
+  const { default: app } = await import(`${root}/team.mjs`);
+  async function open(user: string, space: string, given?: string) {
+    const sync = [server(node.url, { token: given ?? await tokenOf(user) })];
+    const replica = await openReplica({ app, user, storage: memory(), sync, onReport: () => undefined });
+    onTestFinished(() => replica.close());
+    return Object(await replica.open(space));
+  }
+
+  const [anns, bobs, backends] = [await open('ann', 'org/acme'), await open('bob', 'org/acme'), await open('backend', 'org/acme', secret)];
+  anns.mutate.add('milk');
+  bobs.mutate.order('tea');
+  const stop = new AbortController();
+  const working = work(backends, { deliver: (id: string) => backends.mutate.add(id).until('committed') }, { signal: stop.signal });
+  for (const space of [anns, bobs]) {
+    await expect.poll(() => space.read((tx: object) => Object(tx).note.all())).toEqual([{ id: 'milk', by: 'ann' }, { id: 'tea', by: 'backend' }]);
+  }
+  stop.abort();
+  await working;
+
+  for (const [user, space] of [['cy', 'org/acme'], ['dee', 'org/acme'], ['eve', 'org/acme'], ['eve', 'org/{o.id}'], ['ann', 'home/bob']] as const) {
+    const { health } = await open(user, space);
+    await expect.poll(() => health.stalled?.code).toBe('forbidden');
+  }
+  expect(await (await open('eve', 'home/eve')).mutate.add('jam').until('committed')).toEqual({ kind: 'applied' });
+
+  save('backend-token', nextSecret);
+  node.signal('SIGHUP');
+  await expect.poll(() => node.logged.map(({ event }) => event)).toContain('secrets-read');
+  const { health } = await open('backend', 'org/acme', secret);
+  await expect.poll(() => health.stalled?.code).toBe('token-invalid');
+  await expect(deleteSpace({ url: node.url, token: secret }, 'home/eve')).rejects.toMatchObject({ code: 'admin-unauthorized' });
+  await deleteSpace({ url: node.url, token: nextSecret }, 'home/eve');
 });

@@ -50,6 +50,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'client-url-invalid': 'Clients cannot be sent to the leader, because its `--client-url` is not valid.',
   'operator-request': 'An operator gave an order or took a backup.',
   'audit-log-works': 'After `audit-log-failed`: the audit log is written again.',
+  'claim-unusable': 'A pattern of `--default-spaces` gives a user nothing, because a [claim](tokens.md#organisations) is missing or cannot be part of a name. Only the first such user is logged.',
   'keys-loaded': 'The file with the keys for tokens has changed, and was read again.',
   'keys-old': 'The keys for tokens could not be fetched again from `url`. The old keys stay in use.',
   'peers-loaded': 'The file of `--peers` has changed, and was read again.',

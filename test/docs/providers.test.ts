@@ -3,14 +3,18 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { runInNewContext } from 'node:vm';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { Command } from 'commander';
+import fc from 'fast-check';
 import { SignJWT } from 'jose';
 import { afterAll, expect, test } from 'vitest';
 import { withFlags } from '../../packages/server/src/cli/flags/flag-table.js';
 import { TOKENS } from '../../packages/server/src/cli/flags/serve-flags.js';
 import { authOf } from '../../packages/server/src/cli/serve.js';
+import { rightTo } from '../../packages/server/src/clients/rights.js';
 import { createVerifier } from '../../packages/server/src/drivers/tokens/auth.js';
+import { DefaultSpaces } from '../../packages/server/src/drivers/tokens/default-spaces.js';
 
 const UUID = '0b9c6f1e-52a7-4d0c-9a55-3f1d7e8c2b40';
 /** The claims of a token, and those that differ in the token of another app. */
@@ -18,7 +22,7 @@ const SHAPES: Record<string, [own: Record<string, unknown>, other: object]> = {
   'Auth0': [
     { iss: 'https://DOMAIN/', sub: 'google-oauth2|1084', aud: ['API_IDENTIFIER', 'https://DOMAIN/userinfo'], azp: 'spa' },
     { aud: ['OTHER', 'https://DOMAIN/userinfo'] }],
-  'Clerk': [{ iss: 'https://FRONTEND_API', sub: 'user_2aB', azp: 'PAGE_ORIGIN', sid: 'sess_1', v: 2 }, { azp: 'OTHER' }],
+  'Clerk': [{ iss: 'https://FRONTEND_API', sub: 'user_2aB', azp: 'PAGE_ORIGIN', sid: 'sess_1', v: 2, sts: 'active' }, { azp: 'OTHER' }],
   'Supabase': [
     { iss: 'https://PROJECT.supabase.co/auth/v1', sub: UUID, aud: 'authenticated', role: 'authenticated' },
     { iss: 'https://OTHER.supabase.co/auth/v1' }],
@@ -70,9 +74,68 @@ test('no ID widens the default rights, and a `spaces` claim replaces them', asyn
   expect(await rightsOf({ azp: 'web', sub: 'ann', spaces: null })).toBe('token-invalid');
 });
 
+test('an unfinished sign-in opens nothing', async () => {
+  const flagsOf = (name: string) => `--default-spaces a ${new Map(rows).get(name)}`;
+  expect(await verifierOf(flagsOf('Clerk'))({ ...SHAPES['Clerk']?.[0], sts: 'pending' })).toBe('token-invalid');
+  const rightsOf = verifierOf(`${flagsOf('Supabase')} --require-claim aal=aal2`);
+  expect(await Promise.all(['aal1', 'aal2'].map((aal) => rightsOf({ ...SHAPES['Supabase']?.[0], aal })))).toEqual(['token-invalid', { a: 'rw' }]);
+});
+
+test.each([
+  ['org/{org_id}', { org_id: 'acme' }, 'org/acme'],
+  ['{org-{o.id}}/{sub}/* --require-claim o.rol=admin', { o: { id: 'acme', rol: 'admin' } }, '{org-acme}/ann/*'],
+  ['org/{https://app.example/org.id}', { 'https://app.example/org': { id: 'acme' } }, 'org/acme'],
+  ['org/{custom:org-id}', { 'custom:org-id': 'acme' }, 'org/acme'],
+  ['{site-7}/{sub}', {}, '{site-7}/ann'], ['news/{site-7}', {}, 'news/{site-7}'], ['news/\\{lobby}', { lobby: 'a' }, 'news/{lobby}'],
+])('--default-spaces %s with the claims %j opens %s', async (flags, claims, space) => {
+  expect(await verifierOf(`--audience a --default-spaces ${flags}`)({ aud: 'a', sub: 'ann', ...claims })).toEqual({ [space]: 'rw' });
+});
+
+test('an unusable claim gives nothing, leaves the other rights, and is logged once for each cause', () => {
+  const events: string[] = [];
+  const defaults = new DefaultSpaces(['home/{sub}', 'org/{o.id}'], { log: (_, event) => events.push(event) });
+  const odd = [null, '', 7, true, ['a'], {}, '*', 'a*', 'a/b', 'a}', '{sub}', 'a b', 'a'.repeat(1_000)];
+  for (const o of [undefined, null, 'id', Object.create({ id: 'a' }), ...odd.map((id) => ({ id }))]) {
+    expect(defaults.claimsOf('ann', { sub: 'ann', o })).toEqual({ user: 'ann', spaces: { 'home/ann': 'rw' } });
+  }
+  expect(events).toEqual(['claim-unusable', 'claim-unusable']);
+});
+
+test("no accepted pattern lets one organisation into another's space", () => {
+  const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 3 });
+  const around = textOf('a', '/', '{', '}', '*', '-', '{o.id}');
+  fc.assert(fc.property(around, around, textOf('a', '/', '*', '}', '-'), (before, after, other) => {
+    let defaults: DefaultSpaces;
+    try {
+      defaults = new DefaultSpaces([`${before}{o.id}${after}`], { log: () => undefined });
+    } catch (error) {
+      return void expect(error).toMatchObject({ code: 'config-invalid' });
+    }
+    const [ours, theirs] = ['aa', other].map((id) => Object(defaults.claimsOf('ann', { o: { id } })));
+    const space = Object.keys(ours.spaces)[0]?.replace('*', '') as SpaceId;
+    expect(rightTo(space, theirs)).toBe(other === 'aa' ? 'rw' : 'none');
+  }), { numRuns: 2_000 });
+});
+
+test('the server warns of a claim that names no app, and of a tag that may be meant as a claim', () => {
+  const { warnings } = createVerifier({ jwks, requiredClaims: { role: 'authenticated' }, defaultSpaces: ['{team}/*'] });
+  expect(warnings).toEqual([expect.stringContaining('Name this app'), expect.stringContaining('all users share')]);
+});
+
+test.each([
+  ['login_required', 401], ['invalid_grant', 401], ['missing_refresh_token', 401], ['timeout', undefined],
+])("the manual's client for Auth0 gives the error %s the status %s", async (error, status) => {
+  const [code = ''] = /const SESSION_ENDED.*?^\}\);/ms.exec(readFileSync('docs/sign-in.md', 'utf8')) ?? [];
+  const auth0 = { getTokenSilently: () => Promise.reject(Object.assign(new Error(error), { error })) };
+  const thrown = await runInNewContext(`${code} client.token()`, { app: {}, auth0, defineClient: Object }).catch(Object);
+  expect([thrown.error, thrown.status]).toEqual([error, status]);
+});
+
 test.each([
   ['home/{sub}', 'key set alone'], ['home/{sub}* --audience a', 'longer ID'], ['{sub}/* --audience a', 'shared space'],
-  ['home/{user} --audience a', 'only placeholder'], ['home/{sub} --require-claim token_use=access', 'identify the app'],
+  ['org/{org_id --audience a', 'all users'], ['org/{} --audience a', 'all users'], ['org/{o.id}* --audience a', 'longer ID'],
+  ['org/{org_id}{sub} --audience a', 'longer ID'], ['{org_id}/* --audience a', 'shared space'], ['{{team}}/* --audience a', 'shared space'],
+  ['home/{sub} --require-claim token_use=access', 'identify the app'],
   ['*=all --audience a', 'bypass'], ['home/{sub}=write --audience a', 'the rights are'], ['a --require-claim azp=', 'name=value'],
 ])('--default-spaces %s is refused at the start', (flags, why) => {
   expect(() => verifierOf(`--default-spaces ${flags}`)).toThrow(why);

@@ -31,8 +31,8 @@ import { statusPage } from './status-page.js';
 export interface AdminOptions {
   /** The admin tokens. Without any, every request that needs one is refused. */
   tokens(): readonly string[];
-  /** The token of the app's backends. It opens only the route that erases spaces. */
-  readonly backendToken?: string | undefined;
+  /** The tokens of the app's backends. They open only the route that erases spaces. */
+  backendTokens?(): readonly string[];
   status(): unknown;
   doctor(): Promise<unknown>;
   /** Sends a backup of the state or its past. If it cannot send one, resolves with the reason. */
@@ -120,9 +120,8 @@ export function answerAdmin(
     page(response);
     return;
   }
-  const { backendToken } = options;
-  const isOpenToBackends = url.pathname === ERASE_PATH && backendToken !== undefined;
-  const tokens = [...options.tokens(), ...isOpenToBackends ? [backendToken] : []];
+  const ofBackends = url.pathname === ERASE_PATH ? options.backendTokens?.() : undefined;
+  const tokens = [...options.tokens(), ...ofBackends ?? []];
   if (!admit(request, response, tokens)) return;
   const kind = ORDERS[url.pathname];
   if (kind !== undefined) {

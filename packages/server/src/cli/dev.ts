@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { complain, say } from './program/terminal.js';
 import type { ServeFlags } from './flags/serve-flags.js';
+import { readBackendToken } from './secret-files.js';
 import { authOf, portOf, type AuthFlags } from './serve.js';
 import { DevServer } from './dev/dev-server.js';
 
@@ -12,7 +13,7 @@ export interface DevFlags
 }
 
 export async function dev(app: string, flags: DevFlags): Promise<void> {
-  const { host, origin, peers } = flags;
+  const { host, origin, peers, backendTokenFile } = flags;
   const hasAuth =
     (flags.devAuth ?? flags.jwtSecretFile ?? flags.jwtPublicKey ?? flags.jwks) !== undefined;
   const warn = (text: string): void => complain(`oxbow: ${text}`);
@@ -21,6 +22,7 @@ export async function dev(app: string, flags: DevFlags): Promise<void> {
     backend: flags.backend === undefined ? undefined : resolve(flags.backend),
     options: {
       ...(hasAuth ? { auth: authOf(flags) } : {}),
+      ...(backendTokenFile && { backendToken: readBackendToken(backendTokenFile) }),
       ...(origin === undefined ? {} : { origins: origin }),
       ...(peers === undefined ? {} : { peers: { file: peers } }),
       calls: flags.calls === true,

@@ -4,6 +4,7 @@
  * would not do, because `openssl rand -base64` writes a long secret on two lines.
  */
 import { existsSync } from 'node:fs';
+import { OxbowError } from '@oxbow/sdk/protocol';
 import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
 import type { Secret, Secrets } from '../host/secrets.js';
 import { clusterSecretFileOf } from './cluster-flags.js';
@@ -24,9 +25,20 @@ export function secretsOf(flags: ServeFlags): Secrets {
   return {
     jwt: text(flags.jwtSecretFile, 'JWT secret'),
     adminToken: text(flags.adminTokenFile, 'admin token'),
+    backendToken: both(flags.backendTokenFile, readBackendToken),
     cluster: both(hasCluster ? clusterSecretFileOf(flags) : undefined, readClusterSecret),
     filesKey: text(flags.filesKeyFile, 'key for files'),
     databasePassword: text(flags.enginePasswordFile, 'database password'),
     s3: s3Of(flags.files, flags)?.credentials,
   };
+}
+
+/** The token must fit into an HTTP header. Errors: `config-invalid`. */
+export function readBackendToken(path: string): string {
+  const token = readSecret(path, 'backend token');
+  if (/^[ -~]*$/u.test(token)) return token;
+  throw new OxbowError(
+    'config-invalid',
+    `Cannot use the backend token in '${path}': it must be one line of ASCII. Make one with: openssl rand -hex 32`,
+  );
 }

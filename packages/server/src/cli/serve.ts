@@ -17,7 +17,7 @@ import { count, givenIn, type Values } from './flags/flag-table.js';
 import { SERVE, type ServeFlag, type ServeFlags, type TOKENS } from './flags/serve-flags.js';
 import { surviveApp } from './program/left-behind.js';
 import { loadApp } from './program/load-app.js';
-import { secretsOf } from './secret-files.js';
+import { readBackendToken, secretsOf } from './secret-files.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 import { rightOf } from './token.js';
@@ -116,6 +116,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...(flags.devAuth !== true && { resetsDevices: false }),
     ...(flags.adminTokenFile === undefined
       ? {} : { adminToken: readSecret(flags.adminTokenFile, 'admin token') }),
+    ...(flags.backendTokenFile && { backendToken: readBackendToken(flags.backendTokenFile) }),
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     ...(flags.keep === undefined ? {} : { keep: keepOf(flags.keep) }),
     files: {

@@ -95,8 +95,9 @@ export function createNode(options: ServerOptions, shared?: SharedPlace): NodeSe
   checkFilesOptions(options);
   const plainLogger = options.logger ?? createLogger({ level: 'info' });
   const secrets = new ReplacedSecrets();
+  secrets.replace({ backendToken: options.backendToken }, []);
   const ofUsers = createVerifier(options.auth, plainLogger, () => secrets.of('jwt'));
-  const verifier = withBackendToken(ofUsers, options.backendToken);
+  const verifier = withBackendToken(ofUsers, () => secrets.of('backendToken') ?? []);
   if (options.auditLog === undefined) {
     return new NodeServer({ ...options, logger: plainLogger, shared, secrets }, verifier);
   }
@@ -489,9 +490,9 @@ export class NodeServer implements OxbowServer {
   }
 
   #adminOptions(): AdminOptions {
-    const { secrets, adminToken, backendToken } = this.#options;
+    const { secrets, adminToken } = this.#options;
     return {
-      backendToken,
+      backendTokens: () => secrets.of('backendToken') ?? [],
       tokens: () => secrets.adminTokens(adminToken === undefined) ??
         (this.#adminToken === undefined ? [] : [this.#adminToken]),
       status: () => this.#status(),

@@ -8,6 +8,7 @@ import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';
 import type { S3Options } from '../drivers/files/s3-options.js';
 import { mustKey } from '../drivers/node-links/node-links.js';
 import { secretKey } from '../drivers/tokens/auth.js';
+import { mustBeBackendToken } from '../drivers/tokens/backend-token.js';
 
 /**
  * A secret, or a pair of secrets during a rotation: the one to use, and another that is also
@@ -21,6 +22,8 @@ export interface Secrets {
   readonly jwt?: Secret | undefined;
   /** Replaces `adminToken`. */
   readonly adminToken?: Secret | undefined;
+  /** Replaces `backendToken`. */
+  readonly backendToken?: Secret | undefined;
   /** Replaces `cluster.secret` or `engine.secret`, and everything that is derived from it. */
   readonly cluster?: Secret | undefined;
   /** Replaces `files.key`. */
@@ -47,7 +50,7 @@ export function mustBeFilesKey(key: string): void {
 
 const CHECKS: Readonly<Record<Name, (value: string) => unknown>> = {
   jwt: secretKey, adminToken: mustAdminToken, cluster: mustKey, filesKey: mustBeFilesKey,
-  databasePassword: () => undefined,
+  backendToken: mustBeBackendToken, databasePassword: () => undefined,
 };
 const isName = (name: string): name is Name => Object.hasOwn(CHECKS, name);
 

@@ -64,7 +64,10 @@ export const TOKENS = {
     takes: '<pairs...>', help: 'other claims that tokens must have: `azp=https://app.example`; repeat a name to allow several values',
   },
   defaultSpaces: {
-    takes: '<patterns...>', help: 'the rights of tokens without a `spaces` claim: `home/{sub}=rw`, `team/*=ask`',
+    takes: '<patterns...>', help: 'the rights of tokens without a `spaces` claim: `home/{sub}=rw`, `org/{org_id}=rw`, `team/*=ask`',
+  },
+  backendTokenFile: {
+    takes: '<file>', help: 'secret of at least 32 characters that your backends use as their token, with every right',
   },
 } as const satisfies ServeTable;
 

@@ -17,8 +17,8 @@ import { nodeLimits } from '../../clients/limits.js';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { silentLogger, type Logger } from '../process/log.js';
 import { askOperator, EXPIRED, type Authorize, type Authorized } from './authorize.js';
-import { invalid, isUser, rightsOf, withoutStar } from './claims.js';
-import { defaultClaims, type DefaultClaims } from './default-spaces.js';
+import { claimAt, invalid, isUser, rightsOf, withoutStar } from './claims.js';
+import { DefaultSpaces } from './default-spaces.js';
 import { ExpiryWatch } from './expiry-watch.js';
 import { fileKeys, KeysUnavailable, remoteKeys, RSA_BITS_MIN } from './key-sets.js';
 
@@ -45,8 +45,8 @@ export interface TokenRules {
    */
   readonly requiredClaims?: Readonly<Record<string, string | readonly string[]>>;
   /**
-   * The rights of tokens without a `spaces` claim, such as `{ 'home/{sub}': 'rw' }`, where `{sub}`
-   * stands for the user's ID. By default, such tokens are refused.
+   * The rights of tokens without a `spaces` claim, such as `{ 'home/{sub}': 'rw' }`. A placeholder
+   * stands for a claim, like `{sub}`, `{org_id}` or `{o.id}`. By default, such tokens are refused.
    */
   readonly defaultSpaces?: Authorized['spaces'];
   /** By how many seconds the issuer's clock and the server's may differ. Default: 5. */
@@ -93,13 +93,16 @@ const DEV_WARNING =
 
 const ANY_AUDIENCE =
   'Tokens for any audience are accepted. A key set usually signs the tokens of several apps, and ' +
-  'those of the others open this server, too. Name this app with --audience.';
+  'those of the others open this server, too. Name this app with --audience, or with ' +
+  '--require-claim and a claim that identifies it, such as `azp` or `client_id`.';
 
 const OPEN_TO_OTHER_APPS =
   'Cannot use --default-spaces with a key set alone, because the same keys may sign the tokens of ' +
   'other apps. Name this app with --audience, or with --require-claim (`requiredClaims`) if its ' +
   'tokens have no `aud`. The claim must identify the app, as `azp` and `client_id` do.';
 
+/** The claims in which providers name the app that a token was made for. */
+const NAMES_OF_APP = ['aud', 'azp', 'client_id', 'cid', 'appid'];
 /** Providers tell you to check these claims, but the tokens of their other apps pass that check. */
 const SAME_IN_ALL_APPS = ['iss', 'typ', 'token_use', 'email_verified'];
 
@@ -119,17 +122,23 @@ export function createVerifier(
   const expiry = new ExpiryWatch(logger);
   const { audience, requiredClaims = {}, defaultSpaces } = options;
   const required = Object.entries(requiredClaims);
-  const defaults = defaultSpaces === undefined ? undefined : defaultClaims(defaultSpaces);
+  const defaults = defaultSpaces === undefined
+    ? undefined : new DefaultSpaces(defaultSpaces, logger);
   const isForAnyApp = 'jwks' in options && !audience
-    && required.every(([name]) => SAME_IN_ALL_APPS.includes(name));
-  if (isForAnyApp && defaults) throw new OxbowError('config-invalid', OPEN_TO_OTHER_APPS);
-  return verifier(isForAnyApp ? [ANY_AUDIENCE] : [], async (token) => {
+    && !required.some(([name]) => NAMES_OF_APP.includes(name));
+  // A claim that we don't know may be the operator's own name for the app, so that only warns.
+  if (isForAnyApp && defaults && required.every(([name]) => SAME_IN_ALL_APPS.includes(name))) {
+    throw new OxbowError('config-invalid', OPEN_TO_OTHER_APPS);
+  }
+  const warnings = [...isForAnyApp ? [ANY_AUDIENCE] : [], ...defaults?.warnings ?? []];
+  return verifier(warnings, async (token) => {
     if (token === undefined || token === '') return MISSING;
     if (token.length > limits.tokenCharsMax) return invalid('the token is too long');
     try {
       await check(token);
       const payload = payloadOf(token);
-      const [wrong] = required.find(([name, allowed]) => !hasOneOf(payload[name], allowed)) ?? [];
+      const [wrong] = required
+        .find(([name, allowed]) => !hasOneOf(claimAt(payload, name), allowed)) ?? [];
       if (wrong !== undefined) return { ...invalid(wrongClaim(wrong)), user: payload.sub };
       return claimsOf(payload, defaults);
     } catch (error) {
@@ -290,12 +299,13 @@ const NO_SPACES: Refusal = {
 };
 
 /** Reads the claims of a token whose signature is valid. */
-function claimsOf(payload: JWTPayload, defaults: DefaultClaims | undefined): Claims | Refusal {
+function claimsOf(payload: JWTPayload, defaults: DefaultSpaces | undefined): Claims | Refusal {
   const { sub, exp } = payload;
   if (!isUser(sub)) {
     return invalid('the token has no usable `sub` claim, which names the user');
   }
-  const byDefault = payload['spaces'] === undefined ? defaults?.(sub) ?? NO_SPACES : undefined;
+  const byDefault = payload['spaces'] === undefined
+    ? defaults?.claimsOf(sub, payload) ?? NO_SPACES : undefined;
   if (byDefault !== undefined && 'code' in byDefault) return byDefault;
   const spaces = byDefault?.spaces ?? rightsOf(payload['spaces']);
   if (spaces === undefined || Object.keys(spaces).length > nodeLimits.claimPatternsMax) {
@@ -331,6 +341,9 @@ function wrongClaim(claim: string): string {
     case 'azp':
     case 'client_id':
       return `the token was made for another app (\`${claim}\`)`;
+    case 'sts':
+    case 'aal':
+      return `the user has not finished signing in (\`${claim}\`)`;
     case 'iss':
       return 'the token was made by another issuer (`iss`)';
     default:

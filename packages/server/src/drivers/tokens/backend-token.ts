@@ -24,20 +24,23 @@ export type Backend = (context: BackendContext) => Promise<void>;
 const TOKEN_CHARS_MIN = 32;
 const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest();
 
-/** Leaves all other tokens to `users`. Errors: `config-invalid`. */
-export function withBackendToken(users: Verifier, secret: string | undefined): Verifier {
-  if (secret === undefined) return users;
-  if (typeof secret !== 'string' || secret.length < TOKEN_CHARS_MIN) {
-    throw new OxbowError(
-      'config-invalid',
-      `Cannot use \`backendToken\`: give a random text of at least ${TOKEN_CHARS_MIN} characters.`,
-    );
-  }
-  const wanted = hashOf(secret);
+/** Errors: `config-invalid`. */
+export function mustBeBackendToken(secret: string): void {
+  if (typeof secret === 'string' && secret.length >= TOKEN_CHARS_MIN) return;
+  throw new OxbowError(
+    'config-invalid',
+    `Cannot use --backend-token-file (\`backendToken\`): give a random text of at least ${TOKEN_CHARS_MIN} characters.`,
+  );
+}
+
+/** Leaves all other tokens to `users`. `secrets` returns two values during a rotation. */
+export function withBackendToken(users: Verifier, secrets: () => readonly string[]): Verifier {
   return {
     warnings: users.warnings,
     verify(token, replica, done) {
-      if (!timingSafeEqual(hashOf(token ?? ''), wanted)) users.verify(token, replica, done);
+      const isIt = (secret: string): boolean =>
+        timingSafeEqual(hashOf(token ?? ''), hashOf(secret));
+      if (!secrets().some(isIt)) users.verify(token, replica, done);
       else queueMicrotask(() => done({ user: 'backend', spaces: { '*': 'all' } }));
     },
   };

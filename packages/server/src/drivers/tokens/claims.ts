@@ -13,6 +13,21 @@ export const isUser = (value: unknown): value is string =>
   typeof value === 'string' && value !== '' && value.length <= limits.userCharsMax;
 
 /**
+ * Reads a claim, which may be nested, like `o.id`. A name can also contain dots itself, like
+ * `https://app.example/org`, so the longest name that the token has is taken.
+ */
+export function claimAt(claims: unknown, path: string): unknown {
+  if (typeof claims !== 'object' || claims === null || Array.isArray(claims)) return undefined;
+  for (let end = path.length; end > 0; end = path.lastIndexOf('.', end - 1)) {
+    const name = path.slice(0, end);
+    if (!Object.hasOwn(claims, name)) continue;
+    const value: unknown = Reflect.get(claims, name);
+    return end === path.length ? value : claimAt(value, path.slice(end + 1));
+  }
+  return undefined;
+}
+
+/**
  * Refuses user names with a `*`. Rights are often made of user names, as in `home/${user}`. For a
  * user called `a*` that right would be a pattern, and would open Ann's space, too.
  */
