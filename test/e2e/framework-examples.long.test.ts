@@ -91,6 +91,41 @@ describe.runIf(chromium).each([...EXAMPLES, ...SHORT_GUIDES])('the %s example', 
     return { page, problems };
   }
 
+  async function mustKeepUsersApart(): Promise<void> {
+    const { page } = await newDevice('dee');
+    const context = page.context();
+    const becomes = (value: string) => context.addCookies([{ name: 'user', value, url: project.origin }]);
+    await add(page, 'Dees secret');
+    await expect.poll(() => htmlFor(page), PATIENT).toContain('Dees secret');
+    await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+    await page.reload();
+    await expect.poll(() => cached(page), PATIENT).toContain('Dees secret');
+    await context.clearCookies();
+    await page.goto(`${project.origin}/login`);
+    await expect.poll(() => cached(page), PATIENT).not.toContain('Dees');
+
+    // Eve has the session by the time that Dee's page asks for its token.
+    await becomes('dee');
+    await context.route('**/token', async (route) => {
+      await becomes('eve');
+      await route.fulfill({ response: await context.request.post(route.request().url(), { headers: { origin: project.origin } }) });
+    });
+    await page.goto(`${project.origin}/todos`, { waitUntil: 'commit' });
+    await page.waitForFunction(() => Object(performance.getEntriesByType('navigation')[0]).type === 'reload');
+    await add(page, 'Eves secret');
+    await context.unrouteAll({ behavior: 'wait' });
+    await mustList(page, ['Eves secret']);
+    expect(await cached(page)).not.toContain('Dees');
+
+    await expect.poll(() => htmlFor(page), PATIENT).toContain('Eves secret');
+    for (const visit of [1, 2]) await page.goto(`${project.origin}/todos?visit=${visit}`);
+    await untilLive(page);
+    await press(page, 'Log out');
+    await page.waitForURL('**/login');
+    await Promise.all([page.waitForEvent('load'), page.evaluate('history.go(-2)')]);
+    expect(await page.content()).not.toContain('Eves');
+  }
+
   test('syncs in development, and keeps one replica open across saves', async () => {
     await Promise.all(commandsOf(example, 'Run it').map(project.start));
     const { page, problems } = await newDevice('cy');
@@ -157,6 +192,7 @@ describe.runIf(chromium).each([...EXAMPLES, ...SHORT_GUIDES])('the %s example', 
     await page.goto(`${project.origin}/todos`);
     await page.waitForURL('**/login');
     expect(problems).toEqual([]);
+    await mustKeepUsersApart();
   }, TEST_MS);
 
   if (!isShort) test('in production renders rows, opens every route offline, and shows the next user nothing of the last', async () => {
@@ -233,6 +269,7 @@ describe.runIf(chromium).each([...EXAMPLES, ...SHORT_GUIDES])('the %s example', 
     await mustList(page, ['Bens bread']);
     expect([await page.evaluate('window.isSamePage'), await openReplicas(page)]).toEqual([true, 1]);
     expect(problems).toEqual([]);
+    await mustKeepUsersApart();
   }, TEST_MS);
 
   // `next build` checks the types itself.

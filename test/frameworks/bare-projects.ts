@@ -13,8 +13,9 @@ const NUXT = {
     files: [], references: ['app', 'server', 'shared', 'node'].map((part) => ({ path: `./.nuxt/tsconfig.${part}.json` })),
   }),
   '.nuxtrc': 'telemetry.enabled=false\ndevtools.enabled=false\n',
-  'app/app.vue': '<template><div><NuxtPage /><NuxtLink to="/login">Account</NuxtLink></div></template>',
-  'app/pages/login.vue': '<template><NuxtLink to="/todos">All todos</NuxtLink></template>',
+  'app/app.vue': '<template><div><NuxtPage /><NuxtLink to="/account">Account</NuxtLink></div></template>',
+  'app/pages/login.vue': '<script setup lang="ts">useForgetPages();</script><template><p>Log in</p></template>',
+  'app/pages/account.vue': '<template><NuxtLink to="/todos">All todos</NuxtLink></template>',
   'server/utils/auth.ts': "export const currentUser = (event: Parameters<typeof getCookie>[0]) => getCookie(event, 'user');",
   'server/routes/logout.post.ts': `export default defineEventHandler((event) => {
     deleteCookie(event, 'user');
@@ -37,10 +38,15 @@ const REACT_ROUTER = {
   }),
   'app/root.tsx': `import { Link, Outlet, Scripts } from 'react-router';
     export default function Root() {
-      return <html><head><meta charSet="utf-8" /></head><body><Outlet /><Link to="/login">Account</Link><Scripts /></body></html>;
+      return <html><head><meta charSet="utf-8" /></head><body><Outlet /><Link to="/account">Account</Link><Scripts /></body></html>;
     }`,
-  'app/routes/login.tsx': `import { Link } from 'react-router';
+  'app/routes/login.tsx': `import { useForgetPages } from '../lib/forget-pages';
     export default function Login() {
+      useForgetPages();
+      return <p>Log in</p>;
+    }`,
+  'app/routes/account.tsx': `import { Link } from 'react-router';
+    export default function Account() {
       return <Link to="/todos">All todos</Link>;
     }`,
   'app/routes/logout.ts': `import { redirect } from 'react-router';
@@ -51,4 +57,5 @@ const REACT_ROUTER = {
 
 /** The files of the project after its owner has followed the guide. */
 export const followedProject = (guide: typeof SHORT_GUIDES[number]) =>
-  [...Object.entries(guide === 'nuxt' ? NUXT : REACT_ROUTER), ...filesOf('offline-pages'), ...filesOf(guide)];
+  [...Object.entries(guide === 'nuxt' ? NUXT : REACT_ROUTER), ...filesOf('offline-pages'), ...filesOf(guide)]
+    .map(([file, text]) => [file, file === 'app/routes.ts' ? text?.replace('[', "[route('account', 'routes/account.tsx'),") : text] as const);

@@ -31,16 +31,47 @@ describe('a client', () => {
   test("never sends one user's work with the token of the next, and sends it when she is back", async () => {
     const { newTab, reports } = await newDevice();
     let session = 'ben';
-    const client = newTab({ token: () => session });
+    const client = newTab({ token: () => session, offline: true });
     const anns = await home(client, 'ann');
     anns.mutate.add('milk');
-    await expect.poll(() => reports).toContain('store-other-user');
-    const bens = await home(client, 'ben');
+    const otherTab = newTab({ token: () => session });
+    await otherTab.open('ann');
+    client.replicaOf('ann')?.goOnline();
+    await expect.poll(() => reports).toEqual(['store-other-user', 'store-other-user']);
+    expect([client.replicaOf('ann'), otherTab.replicaOf('ann'), anns.withdrawal.hasBegun]).toEqual([undefined, undefined, true]);
+    const bens = await home(otherTab, 'ben');
     expect(() => anns.mutate.add('late')).toThrow('closed');
     expect(await bens.read(ids)).toEqual([]);
     session = 'ann';
-    const again = await home(client, 'ann');
+    const again = await home(otherTab, 'ann');
     await expect.poll(() => again.read((tx) => tx.todo.all())).toEqual([{ id: 'milk', by: 'ann' }]);
+  });
+
+  test('keeps the unsent work of an organisation while another is active, in any tab', async () => {
+    const { newTab } = await newDevice({ server: { auth: { authorize: (org) => ({ user: 'ann', spaces: [`org/${org}`] }) } } });
+    let active = 'a';
+    await newTab({ token: () => active }).open('ann');
+    const client = newTab({ token: () => active });
+    const replica = await client.open('ann');
+    const switchTo = (org: string) => {
+      active = org;
+      replica.goOffline();
+      replica.goOnline();
+      return replica.open(`org/${org}`);
+    };
+    const first = await replica.open('org/a');
+    await first.mutate.add('tea').until('committed');
+    replica.goOffline();
+    await expect.poll(() => replica.health.online).toBe(false);
+    const file = await files(first).add(new Blob(['a plan']));
+    first.mutate.add(file);
+    await (await switchTo('b')).mutate.add('jam').until('committed');
+    await expect.poll(() => first.health.stalled?.code).toBe('forbidden');
+    first.close();
+    await expect.poll(() => client.unsentWork('ann')).toMatchObject({ updates: 1, files: 1, conflicts: 0 });
+    const again = await switchTo('a');
+    await expect.poll(() => client.unsentWork('ann')).toMatchObject({ updates: 0, files: 0, conflicts: 0 });
+    expect(new Set(await again.read(ids))).toEqual(new Set(['tea', file]));
   });
 
   test('replaces its replica after a hot reload only if the app has changed, and loses no write', async () => {
@@ -89,6 +120,7 @@ describe('a client', () => {
 
     status = expired;
     await expect.poll(() => reports).toContain('login-required');
+    expect(reports.slice(reports.indexOf('login-required'))).toEqual(['login-required', 'token-unavailable']);
     expect([replica.health.loginRequired, health.stalled?.code, health.online]).toEqual([true, 'login-required', false]);
     status = 200;
     expect(await receipt.until('committed')).toEqual({ kind: 'applied' });

@@ -11,6 +11,7 @@ import { indexedDb } from './drivers/storage/storage-indexeddb.js';
 import type { Storage } from './drivers/storage/storage.js';
 import { StoreWitness } from './drivers/storage/store-witness.js';
 import { fetchToken } from './drivers/transport/token-route.js';
+import { forgetPagesOf } from './features/pages/page-owner.js';
 import {
   isNothing, untilCounted, untilSent, workOn, type UnsentWork,
 } from './features/stored-spaces/unsent-work.js';
@@ -69,6 +70,10 @@ interface Follower {
  * page in that time would otherwise download the user's data again.
  */
 const SESSION_END_MS = 5_000;
+
+/** The Back button takes a page from the browser's HTTP cache, without asking the server. */
+const isFromHistory = (): boolean =>
+  Object(performance.getEntriesByType?.('navigation')[0]).type === 'back_forward';
 
 const clients = new Map<string, unknown>();
 
@@ -215,7 +220,7 @@ export class Client<A extends AppDefinition> {
     if (replica?.health.online === false) replica.wake();
     const follower = { user, failed };
     this.#followers.add(follower);
-    if (this.#hasMissedSignOut(user)) this.#end(user);
+    this.#catchUpWithSignOut(user);
     const open = (): void => this.#openFor(user, (error) => {
       if (this.#followers.has(follower)) failed(error);
     });
@@ -242,14 +247,16 @@ export class Client<A extends AppDefinition> {
     });
   }
 
-  /** True if another tab has signed out between the request for this page's HTML and its start. */
-  #hasMissedSignOut(user: string): boolean {
-    if (this.#hasUsedStorage || !('document' in globalThis)) return false;
+  /** The page's HTML has the user's rows, and may be older than their last sign-out. */
+  #catchUpWithSignOut(user: string): void {
+    if (this.#hasUsedStorage || !('document' in globalThis)) return;
     const name = caught(() => this.#storageOf(user).sharedName);
     // If there is no such store, `open` says why.
-    if (!name.ok || name.value === undefined) return false;
+    if (!name.ok || name.value === undefined) return;
     const deletedAt = Number(new StoreWitness(name.value).deletion);
-    return deletedAt > performance.timeOrigin && deletedAt <= Date.now();
+    if (deletedAt > performance.timeOrigin && deletedAt <= Date.now()) this.#end(user);
+    // The age of such a page is unknown. If the user has logged in again, the replica has the rows.
+    else if (deletedAt > 0 && isFromHistory()) noteSignOut(this.#report);
   }
 
   /** It is no failure if another user is opened in the meantime, or another tab signs out. */
@@ -299,7 +306,26 @@ export class Client<A extends AppDefinition> {
     // An environment variable that is not set must not turn syncing off.
     if ('url' in options) sync.push(server(options.url ?? 'undefined', this.#tokenOf(user)));
     if (canShare(storage)) sync.push(tabs());
-    return openReplica({ ...options, user, storage, sync, onReport: this.#report });
+    const login = this.#login;
+    const onReport = (error: OxbowError): void => {
+      if (error.code === 'store-other-user' && login?.user === user) this.#giveWay(login, error);
+      else this.#report(error);
+    };
+    return openReplica({ ...options, user, storage, sync, onReport });
+  }
+
+  /**
+   * The token is another user's, who must neither see nor change this user's data. The app hears of
+   * it last, so that a reload loses no write and doesn't bring the same cached page back.
+   */
+  #giveWay(login: Login<A>, error: OxbowError): void {
+    void this.#inTurn(async () => {
+      if (this.#login !== login) return;
+      this.#end(login.user);
+      // `#leave` reports a failure to close, and a browser that refuses its caches serves no page.
+      await Promise.allSettled([login.replica?.close(), forgetPagesOf(login.user)]);
+      this.#report(error);
+    });
   }
 
   #tokenOf(user: string): { readonly token?: () => string | Promise<string> } {

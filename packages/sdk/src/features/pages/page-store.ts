@@ -3,8 +3,8 @@
  * rows, so each user has a cache of their own, which the usual caching recipes don't give them.
  */
 import { OxbowError } from '../../protocol/data/error.js';
+import { PREFIX } from './page-owner.js';
 
-const PREFIX = 'pages-';
 /** How long the network may take before a cached page is shown instead. */
 const NETWORK_WAIT_MS = 5_000;
 
@@ -56,14 +56,17 @@ async function download(cache: Cache, route: URL): Promise<void> {
  * gets a status from 502 up. The query string doesn't affect which page that is.
  */
 export async function loadPage(request: Request): Promise<Response> {
+  // The Back button accepts any old page from the HTTP cache, which a logout doesn't clear.
+  const isFromHistory = request.mode === 'navigate' && request.cache === 'force-cache';
+  const fresh: RequestInit = isFromHistory ? { cache: 'no-cache' } : {};
   // A browser that refuses access to its caches must still get the page from the network.
   const cached = request.method === 'GET' && await cachedPageFor(request.url).catch(() => undefined);
-  if (!cached) return fetch(request);
+  if (!cached) return fetch(request, fresh);
   // A request that was left hanging would make Chromium hold back later ones for the same address.
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), NETWORK_WAIT_MS);
   try {
-    const response = await fetch(request, { signal: late.signal });
+    const response = await fetch(request, { ...fresh, signal: late.signal });
     // A page can also stall halfway, and then it would be too late to use the cached one.
     if (/html|json/.test(response.headers.get('content-type') ?? '')) await response.clone().blob();
     return response.status < 502 ? response : cached;
@@ -85,7 +88,7 @@ async function cachedPageFor(address: string): Promise<Response | undefined> {
   return best && cache.match(best.url, { ignoreVary: true });
 }
 
-/** Deletes the cached pages of all users. */
+/** Deletes the cached pages of all users. Call it on your login page. */
 export async function forgetPages(): Promise<void> {
   if (typeof caches === 'undefined') return;
   for (const name of await cacheNames()) await caches.delete(name);
