@@ -22,6 +22,7 @@ import { measureLists } from './lists.js';
 import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
+import { measurePhone } from './phone.js';
 import { measureSignatures } from './signatures.js';
 import { measureProcesses } from './processes.js';
 import { partsOfSearch } from './search.js';
@@ -84,6 +85,7 @@ const benches: Readonly<Record<string, Bench>> = {
   client: measureClient,
   large: (flags) => documented('large', (options) => measureLarge({ ...flags, ...options }))(flags),
   peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
+  phone: measurePhone,
   signatures: measureSignatures,
   group: documented('group', measureGroup),
 };
@@ -127,7 +129,7 @@ text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:
   --runs 3
-checkouts also takes:
+checkouts and phone also take:
   --before PATH    another checkout of this repository, which is built
 client also takes:
   --peers a,b      --metrics x,y

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { sqlite } from '@oxbow/sdk/sqlite';
 import { lawsFor } from '@oxbow/sdk/storage';
 import { openDatabase } from 'library';
@@ -106,6 +107,26 @@ const checks = {
     });
     const error = await refused('store-unavailable', result((done) => storage.open(done)));
     assert.match(error.message, /default options/);
+  },
+
+  async "an object of Expo is never collected, which would end the next login's connection"() {
+    const db = new WeakRef({ getAllAsync: assert.fail, runAsync: assert.fail });
+    sqlite(db.deref());
+    await setImmediate();
+    globalThis.gc();
+    assert.ok(db.deref());
+  },
+
+  async 'a checksum that is confirmed too late neither outlives its record nor vouches for the next'() {
+    const store = await openStore(bench.storage('sums'));
+    await write(store, ['gone', 'replaced'].map((key) => put('pages', key, 'x'.repeat(10_000))));
+    const pairs = await read(store, 'pages');
+    await write(store, [remove('pages', 'gone'), put('pages', 'replaced', 'y'.repeat(10_000))]);
+    for (const { check } of pairs) check.confirm();
+    await setImmediate();
+    assert.deepEqual((await read(store, 'pages')).map(({ check }) => check.isIntact), [false]);
+    await closed(store);
+    assert.deepEqual(await query(await shared('sums'), "SELECT * FROM oxbow_records WHERE name = 'gone'"), []);
   },
 
   async 'a promise of a database is refused with the cure'() {

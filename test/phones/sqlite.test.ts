@@ -63,3 +63,18 @@ test.runIf(node !== '')('a file on SQLite survives a restart, is sent without We
     await server.close();
   }
 });
+
+test.runIf(node !== '')('a start on SQLite skips the slow hashes, but still reports damage and never shows it', async () => {
+  const program = await bundled('sqlite-sums.js', 'node-sqlite');
+  const server = createServer({ app: album, data: scratch(), port: 0, auth: { devAuth: true }, logger: { log: () => undefined } });
+  const { url } = await server.listen();
+  onTestFinished(() => server.close());
+  const quick = { rows: 3_001, hashesRows: false, photo: true, hashesPhoto: false, reports: [] };
+  const slowOnce = [{ ...quick, hashesRows: true, hashesPhoto: true }, quick];
+  const damaged = { rows: 0, reports: ['store-damaged'], repaired: 3_000 };
+  expect(JSON.parse((await run(node, [program, scratch(), url])).stdout)).toMatchObject({
+    intact: quick, withoutSums: slowOnce, wrongSums: slowOnce,
+    row: damaged, rowWithoutSums: damaged, firstLine: damaged, commit: damaged,
+    photo: { rows: 3_001, photo: 'files-unavailable', reports: ['file-damaged'] },
+  });
+}, 300_000);

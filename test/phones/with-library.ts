@@ -38,7 +38,7 @@ export async function bundled(program: string, library: string, modules = ''): P
 export async function expectLaws(node: string, library: string, modules?: string): Promise<void> {
   const program = await bundled('sqlite-checks.js', library, modules);
   for (const journal of ['DELETE', 'WAL']) {
-    const { checks, failures } = JSON.parse((await run(node, [program, scratch(), journal])).stdout);
+    const { checks, failures } = JSON.parse((await run(node, ['--expose-gc', program, scratch(), journal])).stdout);
     expect({ journal, failures }).toEqual({ journal, failures: [] });
     expect(checks).toBeGreaterThan(20);
   }

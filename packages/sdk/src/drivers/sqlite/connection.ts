@@ -82,11 +82,20 @@ export function connectionTo(db: SqliteDatabase): Connection {
   );
 }
 
+/**
+ * In older versions of expo-sqlite on Android, all objects for one file share a connection, which
+ * dies when any of them is garbage-collected. Keeping them costs one small object for each login.
+ */
+const expoDatabases = new Set<ExpoDatabase>();
+
 /** `withExclusiveTransactionAsync` opens a second connection, which our own lock would refuse. */
-const ofExpo = (db: ExpoDatabase): Connection => ({
-  query: (sql, values = []) => db.getAllAsync(sql, values),
-  transact: (statements) => transactBy((sql, values) => db.runAsync(sql, values), statements),
-});
+function ofExpo(db: ExpoDatabase): Connection {
+  expoDatabases.add(db);
+  return {
+    query: (sql, values = []) => db.getAllAsync(sql, values),
+    transact: (statements) => transactBy((sql, values) => db.runAsync(sql, values), statements),
+  };
+}
 
 const ofCapacitor = (db: CapacitorDatabase): Connection => ({
   query: async (sql, values = []) => (await db.query(sql, values)).values ?? [],

@@ -2,10 +2,14 @@
  * How the records of a store lie in a table. Keys and values cannot be bound as they are: SQLite
  * sorts text by code points and JavaScript by code units, the libraries for iOS cut a text at its
  * first NUL, and Android cannot read a row of more than 2 MB.
+ *
+ * A large record also has a row with its checksum, under the same name in a collection beside its
+ * own. Older builds neither read nor update that row, so a wrong sum doesn't prove damage.
  */
 import type { Pair } from '../storage/queued-store.js';
 import type { Collection, KeyRange, StoreOp } from '../storage/storage.js';
 import type { RowOf, Statement } from './connection.js';
+import { quickSum } from './quick-sum.js';
 
 export const CREATE_RECORDS = 'CREATE TABLE IF NOT EXISTS oxbow_records '
   + '(collection TEXT NOT NULL, name TEXT NOT NULL, part INTEGER NOT NULL, content TEXT NOT NULL, '
@@ -16,10 +20,21 @@ const PART_UNITS = 1 << 18;
 /** SQLite before 3.32 takes 999 parameters. */
 const ROWS_PER_STATEMENT = 240;
 
+/** For a shorter value, a second row would cost more than it saves. */
+export const needsSum = (value: string): boolean => value.length >= 8_192;
+export const sumsOf = (collection: Collection): string => `${collection} sums`;
+
+/** Stores the sum of a record that lacks one, unless the record has been deleted since. */
+export const sumStatement = (collection: Collection, key: string, sum: string): Statement => ({
+  statement: 'INSERT OR REPLACE INTO oxbow_records SELECT ?, name, 0, ? FROM oxbow_records '
+    + 'WHERE collection = ? AND name = ? AND part = 0',
+  values: [sumsOf(collection), sum, collection, nameOf(key)],
+});
+
 /** The columns of `rangeQuery`, in their order. */
 export const PART_COLUMNS = { name: 'string', part: 'number', content: 'string' } as const;
 
-export const rangeQuery = (collection: Collection, { from, to }: KeyRange): Statement => ({
+export const rangeQuery = (collection: string, { from, to }: KeyRange): Statement => ({
   statement: 'SELECT name, part, content FROM oxbow_records '
     + 'WHERE collection = ? AND name >= ? AND name < ? ORDER BY name, part',
   values: [collection, nameOf(from), nameOf(to)],
@@ -43,11 +58,11 @@ export function statementsOf(ops: readonly StoreOp[]): Statement[] {
     lastOps.set(op.collection, byName.set(nameOf(op.key), op));
   }
   return [...lastOps].flatMap(([collection, byName]) => {
-    const rows = [...byName].flatMap(([name, op]) => (op.kind === 'put' ? partsOf(op.value) : [])
-      .map((content, part) => [collection, name, part, escaped(content)]));
+    const rows = [...byName].flatMap(([name, op]) =>
+      (op.kind === 'put' ? rowsOfRecord(collection, name, op.value) : []));
     const deletes = batches([...byName.keys()]).map((names) => ({
-      statement: `DELETE FROM oxbow_records WHERE collection = ? AND name IN (${marks('?', names)})`,
-      values: [collection, ...names],
+      statement: `DELETE FROM oxbow_records WHERE collection IN (?,?) AND name IN (${marks('?', names)})`,
+      values: [collection, sumsOf(collection), ...names],
     }));
     const inserts = batches(rows).map((some) => ({
       statement: `INSERT INTO oxbow_records VALUES ${marks('(?,?,?,?)', some)}`,
@@ -55,6 +70,11 @@ export function statementsOf(ops: readonly StoreOp[]): Statement[] {
     }));
     return [...deletes, ...inserts];
   });
+}
+
+function rowsOfRecord(collection: Collection, name: string, value: string): Statement['values'][] {
+  const rows = partsOf(value).map((content, part) => [collection, name, part, escaped(content)]);
+  return needsSum(value) ? [...rows, [sumsOf(collection), name, 0, quickSum(value)]] : rows;
 }
 
 const marks = (mark: string, items: readonly unknown[]): string => items.map(() => mark).join();
@@ -88,4 +108,6 @@ const keyOf = (name: string): string => name.replace(/[ ~](.{4})/g, charOf);
 /** Native decoders may drop a byte order mark, so it is escaped like NUL. */
 const escaped = (text: string): string =>
   text.replace(/[\0\x01\ufeff]/g, (char) => `\x01${hex(char)}`);
-const unescaped = (content: string): string => content.replace(/\x01(.{4})/g, charOf);
+/** Hermes finds a character much faster without a regular expression. */
+const unescaped = (content: string): string =>
+  (content.includes('\x01') ? content.replace(/\x01(.{4})/g, charOf) : content);

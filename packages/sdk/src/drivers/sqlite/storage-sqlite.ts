@@ -8,8 +8,11 @@ import { QueuedStore, type Pair } from '../storage/queued-store.js';
 import type { Collection, Done, KeyRange, Storage, Store, StoreOp } from '../storage/storage.js';
 import { failed, succeeded } from '../storage/store-queue.js';
 import { connectionTo, rowOf } from './connection.js';
-import type { Columns, Connection, RowOf, SqliteDatabase } from './connection.js';
-import { CREATE_RECORDS, pairsOf, PART_COLUMNS, rangeQuery, statementsOf } from './records.js';
+import type { Columns, Connection, RowOf, SqliteDatabase, Statement } from './connection.js';
+import { quickSum } from './quick-sum.js';
+import {
+  CREATE_RECORDS, needsSum, pairsOf, PART_COLUMNS, rangeQuery, statementsOf, sumsOf, sumStatement,
+} from './records.js';
 
 /** Increase this when the tables change in a way that older versions would misread. */
 const FORMAT = 1;
@@ -103,6 +106,7 @@ class SqliteStore extends QueuedStore {
   readonly fresh: boolean;
   readonly #connection: Connection;
   readonly #unlock: () => Promise<void>;
+  readonly #dueSums: Statement[] = [];
 
   constructor(connection: Connection, fresh: boolean, unlock: () => Promise<void>) {
     super('sqlite');
@@ -114,8 +118,41 @@ class SqliteStore extends QueuedStore {
   protected override pairs(
     collection: Collection, range: KeyRange, settle: Done<readonly Pair[]>,
   ): void {
+    tell(this.#checkedPairs(collection, range), broken, settle);
+  }
+
+  async #checkedPairs(collection: Collection, range: KeyRange): Promise<Pair[]> {
+    const pairs = await this.#select(collection, range);
+    if (!pairs.some(([, value]) => needsSum(value))) return pairs;
+    const sums = new Map(await this.#select(sumsOf(collection), range));
+    return pairs.map((pair) => {
+      const [key, value] = pair;
+      if (!needsSum(value)) return pair;
+      const sum = quickSum(value);
+      const check = {
+        isIntact: sum === sums.get(key),
+        confirm: (): void => {
+          check.isIntact = true;
+          this.#addSum(sumStatement(collection, key, sum));
+        },
+      };
+      // The property is hidden, so that the pair still equals a plain one.
+      return Object.defineProperty(pair, 'check', { value: check });
+    });
+  }
+
+  async #select(collection: string, range: KeyRange): Promise<Pair[]> {
     const { statement, values } = rangeQuery(collection, range);
-    tell(rowsOf(this.#connection, PART_COLUMNS, statement, values).then(pairsOf), broken, settle);
+    return pairsOf(await rowsOf(this.#connection, PART_COLUMNS, statement, values));
+  }
+
+  /** The sums of one turn share a write. If it fails, the next reader checks the records again. */
+  #addSum(statement: Statement): void {
+    if (this.#dueSums.push(statement) > 1) return;
+    queueMicrotask(() => {
+      const statements = this.#dueSums.splice(0);
+      this.enqueue((settle) => tell(this.#connection.transact(statements), broken, settle));
+    });
   }
 
   /** SQLite rolls back a write that has failed, so the store can still be used. */

@@ -25,7 +25,7 @@ const packs = new WeakMap<Records[number], ReadPack>();
 /** Returns undefined if the record is damaged. A second call costs nothing. */
 export function readPack(space: string, record: Records[number]): ReadPack | undefined {
   if (packs.has(record)) return packs.get(record);
-  const text = unsealed(record[1]);
+  const text = unsealed(record[1], record.check?.isIntact);
   if (text === undefined) return undefined;
   const entries = entriesIn(isOlder(space, record) ? text.slice(text.lastIndexOf('\n') + 1) : text);
   if (entries !== undefined) packs.set(record, { text, entries });

@@ -17,7 +17,8 @@ export function bytesOf(text: string): Uint8Array<ArrayBuffer> | undefined {
   } catch {
     return undefined;
   }
-  const bytes = new Uint8Array(chars.length);
-  for (let at = 0; at < chars.length; at++) bytes[at] = chars.charCodeAt(at);
+  const { length } = chars;
+  const bytes = new Uint8Array(length);
+  for (let at = 0; at < length; at++) bytes[at] = chars.charCodeAt(at);
   return bytes;
 }

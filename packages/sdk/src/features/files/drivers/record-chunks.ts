@@ -14,6 +14,7 @@
 import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
 import { OxbowError } from '../../../protocol/index.js';
+import type { CheckedRecord, RecordCheck } from '../../../protocol/data/record-check.js';
 import { bytesOf, textOf } from './base64.js';
 
 export interface StoreLender {
@@ -29,7 +30,10 @@ const REMOVED_AT_ONCE = 4;
 /** Thousands of files may go at once, and a store whose line is full refuses updates, too. */
 const JOBS_MAX = 64;
 
-export function recordChunks(lender: StoreLender): ChunkStore {
+export function recordChunks(
+  lender: StoreLender,
+): ChunkStore & { checkOf(bytes: Uint8Array): RecordCheck | undefined } {
+  const checks = new WeakMap<Uint8Array, RecordCheck>();
   const waiting: (() => void)[] = [];
   let running = 0;
   let isAdmitting = false;
@@ -63,7 +67,7 @@ export function recordChunks(lender: StoreLender): ChunkStore {
   /** Reads the records whose keys lie between `from` and `from + end`. */
   const read = <T>(
     from: string, end: string, done: Done<T>,
-    then: (pairs: readonly (readonly [string, string])[]) => void,
+    then: (pairs: readonly CheckedRecord[]) => void,
   ): void => use<Parameters<typeof then>[0]>(
     (store, found) => store.read(collection, { from, to: from + end }, found),
     (found) => (found.ok ? then(found.value) : done(found)),
@@ -89,8 +93,12 @@ export function recordChunks(lender: StoreLender): ChunkStore {
       done(succeeded(notes.flatMap(([, note]) => note || [])));
     }),
     note: (place, text, done) => write([put(NOTE + place, text)], done),
-    get: (place, piece, done) => read(`${PIECE}${place} ${piece}`, '\0', done, ([found]) =>
-      done(succeeded(found && bytesOf(found[1])))),
+    get: (place, piece, done) => read(`${PIECE}${place} ${piece}`, '\0', done, ([found]) => {
+      const bytes = found && bytesOf(found[1]);
+      if (bytes && found.check) checks.set(bytes, found.check);
+      done(succeeded(bytes));
+    }),
+    checkOf: (bytes) => checks.get(bytes),
     put: (place, piece, bytes, done) => write(
       [put(`${HAS}${place} ${piece}`), put(`${PIECE}${place} ${piece}`, textOf(bytes))], done),
     remove,

@@ -120,7 +120,13 @@ export class Copies {
   *get(copy: NamedCopy, piece: Piece, list?: Bytes): Task<Bytes | undefined> {
     const { place, id, space } = copy;
     const bytes = yield* call<Bytes | undefined>((done) => this.#out.store.get(place, piece, done));
-    if (bytes !== undefined && (yield* this.isRight(id, piece, bytes, list))) return bytes;
+    // A chunk was hashed before it was stored. Only the list ties the copy to its id.
+    const check = bytes && piece !== 'list' ? this.#out.store.checkOf?.(bytes) : undefined;
+    if (check?.isIntact === true) return bytes;
+    if (bytes !== undefined && (yield* this.isRight(id, piece, bytes, list))) {
+      check?.confirm();
+      return bytes;
+    }
     if (this.all.get(place)?.isUnsent === true) this.#out.report(damaged(space, id));
     this.remove(place);
     return undefined;

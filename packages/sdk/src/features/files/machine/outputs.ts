@@ -1,5 +1,6 @@
 /** What the machine for files asks of its host. Each call answers in a later turn. */
 import type { FileId, OxbowError, Piece, SpaceId } from '../../../protocol/index.js';
+import type { RecordCheck } from '../../../protocol/data/record-check.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import type { Done } from './task.js';
 
@@ -102,6 +103,8 @@ export interface FileOutputs {
     notes(done: Done<readonly string[]>): void;
     note(place: string, text: string, done: Done<void>): void;
     get(place: string, piece: Piece, done: Done<Bytes | undefined>): void;
+    /** What the store's own checksum says about a result of `get`. */
+    checkOf?(bytes: Bytes): RecordCheck | undefined;
     put(place: string, piece: Piece, bytes: Bytes, done: Done<void>): void;
     remove(place: string, done: Done<void>): void;
     close?(): void;
