@@ -224,6 +224,17 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     await expect.poll(seenByCy, OFTEN).toEqual([]);
   });
 
+  test('useFile shows an error that has no code', async () => {
+    const { home } = await annsHome();
+    vi.spyOn(files(home), 'url').mockRejectedValue(new Error('Out of memory.'));
+    const page = show(await files(home).add(new Uint8Array(1)), ({ useFile }, id) => {
+      const file = useFile(() => files(home), id);
+      return () => String(file().error);
+    });
+    await page.mustShow('Error: Out of memory.');
+    page.unmount();
+  });
+
   test('useFile follows its ID, and releases each URL', async () => {
     const { home } = await annsHome();
     const [small, large] = [await files(home).add(new Uint8Array(1)), await files(home).add(new Uint8Array(2))];

@@ -29,7 +29,7 @@ export interface ShownFile {
   readonly state: FileState | undefined;
   /**
    * Why the last attempt to get or renew the `url` failed. The hook keeps trying, unless the space
-   * is closed or the string is not a file ID (`bad-argument`).
+   * is closed, the string is not a file ID (`bad-argument`), or the platform itself has failed.
    */
   readonly error: unknown;
 }

@@ -9,11 +9,13 @@ const WATCH_MS = 250;
 
 /**
  * Asks until there is an address, and again when that has ended. The returned function stops this,
- * and releases the address.
+ * and releases the address. A failure of the platform, which has none of our codes, would only
+ * repeat itself, so it is shown once and also passed to `onBroken`.
  */
 export function followUrl(
   urlOf: (signal: AbortSignal) => Promise<FileUrl>,
   show: (url: string | undefined, error?: unknown) => void,
+  onBroken?: (error: unknown) => void,
 ): () => void {
   const abort = new AbortController();
   const { signal } = abort;
@@ -28,12 +30,15 @@ export function followUrl(
     if (signal.aborted) return value.release();
     show(value.url);
     if (value.endsAt !== undefined) watch(value.endsAt);
-  }, (error: { readonly code?: unknown }) => {
+  }, (error: unknown) => {
     if (signal.aborted) return;
+    const before = code;
+    ({ code } = Object(error));
+    const isBroken = typeof code !== 'string' || code === 'platform-unsupported';
     // An address that has ended stays, because a video can still play what it has loaded.
-    if (error.code !== code) show(given?.url, error);
-    ({ code } = error);
-    if (!FINAL.test(String(code))) timer = setTimeout(ask, RETRY_MS);
+    if (isBroken || code !== before) show(given?.url, error);
+    if (isBroken) onBroken?.(error);
+    else if (!FINAL.test(String(code))) timer = setTimeout(ask, RETRY_MS);
   });
   ask();
   return () => {

@@ -2,6 +2,7 @@
 import { mustBeFunction, mustBeOptions } from '../../api/arguments.js';
 import { INSIDES } from '../../api/insides.js';
 import type { Space, SpaceInsides } from '../../api/space.js';
+import { isReactNative } from '../../drivers/react-native.js';
 import type { Done } from '../../drivers/storage/storage.js';
 import type { ReadOptions, Waiting } from '../../host/closing.js';
 import { spaceClosed } from '../../host/host-errors.js';
@@ -12,6 +13,7 @@ import {
 import { errorMessage, OxbowError, type FileId } from '../../protocol/index.js';
 import { safeType } from '../../protocol/files/routes.js';
 import type { LiveQuery } from '../../replica/space/live.js';
+import { textOf } from './drivers/base64.js';
 import type { FileMachine, FileState } from './machine/file-machine.js';
 import type { FileAddress } from './machine/file-server.js';
 import type { Bytes } from './machine/outputs.js';
@@ -39,7 +41,7 @@ export interface FileUrl {
   readonly url: string;
   /**
    * When a server URL expires, in milliseconds since 1970 on this device's clock. Ask for a new URL
-   * then. A `blob:` URL doesn't expire.
+   * then. A `blob:` or `data:` URL doesn't expire.
    */
   readonly endsAt?: number;
   /** Frees the memory behind a `blob:` URL, which then no longer works. */
@@ -110,7 +112,10 @@ export class Files<A extends AppDefinition = AppDefinition> {
     if ((size ?? byteLength) === undefined) throw badArgument('add(blob), or add(bytes)');
     const part = async (from: number, to: number): Promise<Bytes> => {
       if ('size' in content) {
-        const bytes = new Uint8Array(await content.slice(from, to).arrayBuffer());
+        const slice = content.slice(from, to);
+        // React Native's blobs can be read only through a response.
+        const readable = typeof slice.arrayBuffer === 'function' ? slice : new Response(slice);
+        const bytes = new Uint8Array(await readable.arrayBuffer());
         // Firefox gives what is left of a file that has become shorter on disk.
         if (bytes.length !== to - from) throw new Error('its size has changed');
         return bytes;
@@ -136,7 +141,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * device or through a space that is open here. It does nothing if this space already has the
    * file.
    *
-   * Errors: the same as for `add` and `blob`.
+   * Errors: the same as for `add` and `bytes`.
    */
   async copyIn(id: string, options: ReadOptions = {}): Promise<void> {
     const [file, { timeoutMs = 5_000 }] = [checked(id), options];
@@ -168,17 +173,24 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * requests and expires with the token or within an hour. `name` is the file name under which the
    * server's response is saved.
    *
-   * Errors: the same as for `blob`.
+   * In React Native, you get a `data:` URL for up to 16 MiB, and a server URL for any larger file.
+   *
+   * Errors: the same as for `bytes`.
    */
   async url(
     id: string, options: FileReadOptions & { readonly name?: string | undefined } = {},
   ): Promise<FileUrl> {
     const { type, name, timeoutMs = 5_000 } = options;
-    const what = { id: checked(id), type, name };
+    // A video as a `data:` URL would use up the memory of a phone.
+    const what = { id: checked(id), type, name, isRemote: isReactNative() };
     const remote = sizeOfFile(what.id) > BLOB_BYTES_MAX
       && await this.#wait<FileAddress | undefined>(
         options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
     if (remote) return { ...remote, release: () => undefined };
+    if (isReactNative()) {
+      const base64 = textOf(await this.bytes(id, options));
+      return { url: `data:${safeType(type)};base64,${base64}`, release: () => undefined };
+    }
     const url = URL.createObjectURL(await this.blob(id, options));
     return { url, release: () => URL.revokeObjectURL(url) };
   }
@@ -192,20 +204,38 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * errors: `not-leader` while the space moves to another node, `server-busy`, `file-hash-wrong`,
    * `forbidden`, `files-off`, `replica-closed`, or the signal's reason.
    */
+  async bytes(id: string, options: ReadOptions = {}): Promise<Uint8Array<ArrayBuffer>> {
+    const next = this.#reader(id, options);
+    // Any writer can put an ID with a huge size into a row, so memory is taken only for real bytes.
+    let chunk = await next();
+    const whole = new Uint8Array(sizeOfFile(checked(id)));
+    for (let at = 0; chunk; chunk = await next()) {
+      whole.set(chunk, at);
+      at += chunk.length;
+    }
+    return whole;
+  }
+
+  /**
+   * Returns the whole file as a `Blob`, which a browser need not keep in memory.
+   *
+   * Errors: the same as for `bytes`, and `platform-unsupported` in React Native.
+   */
   async blob(id: string, options: FileReadOptions = {}): Promise<Blob> {
     const next = this.#reader(id, options);
     // Browsers can move a `Blob` out of the memory, but no array.
     const parts: Blob[] = [];
-    for (let bytes = await next(); bytes; bytes = await next()) parts.push(new Blob([bytes]));
+    for (let bytes = await next(); bytes; bytes = await next()) parts.push(blobOf(bytes));
     return new Blob(parts, { type: safeType(options.type) });
   }
 
   /**
    * Streams the file chunk by chunk, using little memory. The stream fails with the errors of
-   * `blob`.
+   * `bytes`. The call throws `platform-unsupported` if there is no `ReadableStream`.
    */
   stream(id: string, options: ReadOptions = {}): ReadableStream<Uint8Array<ArrayBuffer>> {
     const next = this.#reader(id, options);
+    if (typeof ReadableStream === 'undefined') throw cannotMake('ReadableStream');
     return new ReadableStream({
       pull: async (controller) => {
         const bytes = await next();
@@ -346,6 +376,18 @@ function checked(id: string): FileId {
   if (isFileId(id)) return id;
   throw badArgument('the id that add() has returned');
 }
+
+function blobOf(bytes: Bytes): Blob {
+  try {
+    return new Blob([bytes]);
+  } catch (cause) {
+    throw cannotMake('Blob', cause);
+  }
+}
+
+const cannotMake = (kind: string, cause?: unknown): OxbowError => new OxbowError(
+  'platform-unsupported', `This runtime can't make a ${kind} from bytes. Use bytes(id).`, { cause },
+);
 
 const badArgument = (usage: string): OxbowError =>
   new OxbowError('bad-argument', `A call for files has a wrong argument. Use ${usage}.`);

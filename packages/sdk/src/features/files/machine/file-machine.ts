@@ -66,6 +66,11 @@ const CANCELLED = {
   code: 'upload-cancelled', message: 'The app has cancelled the upload. Add the file again.',
 };
 
+interface WantedAddress extends Pick<FileRequest, 'id' | 'type' | 'name'> {
+  /** Asks for the server's address even if this device or a peer has the file. */
+  readonly isRemote: boolean;
+}
+
 export class FileMachine implements FilesExtension {
   readonly #machine: ReplicaMachine;
   readonly #out: FileOutputs;
@@ -228,8 +233,7 @@ export class FileMachine implements FilesExtension {
 
   /** The address at which the server gives the whole file. Undefined: use `read`. */
   address(
-    space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>, timeoutMs: number,
-    done: Done<FileAddress | undefined>,
+    space: SpaceId, what: WantedAddress, timeoutMs: number, done: Done<FileAddress | undefined>,
   ): void {
     this.#patiently(
       timeoutMs, () => this.#address(this.#moves.sourceOf(space, what.id), what), done);
@@ -443,12 +447,10 @@ export class FileMachine implements FilesExtension {
     }, done);
   }
 
-  *#address(
-    space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>,
-  ): Task<FileAddress | undefined> {
-    if (isWhole(this.#copies.of(space, what.id))) return undefined;
+  *#address(space: SpaceId, { isRemote, ...what }: WantedAddress): Task<FileAddress | undefined> {
+    if (!isRemote && isWhole(this.#copies.of(space, what.id))) return undefined;
     if (this.#server.has(space, what.id)) return yield* this.#server.url('GET', space, what);
-    if (this.#peers?.has(space) === true) return undefined;
+    if (!isRemote && this.#peers?.has(space) === true) return undefined;
     throw this.#absent(space, what.id);
   }
 

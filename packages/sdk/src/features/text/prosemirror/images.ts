@@ -46,7 +46,7 @@ export function imageProps(files: ImageFiles, onError: (error: unknown) => void)
     return true;
   };
   return {
-    nodeViews: { image: (node) => imageView(node, files) },
+    nodeViews: { image: (node) => imageView(node, files, onError) },
     handlePaste: (view, { clipboardData }, slice) =>
       // Word processors add a picture of the text that they copy.
       (clipboardData?.getData('text/plain') === '' && add(view, clipboardData))
@@ -122,7 +122,7 @@ function filesIn(doc: Node, from: number, to: number): Set<string> {
   return ids;
 }
 
-function imageView(node: Node, files: ImageFiles): NodeView {
+function imageView(node: Node, files: ImageFiles, onError: (error: unknown) => void): NodeView {
   const { src } = node.attrs;
   // The browser must not try to load the id.
   const shown = isFileId(src) ? node.type.create({ ...node.attrs, src: 'data:,' }) : node;
@@ -131,6 +131,6 @@ function imageView(node: Node, files: ImageFiles): NodeView {
   const image = dom.querySelector('img') ?? dom;
   const destroy = followUrl((signal) => files.url(src, { signal }), (url) => {
     if (url !== undefined) image.setAttribute('src', url);
-  });
+  }, onError);
   return { dom, destroy };
 }

@@ -19,7 +19,9 @@ interface Picture {
 const pictures = new WeakMap<Element, Picture>();
 
 /** Returns a function that stops this, and releases the addresses. */
-export function showFilesIn(view: EditorView, files: ImageFiles): () => void {
+export function showFilesIn(
+  view: EditorView, files: ImageFiles, onError: (error: unknown) => void,
+): () => void {
   const stops = new Map<Picture, () => void>();
   const scan = (): void => {
     const unused = new Map(stops);
@@ -38,7 +40,7 @@ export function showFilesIn(view: EditorView, files: ImageFiles): () => void {
         // The view may have just been given another picture.
         if (image.getAttribute('src') === picture.url) setSource(view, image, url ?? null);
         picture.url = url ?? null;
-      }));
+      }, onError));
     });
     for (const [picture, stop] of unused) {
       stops.delete(picture);

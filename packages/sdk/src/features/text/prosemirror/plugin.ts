@@ -158,7 +158,7 @@ class Bound implements PluginView, Binding {
     this.#shared = shared;
     this.#shown = { doc: view.state.doc, forced: [], isExact: false, isKnown: true };
     const { text, options: { files } } = shared;
-    this.#releaseFiles = files && showFilesIn(view, files);
+    this.#releaseFiles = files && showFilesIn(view, files, (error) => text.report(error));
     // An editor that has the right document takes edits at once. Tiptap makes this view anew for
     // each plugin that it adds.
     const mayFit = countOf(view.state.doc) >= text.length;
