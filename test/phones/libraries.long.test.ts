@@ -1,11 +1,12 @@
 /** `sqlite()` on the other libraries. Those for phones run on a stand-in for their native code. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import ts from 'typescript';
 import { findNode24 } from '../../scripts/node-24.mjs';
+import { examplesOf } from '../docs/examples.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
-import { expectLaws, here, run } from './with-library.js';
+import { bundled, expectLaws, here, run, scratch } from './with-library.js';
 
 const folder = here('../../.tmp/sqlite-libraries');
 const modules = fetchedPackages(folder, {
@@ -16,6 +17,15 @@ const node24 = findNode24() ?? '';
 
 test.runIf(node24 !== '').each(['expo-sqlite', 'capacitor'])('a store in %s obeys the storage laws', (library) =>
   expectLaws(node24, library, modules));
+
+test.runIf(node24 !== '').each([
+  ['expo-sqlite', false], ['capacitor', true],
+])("the manual's client for %s keeps each user's work across logins (reload: %s)", async (library, reloads) => {
+  const example = examplesOf(readFileSync(here('../../docs/phones.md'), 'utf8')).find((code) => code.includes(library));
+  const recipe = ts.transpile(String(example).replace(/^import .*|^export /gm, ''), { target: ts.ScriptTarget.ES2023 });
+  const { stdout } = await run(node24, [await bundled('manual-client.js', library, modules), scratch(), recipe, String(reloads)]);
+  expect(JSON.parse(stdout)).toEqual([[], [], [], ['kept']]);
+});
 
 test('a store in better-sqlite3 obeys the storage laws', async () => {
   if (!existsSync(join(modules, 'better-sqlite3/build/Release/better_sqlite3.node'))) {

@@ -7,6 +7,7 @@ import { mustBeOptions } from './api/arguments.js';
 import { INSIDES } from './api/insides.js';
 import type { Replica } from './api/replica.js';
 import { reportOnConsole } from './drivers/console-report.js';
+import { isReactNative } from './drivers/react-native.js';
 import { indexedDb } from './drivers/storage/storage-indexeddb.js';
 import type { Storage } from './drivers/storage/storage.js';
 import { StoreWitness } from './drivers/storage/store-witness.js';
@@ -39,8 +40,11 @@ export interface ClientOptions<A extends AppDefinition>
   readonly tokenUrl?: string;
   /** Returns the user's token. Pass this instead of `tokenUrl` to get the token yourself. */
   readonly token?: (user: string) => string | Promise<string>;
-  /** Returns the user's store. The default is the IndexedDB store `NAME-USER`. */
-  readonly storage?: (user: string) => Storage;
+  /**
+   * Returns the user's store, or a promise of it. It may be called again for the same user, for
+   * example at their next login. The default is the IndexedDB store `NAME-USER`.
+   */
+  readonly storage?: (user: string) => Storage | Promise<Storage>;
   /** Returns more ways to sync, such as `[peers()]`, in addition to the server and `tabs()`. */
   readonly sync?: (user: string) => NonNullable<OpenOptions<A>['sync']>;
   /** Tells several clients of one app apart. Default: the name of the app. */
@@ -54,7 +58,7 @@ export type SignOutResult =
 
 interface Login<A extends AppDefinition> {
   readonly user: string;
-  readonly storage: Storage;
+  readonly storage: Storage | Promise<Storage>;
   readonly opening: Promise<Replica<A>>;
   replica?: Replica<A>;
 }
@@ -74,6 +78,9 @@ const SESSION_END_MS = 5_000;
 /** The Back button takes a page from the browser's HTTP cache, without asking the server. */
 const isFromHistory = (): boolean =>
   Object(performance.getEntriesByType?.('navigation')[0]).type === 'back_forward';
+
+const isComing = (storage: Storage | Promise<Storage>): storage is Promise<Storage> =>
+  'then' in Object(storage);
 
 const clients = new Map<string, unknown>();
 
@@ -116,6 +123,8 @@ export class Client<A extends AppDefinition> {
   /** The user who has signed out, while components that showed their data are still mounted. */
   #signedOut: string | undefined;
   #hasUsedStorage = false;
+  /** A library may fail if it is asked for a database that it is still opening. */
+  readonly #comingStorages = new Map<string, Promise<Storage>>();
   readonly #followers = new Set<Follower>();
   readonly #listeners = newListeners();
 
@@ -134,7 +143,7 @@ export class Client<A extends AppDefinition> {
     const known = this.#login;
     const isClosed = known?.replica?.[INSIDES].closing.isOpen === false;
     if (known !== undefined && known.user === user && !isClosed) return known.opening;
-    let storage: Storage;
+    let storage: Login<A>['storage'];
     try {
       storage = this.#storageOf(user);
     } catch (error) {
@@ -168,7 +177,7 @@ export class Client<A extends AppDefinition> {
   signOut(user: string, options: { readonly discard?: boolean } = {}): Promise<SignOutResult> {
     return this.#inTurn(async () => {
       const login = this.#login?.user === user ? this.#login : undefined;
-      const storage = login?.storage ?? this.#storageOf(user);
+      const storage = await (login?.storage ?? this.#storageOf(user));
       let replica = login?.replica;
       if (options.discard !== true) {
         replica = await this.#counted(user, storage);
@@ -192,7 +201,8 @@ export class Client<A extends AppDefinition> {
   unsentWork(user: string): Promise<UnsentWork> {
     return this.#inTurn(async () => {
       const own = this.replicaOf(user);
-      const storage = this.#storageOf(user);
+      const login = this.#login?.user === user ? this.#login : undefined;
+      const storage = await (login?.storage ?? this.#storageOf(user));
       const replica = await this.#counted(user, storage);
       const work = workOn(replica, await hasUnsavedTab(storage));
       if (replica !== own) await replica?.close();
@@ -220,13 +230,20 @@ export class Client<A extends AppDefinition> {
     if (replica?.health.online === false) replica.wake();
     const follower = { user, failed };
     this.#followers.add(follower);
-    this.#catchUpWithSignOut(user);
     const open = (): void => this.#openFor(user, (error) => {
       if (this.#followers.has(follower)) failed(error);
     });
     let timer: ReturnType<typeof setTimeout> | undefined;
+    const openLater = (): void => {
+      if (!this.#followers.has(follower)) return;
+      timer ??= setTimeout(() => this.#signedOut === user && open(), SESSION_END_MS);
+    };
+    this.#catchUpWithSignOut(user, () => {
+      this.#end(user);
+      openLater();
+    });
     if (this.#signedOut !== user) open();
-    else timer = setTimeout(() => this.#signedOut === user && open(), SESSION_END_MS);
+    else openLater();
     return () => {
       clearTimeout(timer);
       this.#followers.delete(follower);
@@ -247,16 +264,24 @@ export class Client<A extends AppDefinition> {
     });
   }
 
-  /** The page's HTML has the user's rows, and may be older than their last sign-out. */
-  #catchUpWithSignOut(user: string): void {
+  /**
+   * The page's HTML has the user's rows, and may be older than their last sign-out. If that came
+   * while the page was loading, `onMissed` is called before the store is opened.
+   */
+  #catchUpWithSignOut(user: string, onMissed: () => void): void {
     if (this.#hasUsedStorage || !('document' in globalThis)) return;
-    const name = caught(() => this.#storageOf(user).sharedName);
+    const look = (storage: Storage | undefined): void => {
+      if (storage?.sharedName === undefined) return;
+      const deletedAt = Number(new StoreWitness(storage.sharedName).deletion);
+      if (deletedAt > performance.timeOrigin && deletedAt <= Date.now()) onMissed();
+      // Such a page's age is unknown. If the user has logged in again, the replica has the rows.
+      else if (deletedAt > 0 && isFromHistory()) noteSignOut(this.#report);
+    };
     // If there is no such store, `open` says why.
-    if (!name.ok || name.value === undefined) return;
-    const deletedAt = Number(new StoreWitness(name.value).deletion);
-    if (deletedAt > performance.timeOrigin && deletedAt <= Date.now()) this.#end(user);
-    // The age of such a page is unknown. If the user has logged in again, the replica has the rows.
-    else if (deletedAt > 0 && isFromHistory()) noteSignOut(this.#report);
+    const storage = caught(() => this.#storageOf(user));
+    if (!storage.ok) return;
+    if (isComing(storage.value)) storage.value.then(look, () => undefined);
+    else look(storage.value);
   }
 
   /** It is no failure if another user is opened in the meantime, or another tab signs out. */
@@ -267,9 +292,12 @@ export class Client<A extends AppDefinition> {
   }
 
   async #start(login: Login<A>): Promise<Replica<A>> {
-    const { user, storage } = login;
+    const { user } = login;
     if (this.#login !== login) throw replicaClosed();
-    const replica = await this.#openReplica(user, storage).catch((error: OxbowError) => {
+    const replica = await Promise.resolve(login.storage).then((storage) => {
+      if (this.#login !== login) throw replicaClosed();
+      return this.#openReplica(user, storage);
+    }).catch((error: OxbowError) => {
       if (this.#login !== login) throw replicaClosed();
       if (error.code === 'store-deleted') this.#end(user);
       else this.#login = undefined;
@@ -305,7 +333,7 @@ export class Client<A extends AppDefinition> {
     const sync = [...options.sync?.(user) ?? []];
     // An environment variable that is not set must not turn syncing off.
     if ('url' in options) sync.push(server(options.url ?? 'undefined', this.#tokenOf(user)));
-    if (canShare(storage)) sync.push(tabs());
+    if (storage && canShare(storage)) sync.push(tabs());
     const login = this.#login;
     const onReport = (error: OxbowError): void => {
       if (error.code === 'store-other-user' && login?.user === user) this.#giveWay(login, error);
@@ -332,16 +360,27 @@ export class Client<A extends AppDefinition> {
     const { token, tokenUrl } = this.#options;
     if (token !== undefined) return { token: () => (this.#options.token ?? token)(user) };
     if (tokenUrl === undefined) return {};
+    if (isReactNative() && !globalThis.location && !/^https?:/i.test(tokenUrl)) {
+      throw new OxbowError('bad-argument', 'A native app needs a whole tokenUrl, with https://.');
+    }
     return { token: () => fetchToken(this.#options.tokenUrl ?? tokenUrl) };
   }
 
-  #storageOf(user: string): Storage {
+  #storageOf(user: string): Storage | Promise<Storage> {
     if (typeof user !== 'string' || user === '') {
       throw new OxbowError('bad-argument', "Pass the user's ID as a string, as it is in their token.");
     }
     this.#hasUsedStorage = true;
     const { app, name = app.name, storage } = this.#options;
-    if (storage !== undefined) return storage(user);
+    if (storage !== undefined) {
+      const given = this.#comingStorages.get(user) ?? storage(user);
+      if (isComing(given)) {
+        this.#comingStorages.set(user, given);
+        const forget = (): unknown => this.#comingStorages.delete(user);
+        given.then(forget, forget);
+      }
+      return given;
+    }
     if ('indexedDB' in globalThis || 'document' in globalThis) return indexedDb(`${name}-${user}`);
     throw new OxbowError(
       'platform-unsupported',

@@ -83,7 +83,8 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
  * opening afterwards is closed again.
  *
  * Errors: `platform-unsupported`, `bad-argument`, `bad-app`, `storage-missing`, `store-in-use`,
- * `store-newer`, `store-damaged`, and `store-unavailable` (only if `fallbackToMemory` is false).
+ * `store-newer`, `store-damaged`, `bad-server-url` for a path outside a web page, and
+ * `store-unavailable` (only if `fallbackToMemory` is false).
  *
  * @example
  * ```ts
@@ -111,11 +112,15 @@ export async function openReplica<A extends AppDefinition>(
   if (!storage) {
     throw new OxbowError('storage-missing', 'The storage option is missing. Use indexedDb(name) or memory().');
   }
+  if (typeof storage.open !== 'function') {
+    throw new OxbowError('bad-argument', 'Pass a storage, such as sqlite(db). If you have a promise of one, await it.');
+  }
+  const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
+  for (const transport of transports) transport.check?.();
   const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
   const loadingPresence = app.presence && presenceOr(onReport);
   const near = sync.find(isPeers);
   const peers = near && await near.open(storage, onReport, entropy);
-  const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
   const [presence, checks, joint, files, passing] = await Promise.all([

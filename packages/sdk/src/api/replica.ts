@@ -331,11 +331,23 @@ export class Replica<A extends AppDefinition> {
    * ```ts
    * AppState.addEventListener('change', (state) => {
    *   if (state === 'active') replica.wake();
+   *   else replica.flush();
    * });
    * ```
    */
   wake(): void {
     this.#parts.page.present.hurry();
+  }
+
+  /**
+   * Call this when a native app leaves the foreground, where its timers may stop. It starts to save
+   * whatever is waiting for a timer, such as the last keystrokes in a shared text. It does nothing
+   * after `close()`. In a web page, Oxbow does this for you.
+   */
+  flush(): void {
+    if (!this.#closing.isOpen) return;
+    this.#closing.writeDrafts();
+    this.#parts.page.present.saveNow();
   }
 
   /**

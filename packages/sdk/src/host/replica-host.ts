@@ -444,6 +444,13 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     if (this.phase === 'running') this.machine.hurry(this.#steady.now());
   }
 
+  /** Also writes what could wait. The caller may be a listener, which runs inside a turn. */
+  saveNow(): void {
+    this.config.clock.soon(() => {
+      if (this.phase === 'running') this.machine.endTurn(this.now, true);
+    });
+  }
+
   /**
    * The user leaves the page and may come back to it. Writes unsaved changes now and nothing later,
    * and releases the store and the links. Changes that the app makes after that stay in memory

@@ -7,6 +7,7 @@
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
+import { isReactNative } from '../react-native.js';
 import type { ReadBinary } from './inflate.js';
 import type { LinkEvents, Transport } from './transport.js';
 
@@ -75,6 +76,8 @@ export function socketTransport(
     name: options.name ?? withoutQuery(first),
     addresses, preferFirst: options.preferFirst,
     features: newReader ? [QUIET, SLICES, DEFLATE, DEFLATE_PAST] : [QUIET, SLICES],
+    // This can't be checked earlier, because a page's modules also run on its web server.
+    check: () => mustResolve(addresses),
     // reason: each kind of socket declares its handlers with its own event classes. The parts used
     // here agree.
     connect: (events, address = first) =>
@@ -96,6 +99,16 @@ function mustBeSome(urls: readonly string[]): readonly [string, ...string[]] {
     ? `A server has 1 to ${limits.addressesMax} addresses, not ${urls.length}.`
     : `'${withoutQuery(bad)}' is not the address of a server.`;
   throw new OxbowError('bad-server-url', `${problem} Use a ws: or wss: URL.`);
+}
+
+/** Expo has a `location` during development, but its sockets don't use it. */
+function mustResolve(urls: readonly string[]): void {
+  const path = urls.find((url) => url.startsWith('/'));
+  if (path === undefined || (!isReactNative() && /^http/.test(globalThis.location?.href))) return;
+  throw new OxbowError(
+    'bad-server-url',
+    `'${withoutQuery(path)}' is a path, which works only in a web page. Use a ws: or wss: URL.`,
+  );
 }
 
 /** The query of a URL may contain secrets. */

@@ -42,6 +42,8 @@ export interface Transport {
   readonly preferFirst?: boolean | undefined;
   /** The protocol features that the replica announces when it connects. */
   readonly features?: readonly string[] | undefined;
+  /** Throws if the transport can never connect here. `openReplica` calls it. @internal */
+  check?(): void;
   /**
    * Starts one connection attempt, and returns a function that abandons it. `address` is one of the
    * `addresses` or one that a server redirected to, and a transport without addresses ignores it.
