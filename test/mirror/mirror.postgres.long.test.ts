@@ -312,7 +312,7 @@ describe.concurrent('from the devices to the database', () => {
     expect(await sql('select xmin from orders')).toEqual(version);
     await sql('alter table orders drop amount');
     shop.mutate.order({ id: 'a', product: 1, amount: 2 });
-    await expect.poll(() => said('feed-failed')).toMatch(/row "a" of 'order'.*amount.* does not exist. Correct the table/);
+    await expect.poll(() => said('feed-failed')).toMatch(/row "a" of 'order'.*: column amount does not exist. Correct the table/);
   });
 
   test('the rows of a deleted space leave the database', async (context) => {

@@ -1,10 +1,12 @@
 /** Releases, outages and an operator's requests change only the rows that they must. */
+import { mirrorSql } from '@oxbow/sdk/mirror';
 import { describe, test, type TestContext } from 'vitest';
 import { PATIENT, SERVER_KINDS, type StageOptions } from '../stage/stage.js';
 import { appOf, type Options, type Order } from './app.js';
 import { open, order, usual } from './audited-shop.js';
 
 const CONFIRM = "update mirror_shop.failure set code = 'confirmed' where code = 'mirror-rows-kept'";
+const REQUEST = "update mirror_shop.state set requests = requests + 1 where direction = 'write'";
 const ROUND = "update mirror_shop.state set requests = requests + 1 where direction = 'round'";
 
 const writing = (changes: Partial<NonNullable<NonNullable<Options['write']>['order']>>): Partial<Options> =>
@@ -24,6 +26,8 @@ async function copied(context: TestContext, more = writing({}), options: StageOp
     ...shop,
     has: (columns: string, all: string, table = 'orders') => context.expect.poll(
       () => sql(`select string_agg(concat(id, ${columns}), ' ' order by id) as all from ${table}`), PATIENT).toEqual([{ all }]),
+    add: (id: string, space: string) =>
+      device.transact([space], { id, timeoutMs: PATIENT.timeout }, (tx) => tx.in(space).order.put(order(id))),
     move: (id: string, from: string, to: string) => device.transact([from, to], { id: id + to, timeoutMs: PATIENT.timeout }, (tx) => {
       tx.in(from).order.delete(id);
       tx.in(to).order.put(order(id));
@@ -88,6 +92,75 @@ describe.concurrent('a release', () => {
     await has('amount, note', 'a2Bob b2Ann c1Ann d1Ann');
   });
 
+  test.for([
+    ['left to the team', undefined, '', 'a b2 c1 d1'],
+    ['dropped and added again', undefined, 'alter table orders drop note, add note text', 'a1 b2 c1 d1'],
+    ['replaced by another one', 'remark', '', 'a b2 c1 d1'],
+  ] as const)('that is rolled back sets only the due values of a column that was %s', async ([, other, text, rows], context) => {
+    const noting = (name?: string) => writing({ row: ({ product, amount }) => ({ product, amount, ...(name && { [name]: amount }) }) });
+    const { sql, start, edit, has } = await copied(context, noting('note'));
+    await sql("update orders set note = null where id = 'a'; alter table orders add remark text");
+    await edit([order('d')]);
+    const stop = await start(noting(other));
+    await has('note', 'a b1 c1 d');
+    await edit([order('b', 2)]);
+    await has('amount', 'a1 b2 c1 d1');
+    await stop();
+    await sql(`${ROUND}; ${text}`);
+    await start(noting('note'));
+    await has('note', rows);
+  });
+
+  test("keeps the team's null in a renamed column", async (context) => {
+    const { sql, start, edit, has } = await copied(context, writing({ row: ({ product, amount }) => ({ product, amount, note: '!' }) }));
+    await sql("update orders set note = null where id = 'a'; alter table orders rename note to remark");
+    await edit([order('d')]);
+    await start(writing({ row: ({ product, amount }) => ({ product, amount, remark: '!' }) }));
+    await has('remark', 'a b! c! d!');
+  });
+
+  test.for(['`row`', 'a migration'])('that changes a column by %s takes only the edits of copied fields for edits', async (how, context) => {
+    const { sql, start, deploy, edit, shopOf, has, fails } = await copied(context);
+    const starred = (product: number, stars: number) => ['a', 'b'].map((id) => ({ ...order(id), product, stars }));
+    await sql(`${TEAM} delete from orders where id = 'c'`);
+    await edit([...starred(1, 1), order('c', 2)]);
+    if (how === 'a migration') {
+      await deploy(appOf(2, (row) => ({ ...row, product: 7 })));
+      await (await shopOf('bob')).edit(starred(7, 2));
+    }
+    await start(writing(how === '`row`' ? { row: ({ amount }) => ({ product: 7, amount }) } : {}));
+    await has('product, amount', 'a79 c72');
+    await fails([]);
+  });
+
+  test("keeps the team's value if `row` returns the same one in another form", async (context) => {
+    const { sql, start, edit, has } = await copied(context);
+    await sql(`${TEAM} alter table orders alter amount type numeric(8, 2)`);
+    const stop = await start(writing({ row: ({ amount }) => ({ product: 2, amount: String(amount) }) }));
+    await has('product, amount', 'a29.00 c21.00');
+    await stop();
+    await edit([order('d')]);
+    await start(writing({}));
+    await has('product, amount', 'a19.00 c11.00 d11.00');
+  });
+
+  test.for([
+    ['emptied', 'delete from orders', 'd1 e1', 'mirror-rows-differ', /orders lacks 1 .* "a"\./],
+    ['copied', 'insert into sales table orders', 'a2 b1 c1 d1 e1', 'mirror-rows-kept', /"c" .* before a change to the mirror's `write`/],
+  ] as const)('that is rolled back gives the %s old table only what it has missed', async ([, text, rows, code, message], context) => {
+    const { sql, start, edit, add, has, fails, status } = await copied(context);
+    await sql(`create table sales (like orders including all); ${text}`);
+    const stop = await start(writing({ table: 'sales' }));
+    await edit([order('a', 2), order('d')], ['c']);
+    await add('e', 'shop/2');
+    await has('amount', 'a2 b1 d1 e1', 'sales');
+    await stop();
+    await start(writing({}));
+    await has('amount', rows);
+    await fails([code]);
+    context.expect((await status()).failures[0]?.message).toMatch(message);
+  });
+
   test('rewrites no row because `row` reads the clock', async (context) => {
     const clock = () => ({ product: Math.floor(performance.now() / 1_000), note: new Date() });
     const { start, edit, sees } = await copied(context, writing({ row: (one) => ({ ...clock(), amount: one.amount }) }));
@@ -130,6 +203,21 @@ describe.concurrent('after the server has trimmed commits, the mirror', () => {
     await has('amount', 'a1 b1 c1');
   });
 
+  test.for(['an outage', 'a migration'])('reports an edit before %s to a row that the team has deleted', async (what, context) => {
+    const { stage, sql, start, deploy, edit, has, fails, status } = await copied(context);
+    await sql("delete from orders where id <> 'a'");
+    await edit([order('a', 2), order('b', 2)]);
+    await stage.forgetHistory('shop/1');
+    if (what === 'a migration') await deploy(appOf(2, (row) => ({ ...row, stars: 0 })));
+    await start(writing({}));
+    await has('amount', 'a2');
+    await fails(['mirror-rows-differ']);
+    context.expect((await status()).failures[0]?.message).toMatch(/orders lacks 1 of the rows of 'shop.1', such as "b"\./);
+    await sql(REQUEST);
+    await has('amount', 'a2 b2 c1');
+    await fails([]);
+  });
+
   test.for(SERVER_KINDS)('on %s erases the copies of a deleted space without a confirmation', async (kind, context) => {
     const { stage, start, shopOf, has, fails } = await copied(context, writing({}), { kind });
     await stage.deleteSpace('shop/1');
@@ -163,6 +251,45 @@ describe.concurrent('the mirror', () => {
     await Promise.all([start(), start()]);
     await sees('d1 -a');
     await fails([]);
+  });
+
+  test.for(['the same', 'other'])('keeps a row that has passed through a second space, if a backend with %s options takes over', async (options, context) => {
+    const { sql, start, move, add, fails, has } = await copied(context);
+    await move('a', 'shop/1', 'shop/2');
+    await move('a', 'shop/2', 'archive');
+    await add('d', 'shop/2');
+    // Only the second space knows of the archive, and it goes on while the first one is stuck.
+    await sql("alter table mirror_shop.written add constraint stuck check (space <> 'shop/1') not valid");
+    const stop = await start(writing({}));
+    await has('amount', 'a1 b1 c1 d1');
+    await add('e', 'shop/2');
+    await has('amount', 'a1 b1 c1 d1 e1');
+    await stop();
+    await sql('alter table mirror_shop.written drop constraint stuck');
+    await start(options === 'other' ? {} : writing({}));
+    await fails(['mirror-rows-kept']);
+    await has('amount', 'a1 b1 c1 d1 e1');
+    await sql(CONFIRM);
+    await has('amount', 'b1 c1 d1 e1');
+    await fails([]);
+  });
+
+  test.for(['shop', 'other'])('brings no deleted row back when it is installed again as "%s"', async (name, context) => {
+    const { stage, sql, start, edit, add, has } = await copied(context);
+    const stop = await start(writing({}));
+    await add('d', 'shop/2');
+    await has('amount', 'a1 b1 c1 d1');
+    await stop();
+    await stage.forgetHistory('shop/1');
+    await sql(`delete from orders where id in ('b', 'd'); drop schema mirror_shop cascade; ${mirrorSql({ name, read: {} })}`);
+    await edit([order('e')]);
+    await add('f', 'shop/2');
+    await start({ ...writing({}), name, read: {} });
+    await has('amount', 'a1 c1 e1 f1');
+    context.expect(await sql(`select key from mirror_${name}.failure where code = 'mirror-rows-differ' order by key`))
+      .toEqual([{ key: 'b' }, { key: 'd' }]);
+    await edit([order('b', 2)]);
+    await has('amount', 'a1 b2 c1 e1 f1');
   });
 
   test('resets its own values in whatever form they are stored, but none of the team', async (context) => {

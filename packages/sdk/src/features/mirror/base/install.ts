@@ -68,6 +68,8 @@ ${chains.length > 0 ? placed : ''}create table if not exists ${schema}.state (
   basis text, planned timestamptz, compared timestamptz
 );
 insert into ${schema}.state select unnest(array['read', 'write']) except select direction from ${schema}.state;
+insert into ${schema}.state (direction, planned) select 'installed', now()
+  where not exists (select from ${schema}.state where direction = 'installed');
 do ${dollarQuoted(installing(schema, triggers, chains))};
 `;
 }

@@ -15,7 +15,7 @@ import type { FeedControl } from '../../backend/feed/delivery.js';
 import { PassingRefusal, Refusal, REFUSED, rowNameOf, textOf, type RowName } from './rows/changes.js';
 import { rowsOf, type Queries } from '../base/database.js';
 import type { RefusedWrite } from './rows/evidence.js';
-import { ACCEPTED, rowsKept } from './rows/kept-rows.js';
+import { ACCEPTED, gapOf, rowsKept } from './rows/kept-rows.js';
 import { isInPattern } from '../base/options.js';
 import { LOOK_MS, requestSql, type Run } from '../base/run.js';
 import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../base/status.js';
@@ -38,8 +38,6 @@ interface Outcome {
   /** Undefined if the change has had all rows of the space. */
   readonly written: readonly RowName[] | undefined;
   readonly left: readonly (LeftOut & RefusedWrite)[];
-  /** The rows that have left the space. The table may still have them in an earlier one. */
-  readonly departed: readonly RowName[];
 }
 
 /** The refused rows of a space. */
@@ -83,11 +81,10 @@ export class DeferredWrites {
       && [...feed.unlisted(), ...this.#unlisted].every((space) => feed.isListed(space));
   }
 
-  /** Rows that have moved to this space up to `csn` may have moved on unseen. */
   async noteGap(space: string, history: string, csn: number): Promise<void> {
     const { database } = this.#run;
     if (csn <= (this.#gaps.get(space) ?? 0)) return;
-    await noteFailures(database, database.schema, [{ direction: 'gap', space, table: '', key: history, code: UNCHECKED, message: String(csn) }]);
+    await noteFailures(database, database.schema, [gapOf(space, history, csn)]);
     this.#gaps.set(space, csn);
   }
 
@@ -164,7 +161,7 @@ export class DeferredWrites {
   }
 
   async store(db: Queries, space: string, outcome: Outcome): Promise<void> {
-    const [{ schema }, { waiting, written, left, departed }] = [this.#run.database, outcome];
+    const [{ schema }, { waiting, written, left }] = [this.#run.database, outcome];
     const names = this.#repairs.has(space) ? written ?? [] : [];
     await db.query(`
       delete from ${schema}.failure where direction in ('gone', 'bound', 'left', 'held', 'repair') and space = $1
@@ -173,7 +170,7 @@ export class DeferredWrites {
     const reported = new Set(this.#toReport(space, outcome));
     await noteFailures(db, schema, [
       ...listOf('gone', space, waiting.map(storedOf)),
-      ...listOf('bound', space, this.tombstones.destinationsOf([...waiting, ...departed])),
+      ...listOf('bound', space, this.tombstones.destinationsOf(waiting)),
       ...listOf('left', space, this.#leftAfter(space, outcome).map((row) => [...storedOf(row), row.isPut, row.isEdit])),
       ...left.map(({ table, key, refusal }) => ({
         direction: 'repair', space, table, key: String(key),
@@ -261,7 +258,7 @@ export class DeferredWrites {
     for (const space of due) this.#feed.deliver(space, 'commits');
     const hidden = this.tombstones.hidden();
     this.#lookAgainAt(all.filter(({ id }) => hidden.has(id)), now);
-    await this.#tellMoved(all, hidden, isRefused);
+    await this.#tellMoved(all.filter(({ hasPassed }) => !hasPassed), hidden, isRefused);
     return [...all, ...this.#repairs.values()]
       .reduce((ageMs, { since }) => Math.max(ageMs, now - since), 0);
   }
@@ -321,7 +318,7 @@ export class DeferredWrites {
     const some = `some have left it, such as ${JSON.stringify(String(key))} of '${table}'`;
     const keeping = `To keep one for good, set its ${options.write?.[table]?.spaceColumn} to null`;
     if (destination === '' || this.#feed.isListed(destination)) {
-      return rowsKept(schema, space, `${some}. The commit that shows whether they were deleted or moved is trimmed, or in a space that the backend's token cannot read`, keeping);
+      return rowsKept(schema, space, `${some}. The commit that shows whether they were deleted or moved is trimmed, is in a space that the backend's token cannot read, or was made before a change to the mirror's \`write\` or \`spaces\``, keeping);
     }
     const moved = `${some}. They may have moved to '${destination}'`;
     return isInPattern(options.spaces, destination)

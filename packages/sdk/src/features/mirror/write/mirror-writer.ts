@@ -16,6 +16,7 @@ import {
 import { CommitLog, isMigration, type ReadSpace } from './rows/commit-log.js';
 import { decide, type AbsentRow } from './rows/decision.js';
 import { Evidence } from './rows/evidence.js';
+import { inheritedIn } from './rows/inherited.js';
 import {
   causeOf, cureOfTable, isAboutTable, isBlocked, isReference, isTimeout, rowsOf,
   type Queries,
@@ -39,7 +40,7 @@ import { UNKNOWN, type LastWrite, type Tombstones } from './rows/tombstones.js';
 import { Turns } from './turns.js';
 import { VolatileColumns } from './rows/volatile-columns.js';
 import { RowLocator, type SpacesWith } from './rows/row-locator.js';
-import { NeedsReview, Writing } from './sql/writing.js';
+import { blaming, NeedsReview, Writing } from './sql/writing.js';
 
 /** Minimum time and attempts for retrying a blocked transaction, before the space is paused. */
 const LOCK_RETRY = { ms: 1_000, attemptsMin: 4, pauseMs: 10 };
@@ -207,12 +208,15 @@ export class MirrorWriter {
     const isOfOtherTables = given.kind === 'commits'
       && !entries.some(({ effects }) => effects.some(({ table }) => this.#tables.has(table)));
     if (isOfOtherTables && tombstones.isEmpty && !deferred.isRetryDue(space)) return;
-    const { before, isHeld } = await database.transaction('own', async (db) => {
+    const { before, ...past } = await database.transaction('own', async (db) => {
       await this.#fence(db);
       const record = await (await Records.open(db, database.schema)).ofSpace(space);
       const origin = originOf(this.#run, given.history);
       const standing = await standingOf(db, database.schema, space, origin);
-      return { before: record, isHeld: standing === 'held' || standing === 'confirmed' };
+      return {
+        before: record, isHeld: standing === 'held' || standing === 'confirmed',
+        isInherited: !record && (await inheritedIn(db, database.schema, space)).size > 0,
+      };
     });
     const log = new CommitLog(this.#run, given.history, this.#readSpace);
     // The feed gives new commits first, so a busy space would never get its retry.
@@ -220,7 +224,7 @@ export class MirrorWriter {
       && (!before || deferred.isRetryDue(space) || entries.some(isMigration));
     const arrival = needsRows
       ? { change: (await log.whole(space)).change, entries: [] } : { change: given, entries };
-    const progress = await progressOf(log, { ...arrival, before, isHeld });
+    const progress = await progressOf(log, { ...arrival, ...past, before });
     const { change } = progress;
     const evidence = new Evidence(progress, deferred.leftIn(space));
     const writes = this.#lastWrites(change, evidence);
@@ -354,6 +358,24 @@ export class MirrorWriter {
       .filter((row) => evidence.destinationsOf(row).length > 0);
   }
 
+  /** The rows that have left this space, but that the table still has in an earlier one. */
+  async #passedThrough(job: Omit<Job, 'record'>, writing: Writing): Promise<RowName[]> {
+    const { change, deferred: { tombstones } } = job;
+    const waiting = tombstones.waitingIn(change.space);
+    const bound = new Set(tombstones.destinationsOf(waiting)
+      .flatMap(([to, ids]) => (to === UNKNOWN.space ? [] : ids)));
+    const departed = [...waiting.filter(({ id }) => bound.has(id)), ...this.#departedIn(job)];
+    const passed: RowName[][] = [];
+    for (const work of this.#worksOf(change, departed.map((one) => ({ ...one, row: null })))) {
+      if (work.deleted.length === 0) continue;
+      await blaming(work, async () => {
+        const entries = await (await writing.targetOf(work)).inEarlierSpaces();
+        passed.push(entries.map(({ key }) => rowNameOf(work, key)));
+      });
+    }
+    return passed.flat();
+  }
+
   #expectMoves(job: Omit<Job, 'record'>): void {
     for (const row of this.#departedIn(job)) {
       for (const to of job.evidence.destinationsOf(row)) job.deferred.tombstones.expect(row.id, to);
@@ -375,7 +397,11 @@ export class MirrorWriter {
         ...transaction, run, progress, evidence, deferred, standing,
         volatile: this.#volatile, signal: job.call.signal,
       }, works);
-      if (found.kind === 'current') return { ...found, isConfirmed: standing === 'confirmed' };
+      if (found.kind === 'current') {
+        const isConfirmed = standing === 'confirmed';
+        const passed = isConfirmed ? [] : await this.#passedThrough(job, transaction.writing);
+        return { ...found, isConfirmed, passed };
+      }
       invariant(standing !== 'confirmed', 'a confirmed space is never held');
       const tables = works.filter(({ name }) => found.differing.some((row) => row.table === name));
       await deferred.hold(db, space, found.differing);
@@ -387,7 +413,7 @@ export class MirrorWriter {
 
     const lacking = verdict.lacking.map((row) => ({ ...row, ...decide(row) }));
     const staying = lacking.filter(({ action }) => action !== 'delete');
-    const texts = new Set(staying.map(textOf));
+    const texts = new Set([...staying, ...verdict.passed].map(textOf));
     tombstones.dropArrived(tombstones.of(space).filter((one) => !texts.has(textOf(one))));
     // The destinations of rows without a tombstone may have been forgotten during the review.
     this.#expectMoves(job);
@@ -396,6 +422,9 @@ export class MirrorWriter {
       tombstones.add(space, row, home.clock.now());
       if (row.action === 'keep') tombstones.expect(row.id, UNKNOWN);
     }
+    for (const row of verdict.passed) tombstones.add(space, row, home.clock.now());
+    const passed = new Set(verdict.passed.map(textOf));
+    for (const one of tombstones.of(space)) one.hasPassed = passed.has(textOf(one));
     const deletions = lacking.filter(({ action }) => action === 'delete')
       .map((row) => ({ ...row, row: null, csn: change.csn, kind: 'deletion' as const }));
     // After a confirmation, the database no longer has the lost work, so its replay is a change.
@@ -443,7 +472,7 @@ export class MirrorWriter {
         delete from ${schema}.failure where space = $1 and direction in ('write', 'doubt')
           and ($2 or direction = 'write' and code <> $3)`, [space, isSettled, CONFIRMED]);
       const outcome = {
-        waiting, departed: kind === 'rows' ? this.#departedIn(job) : [],
+        waiting,
         left: left.map((row) => ({ ...row, isEdit: job.evidence.ofPresent(row) === 'edit' })),
         written: kind === 'rows' ? undefined : job.writes,
       };

@@ -4,6 +4,7 @@
  *
  * - A space that has gone back is held.
  * - The rows of a table without records are adopted as they are.
+ * - A row that the table lacks is reported if a commit that the mirror can't see may be due.
  * - An operator's request makes every row due, and every other row of the space in the table.
  */
 import { keyText, keyValue } from '../../../model/index.js';
@@ -19,6 +20,8 @@ import {
 import { lostColumns, type AbsentRow, type RowRecord } from './rows/decision.js';
 import type { DeferredWrites } from './deferred-writes.js';
 import type { Evidence } from './rows/evidence.js';
+import { inheritedIn } from './rows/inherited.js';
+import { hasInputs, inputsOf } from './rows/inputs.js';
 import { isInDoubt, type Standing } from './rows/kept-rows.js';
 import type { Progress } from './rows/progress.js';
 import {
@@ -26,7 +29,11 @@ import {
 } from './rows/records.js';
 import { followRename } from './rows/renamed-tables.js';
 import type { VolatileColumns } from './rows/volatile-columns.js';
+import type { Presence } from './sql/target.js';
 import { blaming, type Writing } from './sql/writing.js';
+
+/** A report names so many of the rows that a table lacks, each by the start of its key. */
+const NAMED = { rowsMax: 20, charsMax: 200 };
 
 export interface ReviewParts {
   readonly run: Run;
@@ -84,25 +91,32 @@ export async function review(parts: ReviewParts, works: readonly Work[]): Promis
   const requests = Number(counts?.now);
   const isRequested = requests > (before?.requests ?? Number(counts?.first));
 
+  const inherited = await inheritedIn(db, schema, space);
   const tables: TableReview[] = [];
   for (const work of works) {
     await blaming(work, async () => {
       before = await followRename(parts, schema, work, before);
-      tables.push(await reviewTable(parts, work, before, isRequested));
+      const inheritedAt = inherited.get(work.name);
+      tables.push(await reviewTable(parts, work, { before, isRequested, inheritedAt }));
     });
   }
   if (standing !== 'confirmed' && !isErased && tables.some(({ isBehind }) => isBehind)) {
     return { kind: 'behind', differing: tables.flatMap(({ differing }) => differing) };
   }
   if (isRequested || isErased) await db.query(`delete from ${schema}.failure where direction = 'adopted' and space = $1`, [space]);
+  if (inherited.size > 0) await db.query(`delete from ${schema}.failure where direction = 'inherited' and space = $1`, [space]);
   const notices: OxbowError[] = [];
-  for (const { work, replaced, unexplained } of tables) {
+  for (const { work, replaced, unexplained, withheld } of tables) {
     await records.putRows(work, replaced);
-    if (unexplained.length === 0) continue;
-    const notice = rowsDiffer(schema, work, unexplained);
-    const { code, message } = notice;
-    await noteFailures(db, schema, [{ direction: 'adopted', space, table: work.name, key: '', code, message }]);
-    notices.push(notice);
+    const note = async (key: string, notice: OxbowError): Promise<void> => {
+      const { code, message } = notice;
+      await noteFailures(db, schema, [{ direction: 'adopted', space, table: work.name, key, code, message }]);
+      notices.push(notice);
+    };
+    if (unexplained.length > 0) await note('', rowsDiffer(schema, work, unexplained));
+    // With a key of its own, this report does not replace that of an earlier outage.
+    const keys = withheld.map(({ key }) => String(key).slice(0, NAMED.charsMax));
+    if (keys[0] !== undefined) await note(keys[0], rowsMissing(schema, work, keys));
   }
   return { kind: 'current', requests, notices, lacking: tables.flatMap(({ lacking }) => lacking) };
 }
@@ -116,10 +130,19 @@ interface TableReview {
   readonly replaced: readonly RowRecord[];
   /** The adopted rows that differ, and that may have changed in Oxbow. */
   readonly unexplained: readonly RowName[];
+  /** The rows that the table lacks and does not get, although a device may have written them. */
+  readonly withheld: readonly Entry[];
+}
+
+interface TablePast {
+  readonly before: SpaceRecord | undefined;
+  readonly isRequested: boolean;
+  /** Set if an earlier mirror may have copied the commits up to this time. */
+  readonly inheritedAt: number | undefined;
 }
 
 async function reviewTable(
-  parts: ReviewParts, work: Work, before: SpaceRecord | undefined, isRequested: boolean,
+  parts: ReviewParts, work: Work, { before, isRequested, inheritedAt }: TablePast,
 ): Promise<TableReview> {
   const { run, records, writing, progress, evidence, standing, deferred } = parts;
   const { restore, isComplete, isErased } = progress;
@@ -142,10 +165,10 @@ async function reviewTable(
   const held = new Set(others.map(inGone));
   const strangers = others.filter((name) => inGone(name) === undefined);
   const unrecorded = work.kept.filter(({ key }) => isAdopting && !recorded.has(keyText(key)));
-  const standings = [...await target?.standings(unrecorded) ?? []];
-  const unequal = standings.filter(([, isEqual]) => !isEqual).map(([entry]) => nameOf(entry));
+  const presence = await target?.presenceOf(unrecorded);
+  const those = (kind: Presence) => unrecorded.filter((entry) => presence?.get(entry) === kind);
+  const [equal, unequal] = [new Set(those('equal')), those('unequal')];
 
-  const equal = new Set(standings.filter(([, isEqual]) => isEqual).map(([entry]) => entry));
   const changed = restore === undefined ? [] : work.kept.filter((entry) => {
     const record = recorded.get(keyText(entry.key));
     return record?.source !== recordOf(entry, version).source && !equal.has(entry)
@@ -165,6 +188,11 @@ async function reviewTable(
   const isDue = (name: RowName): boolean => isRequested || isConfirmed || (isErased && wasCopied)
     || (isAdopting && (isUnwritten(name) || inCommits(name) !== undefined));
   const doomed = strangers.filter(isDue);
+  const mayBeDeleted = (name: RowName): boolean => (inheritedAt === undefined
+    ? wasCopied && equal.size + unequal.length > 0 : !evidence.isEditedSince(name, inheritedAt));
+  const missing = those('missing')
+    .filter((one) => mayBeDeleted(nameOf(one)) && !isDue(nameOf(one)));
+  const adopted = [...equal, ...unequal, ...missing].filter((one) => !isDue(nameOf(one)));
 
   function evidenceOf(name: RowName): AbsentRow['evidence'] {
     if (isConfirmed) return 'operator';
@@ -181,10 +209,11 @@ async function reviewTable(
     ({ ...name, kind: 'absent', evidence: evidenceOf(name), isInTable, canMove: canMove(work.table) });
 
   await findVolatile(parts, work, recorded);
+  const missed = isRequested || isConfirmed ? [] : await missedEdits(parts, work, recorded);
   const shortened = withoutDroppedColumns(parts, work, recorded, isRequested);
   const requested = isRequested ? [...new Map([...recorded, ...shortened]).values()] : undefined;
   return {
-    work, isBehind, differing,
+    work, isBehind, differing, withheld: [...missing, ...missed],
     lacking: [
       ...gone.map((name) => absent(name, held.has(name))),
       ...doomed.map((name) => absent(name, true)),
@@ -192,11 +221,31 @@ async function reviewTable(
     replaced: [
       ...requested?.map((one) => ({ ...one, source: undefined })) ?? shortened.values(),
       ...doomed.map(({ key }) => ({ key: keyText(key), columns: {} })),
-      ...standings.filter(([one]) => !isDue(nameOf(one))).map(([one]) => recordOf(one, version)),
+      ...adopted.map((one) => ({ ...recordOf(one, version), inputs: inputsOf(work, one) })),
     ],
     unexplained: isAdopting && !isComplete
-      ? [...unequal, ...strangers].filter((name) => !isDue(name)) : [],
+      ? [...unequal.map(nameOf), ...strangers].filter((name) => !isDue(name)) : [],
   };
+}
+
+/** The rows that the team has deleted, and that a device may have edited by an unseen commit. */
+async function missedEdits(
+  { run, evidence, writing, progress }: ReviewParts, work: Work,
+  recorded: ReadonlyMap<string, RowRecord>,
+): Promise<Entry[]> {
+  const version = versionOf(run, work);
+  const changed = work.kept.filter((entry) => {
+    const before = recorded.get(keyText(entry.key));
+    if (before === undefined || before.source === recordOf(entry, version).source) return false;
+    const isExplained = progress.isComplete
+      && evidence.ofPresent({ table: work.name, key: entry.key }) !== 'none';
+    if (isExplained || hasInputs(entry.source, before.inputs)) return false;
+    const decision = evidence.decide(work, entry, before, version);
+    return decision.action === 'write' && decision.cause !== 'edit';
+  });
+  if (changed.length === 0) return [];
+  const presence = await (await writing.targetOf(work)).presenceOf(changed);
+  return changed.filter((entry) => presence.get(entry) === 'missing');
 }
 
 async function findVolatile(
@@ -248,4 +297,13 @@ const rowsDiffer = (
   schema: string, { space, table }: Work, rows: readonly RowName[],
 ): OxbowError => new OxbowError(
   'mirror-rows-differ',
-  `${table.table} differs from '${space}' in ${rows.length} of its rows, such as ${JSON.stringify(String(rows[0]?.key))}. The mirror has no record of which side has changed, so it leaves them alone. To keep your rows, run: delete from ${schema}.failure where code = 'mirror-rows-differ'. To replace them with those of Oxbow, run: update ${schema}.state set requests = requests + 1 where direction = 'write'.`);
+  `${table.table} differs from '${space}' in ${rows.length} of its rows, such as ${JSON.stringify(String(rows[0]?.key))}. The mirror has no record of which side has changed, so it leaves them alone. ${choiceOf(schema)}`);
+
+const rowsMissing = (
+  schema: string, { space, table }: Work, keys: readonly string[],
+): OxbowError => new OxbowError(
+  'mirror-rows-differ',
+  `${table.table} lacks ${keys.length} of the rows of '${space}', such as ${keys.slice(0, NAMED.rowsMax).map((key) => JSON.stringify(key)).join(', ')}. You may have deleted them, and the mirror cannot tell whether a device has written them since, so it inserts each only with its next edit. ${choiceOf(schema)}`);
+
+const choiceOf = (schema: string): string =>
+  `To keep your rows as they are, run: delete from ${schema}.failure where code = 'mirror-rows-differ'. To replace them with those of Oxbow, run: update ${schema}.state set requests = requests + 1 where direction = 'write'.`;

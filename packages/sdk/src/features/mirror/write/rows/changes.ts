@@ -59,8 +59,10 @@ export class Refusal extends Error {
 
   constructor(work: Place, key: unknown, cause: unknown, cure = cureOf(key, cause)) {
     const row = key === undefined ? 'rows' : `the row ${JSON.stringify(String(key))}`;
+    // PostgreSQL names a missing column with the alias that target.ts gives its table.
+    const why = isAboutTable(cause) ? causeOf(cause).replace(' held.', ' ') : causeOf(cause);
     super(
-      `Cannot copy ${row} of '${work.name}' in '${work.space}' to ${work.table.table}: ${causeOf(cause)}. ${cure}.`,
+      `Cannot copy ${row} of '${work.name}' in '${work.space}' to ${work.table.table}: ${why}. ${cure}.`,
       { cause });
     this.table = work.name;
     this.key = key === undefined ? '' : String(key);

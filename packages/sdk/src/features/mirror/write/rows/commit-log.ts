@@ -33,6 +33,7 @@ export interface Commit {
   readonly isMigration: boolean;
   /** Its rows by `textOf`, each with the spaces to which it may have moved. */
   readonly rows: ReadonlyMap<string, readonly Destination[]>;
+  readonly effects: CommitEntry['effects'];
 }
 
 /** Many deletions add a job, and the mirror's token need not cover the queue. */
@@ -112,7 +113,7 @@ export class CommitLog {
       const { replica, seq } = formerly ?? id;
       const author = authorOf(home, replica);
       commits.push({
-        csn, at, home, id, author, seq, rows,
+        csn, at, home, id, author, seq, rows, effects,
         isReissued: formerly !== undefined, isMigration: isMigration(entry),
       });
     }

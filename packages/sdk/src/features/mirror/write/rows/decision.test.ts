@@ -19,6 +19,7 @@ describe('a row that its space has', () => {
     ['has lost a column by a trimmed commit', 'none', { source, columns: { a: '1' } }, write('unknown', '', { reset: 'b' })],
     ['may have lost a column by a release', 'none', { source, version, columns: { a: '1' } }, record],
     ['has got a field by a migration', 'migration', { source, version, columns: { a: '1', b: '2', c: '3' } }, write('release', 'c')],
+    ['was edited elsewhere during a release', 'unrelated', { source, version, columns: { a: '3', b: '2' } }, write('release', 'a')],
     ['was migrated late', 'migration', { source, columns: { a: '3' } }, write('release', 'a')],
     ['is computed differently', 'none', { version, columns: { a: '3', b: '2' } }, write('release', 'a')],
     ['differs only in a volatile column', 'none', { version, columns: { a: '1', b: '3' } }, record],

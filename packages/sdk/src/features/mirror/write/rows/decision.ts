@@ -12,6 +12,18 @@ import type { KeyText } from '../../../../protocol/index.js';
 /** By the names of their columns. */
 export type Hashes = Readonly<Record<string, string>>;
 
+/** The fields that `row` has read, and the hash of their values (inputs.ts). */
+export interface Inputs {
+  readonly fields: readonly string[];
+  readonly hash: string;
+}
+
+/** The columns of the table `oid` that have got a value, by their numbers (filled-columns.ts). */
+export interface Filled {
+  readonly oid: string;
+  readonly names: Readonly<Record<number, string>>;
+}
+
 /** What the mirror has last computed for a row. */
 export interface RowRecord {
   readonly key: KeyText;
@@ -25,13 +37,18 @@ export interface RowRecord {
   readonly stored?: Hashes | undefined;
   /** The last values of the columns that `row` no longer returns. */
   readonly former?: Hashes | undefined;
+  readonly inputs?: Inputs | undefined;
+  readonly filled?: Filled | undefined;
 }
 
 /** A row that its space has. */
 export interface PresentRow {
   readonly kind: 'present';
-  /** What has written the row since its record. An edit may also be an operator's rollback. */
-  readonly evidence: 'edit' | 'migration' | 'none';
+  /**
+   * What has written the row since its record. An edit may also be an operator's rollback, and is
+   * `unrelated` if it has changed no field that `row` reads.
+   */
+  readonly evidence: 'edit' | 'unrelated' | 'migration' | 'none';
   readonly before: RowRecord | undefined;
   readonly now: RowRecord;
   /** The columns that get another value with each call of `row`. */
@@ -58,7 +75,7 @@ export interface Write {
   /** Only an `edit` inserts a row. The cause is `unknown` if the server has trimmed the commit. */
   readonly cause: 'edit' | 'release' | 'unknown';
   readonly set: readonly string[];
-  /** These columns are set only if they are null or have their default. */
+  /** These columns only look new, so they are set only if they have yet to get this value. */
   readonly fill: readonly string[];
   /** These get their default, but only if they still have the value that the mirror has written. */
   readonly reset: readonly string[];

@@ -14,6 +14,8 @@ import { entriesOf, isInPattern } from '../../base/options.js';
 import { scanInRanges } from '../../base/ranges.js';
 import { requestSql, type Run } from '../../base/run.js';
 import { CONFIRMED, KEPT, noteFailures, UNCHECKED } from '../../base/status.js';
+import { noteInherited } from './inherited.js';
+import { Records } from './records.js';
 
 /**
  * How far the server's version of a space counts. It is stored, so it outlasts a backend.
@@ -59,10 +61,12 @@ export async function checkSpaces(
 ): Promise<string[]> {
   const { database, home } = run;
   const { schema } = database;
-  const { spaces, isComplete } = await spacesInTables(run);
+  const { spaces, used, isComplete } = await spacesInTables(run);
   const inOxbow = new Set(listed);
   const missing = spaces.filter((space) => !inOxbow.has(space));
   const { confirmed, errors } = await database.transaction('bulk', async (db) => {
+    const first = await rowsOf(db, `select from ${schema}.state where direction = 'write' and basis = $1`, [UNKNOWN]);
+    if (first.length > 0) await noteInherited(db, schema, used, [...listed, ...missing]);
     if (isComplete) await adopt(db, run, origin, { spaces, listed });
     const found = await rowsOf<{ space: string }>(db, `
       update ${schema}.failure set message = $2 where direction in ('doubt', 'write') and code = $1 returning space`, [CONFIRMED, ACCEPTED]);
@@ -79,33 +83,43 @@ export async function checkSpaces(
   return missing.filter((space) => confirmed.has(space));
 }
 
-/** `isComplete` is false if a table cannot be read. Each space then reports that with its rows. */
-async function spacesInTables(run: Run): Promise<{ spaces: string[]; isComplete: boolean }> {
+interface TableScan {
+  readonly spaces: readonly string[];
+  /** The app's names of the tables that have rows of these spaces. */
+  readonly used: readonly string[];
+  /** False if a table cannot be read. Each space then reports that with its rows. */
+  readonly isComplete: boolean;
+}
+
+async function spacesInTables(run: Run): Promise<TableScan> {
   const { options } = run;
-  const spaces = new Set<string>();
+  const [spaces, used] = [new Set<string>(), new Set<string>()];
   let isComplete = true;
-  for (const [, { table, key, spaceColumn }] of entriesOf(options.write)) {
+  for (const [name, { table, key, spaceColumn }] of entriesOf(options.write)) {
     try {
       await scanInRanges(run, { table, key }, async (db, isInRange) => {
         const found = await rowsOf<{ space: string }>(db, `
           select distinct ${quoted(spaceColumn)}::text as space from ${table}
           where ${isInRange} and ${quoted(spaceColumn)} is not null`);
-        for (const { space } of found) if (isInPattern(options.spaces, space)) spaces.add(space);
+        for (const { space } of found.filter((one) => isInPattern(options.spaces, one.space))) {
+          spaces.add(space);
+          used.add(name);
+        }
       });
     } catch (error) {
       if (!isAboutTable(error)) throw error;
       isComplete = false;
     }
   }
-  return { spaces: [...spaces], isComplete };
+  return { spaces: [...spaces], used: [...used], isComplete };
 }
 
 /** Forgets the failures of spaces without rows, and doubts all others if the origin is new. */
 async function adopt(
-  db: Queries, { database }: Run, origin: string,
+  db: Queries, run: Run, origin: string,
   { spaces, listed }: { readonly spaces: readonly string[]; readonly listed: readonly string[] },
 ): Promise<void> {
-  const { schema } = database;
+  const { database, database: { schema } } = run;
   const [state] = await rowsOf<{ basis: string | null }>(
     db, `select basis from ${schema}.state where direction = 'write' for update`);
   await db.query(`
@@ -113,6 +127,7 @@ async function adopt(
       and space not in (select unnest($1::text[]))`, [[...spaces, ...listed]]);
   if (state?.basis === origin) return;
   // Destinations may mean something else now. Their rows are found again, and then kept.
+  await noteGapsForDestinations(db, run, origin);
   await db.query(`
     delete from ${schema}.failure where direction in ('doubt', 'bound', 'held') or code = $1
       or direction = 'gone' and space in (select space from ${schema}.failure where direction = 'bound')`, [CONFIRMED]);
@@ -123,6 +138,22 @@ async function adopt(
   // The former server has its cursors still. If it comes back, it must begin a round, too.
   if (state?.basis !== UNKNOWN) await db.query(requestSql(database, 'round'));
 }
+
+/** A row may only have passed through a space that is about to forget where its rows have gone. */
+async function noteGapsForDestinations(db: Queries, run: Run, origin: string): Promise<void> {
+  const { schema } = run.database;
+  const records = await Records.open(db, schema);
+  const found = await rowsOf<{ space: string }>(db, `select space from ${schema}.failure where direction = 'bound'`);
+  for (const { space } of found) {
+    const record = await records.ofSpace(space);
+    if (record === undefined || originOf(run, record.history) !== origin) continue;
+    await noteFailures(db, schema, [gapOf(space, record.history, record.csn)]);
+  }
+}
+
+/** Rows that have moved to this space up to `csn` may have moved on unseen. */
+export const gapOf = (space: string, history: string, csn: number) =>
+  ({ direction: 'gap', space, table: '', key: history, code: UNCHECKED, message: String(csn) });
 
 export async function standingOf(
   db: Queries, schema: string, space: string, origin: string,

@@ -41,6 +41,8 @@ export interface Arrival {
   readonly before: SpaceRecord | undefined;
   /** True: the space was behind at its last change. */
   readonly isHeld: boolean;
+  /** True: the space has no record, but an earlier mirror may have copied it. */
+  readonly isInherited: boolean;
 }
 
 export async function progressOf(log: CommitLog, arrival: Arrival): Promise<Progress> {
@@ -57,7 +59,7 @@ export async function progressOf(log: CommitLog, arrival: Arrival): Promise<Prog
   const base = read.kind === 'rows' ? read.base : undefined;
   // The newest commits still explain their rows, even if earlier ones are trimmed.
   const kept = read.kind === 'commits' ? read.entries
-    : base && before ? await log.allKept(space, csn) : [];
+    : base && (before || arrival.isInherited) ? await log.allKept(space, csn) : [];
   const entries = kept.filter((entry) => isNew(entry) && entry.csn <= csn);
   const commits = await log.commitsOf(space, entries);
   if (before !== undefined && commits.some((commit) => isReplay(commit, before))) {

@@ -76,6 +76,7 @@ export function recordAfter(
   const { columns } = now;
   return {
     ...now,
+    filled: now.filled ?? before?.filled,
     former: those({ ...before?.former, ...before?.columns }, (name) => columns[name] === undefined),
     stored: those({ ...before?.columns, ...before?.stored, ...stored },
       (name, hash) => columns[name] !== undefined && columns[name] !== hash),
@@ -132,14 +133,13 @@ export class Records {
     }
   }
 
-  async deleteAll(place: Place): Promise<void> {
-    await this.#db.query(`delete from ${this.#those}`, [place.space, tabOf(place)]);
+  async deleteAll(space: string, tab: string): Promise<void> {
+    await this.#db.query(`delete from ${this.#those}`, [space, tab]);
   }
 
-  /** Files the records that a space has under `tab` under this place instead. */
-  async move(tab: string, place: Place): Promise<void> {
+  /** Files the records that a space has under `tab` under this place, too. */
+  async copy(tab: string, place: Place): Promise<void> {
     await this.putRows(place, await this.#load<RowRecord>(place.space, tab, undefined));
-    await this.#db.query(`delete from ${this.#those}`, [place.space, tab]);
   }
 
   get #those(): string {

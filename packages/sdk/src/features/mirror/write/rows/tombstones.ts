@@ -11,6 +11,8 @@
  *    space, so it does nothing to a row that another space has taken over.
  * 5. A row is *hidden*, and never safe to delete, if the mirror cannot follow it to one of its
  *    *destinations*: that is unknown, or not listed, or the commit there has been trimmed.
+ * 6. A space through which a row has only *passed* keeps its tombstone for as long as the table has
+ *    the row in an earlier space, because that one does not know the later destinations.
  */
 import { keyText } from '../../../../model/index.js';
 import type { AnyChange } from '../../../backend/feed/change.js';
@@ -21,6 +23,7 @@ export interface Tombstone extends RowName {
   readonly space: string;
   readonly since: number;
   isSafeToDelete: boolean;
+  hasPassed?: boolean;
 }
 
 /** The last write of a key in a change. */

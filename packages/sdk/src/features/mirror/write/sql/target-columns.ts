@@ -4,6 +4,8 @@ import { columnsOf, type WriteTable } from '../../base/options.js';
 
 export interface Column {
   readonly name: string;
+  /** It stays when the column is renamed, and is never used again in its table. */
+  readonly number: number;
   /** As SQL, like `default`. */
   readonly type: string;
   readonly default: string | null;
@@ -34,6 +36,7 @@ export interface ForeignKey {
 
 export interface Description {
   readonly relation: string;
+  readonly oid: string;
   readonly columns: readonly Column[];
   readonly foreignKeys: readonly ForeignKey[];
   /** The unique indexes that have exactly the columns of `key`. */
@@ -45,7 +48,7 @@ export async function describe(db: Queries, table: WriteTable): Promise<Descript
     select (select attname::text from pg_attribute where attrelid = ${relation} and attnum = number) from unnest(${numbers}) number)`;
   const [found] = await rowsOf<{ json: string }>(db, `
     select json_build_object(
-      'relation', $1::regclass::text, 'columns', array(${COLUMNS}),
+      'relation', $1::regclass::text, 'oid', $1::regclass::oid::text, 'columns', array(${COLUMNS}),
       'foreignKeys', array(
         select json_build_object(
           'name', conname, 'parent', confrelid::regclass::text,
@@ -91,7 +94,7 @@ const COLUMNS = `
         and indrelid = any (array(select relid::oid from pg_partition_tree($1::regclass)) || $1::regclass::oid)
     )
     select json_build_object(
-      'name', attname, 'type', format_type(atttypid, atttypmod), 'default', pg_get_expr(adbin, adrelid),
+      'name', attname, 'number', attnum, 'type', format_type(atttypid, atttypmod), 'default', pg_get_expr(adbin, adrelid),
       'hasConstantDefault', pg_get_expr(adbin, adrelid) ~ '^(''.*''(::[^()]+)?|[0-9.]+|true|false)$',
       'isNumber', typcategory = 'N',
       'isText', typcategory = 'S' or array[atttypid, typbasetype] && array['json'::regtype, 'jsonb'::regtype]::oid[],

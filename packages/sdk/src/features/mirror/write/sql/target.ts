@@ -17,7 +17,9 @@ import {
   flawOf, parkingValues, type Column, type Description, type ForeignKey,
 } from './target-columns.js';
 import { lostColumns, type RowRecord, type Write } from '../rows/decision.js';
+import { filledAfter, lastHashOf } from './filled-columns.js';
 import { hasHash, isAsWritten, storedHashOf, type HeldValue } from './held-values.js';
+import { inputsOf } from '../rows/inputs.js';
 import { isInDoubt, type Standing } from '../rows/kept-rows.js';
 import { recordAfter, recordOf, type Records } from '../rows/records.js';
 import type { RowLocator } from '../rows/row-locator.js';
@@ -63,8 +65,12 @@ interface Found {
   readonly counted: string | null;
 }
 
+/** How the table has an entry's row. One that is `missing` is in no other space either. */
+export type Presence = 'equal' | 'unequal' | 'missing';
+
 /** Rows that block each other are tried again so often, in alternating order. */
 const PASSES_MAX = 8;
+const LOCK = 'for no key update of held nowait';
 const SAME_KEY = 'the table has a row whose key is spelled differently, but equal for PostgreSQL';
 
 /**
@@ -101,6 +107,9 @@ export class Target {
   readonly #arrivals = new Map<Entry, Due & { readonly from: string }>();
   /** Those columns of `fill` and `reset` that have no value of the team. */
   readonly #replaceable = new Map<Entry, readonly string[]>();
+  /** Those columns of `set` that have a value of the team, and have only changed their form. */
+  readonly #spared = new Map<Entry, readonly string[]>();
+  readonly #inserted = new Set<Entry>();
   readonly #parked = new Set<Entry>();
 
   constructor(parts: TargetParts) {
@@ -124,7 +133,8 @@ export class Target {
 
   /** The columns that an update sets. */
   #dueColumns(entry: Entry): string[] {
-    return [...this.#dueOf(entry).set, ...this.#replaceable.get(entry) ?? []];
+    return [...this.#dueOf(entry).set, ...this.#replaceable.get(entry) ?? []]
+      .filter((name) => !this.#spared.get(entry)?.includes(name));
   }
 
   /** Call this when the work is written. */
@@ -136,14 +146,18 @@ export class Target {
         : written.filter((entry) => this.#arrivals.get(entry)?.from === space);
       await records.deleteRows({ ...work, space }, gone.map(({ key }) => key));
     }
-    const values = await this.#heldValues(written, (entry) => this.#dueColumns(entry));
+    const values = await this.#valuesOf(written, (entry) => this.#dueColumns(entry));
     await records.putRows(work, written.map((entry) => {
       const now = recordOf(entry, version);
       const stored = (values.get(entry) ?? []).map(([name, value]) => {
         const hash = now.columns[name] ?? '';
         return [name, hasHash(value, hash) ? hash : storedHashOf(value)] as const;
       });
-      return recordAfter(this.#dueOf(entry).before, now, Object.fromEntries(stored));
+      const { before, reset } = this.#dueOf(entry);
+      const filled = filledAfter(
+        this.#parts, this.#inserted.has(entry) ? undefined : before, entry.columns, reset);
+      const inputs = inputsOf(work, entry);
+      return recordAfter(before, { ...now, inputs, filled }, Object.fromEntries(stored));
     }));
   }
 
@@ -176,19 +190,40 @@ export class Target {
     }
   }
 
-  /** Returns the entries that the table has in this space, and whether it has all their values. */
-  async standings(entries: readonly Entry[]): Promise<Map<Entry, boolean>> {
-    const standings = new Map<Entry, boolean>();
+  /** Leaves out the entries whose key belongs to another row or space. */
+  async presenceOf(entries: readonly Entry[]): Promise<Map<Entry, Presence>> {
+    const presence = new Map<Entry, Presence>();
     // A row that fails here also fails the write, which reports it.
     await bisect(this.#parts.db, entries, async (part) => {
       const found = await this.#find(part, true);
       for (const [at, entry] of part.entries()) {
-        const { space, held = [], differing = [] } = found[at] ?? {};
+        const { space, isHeld, held = [], differing = [] } = found[at] ?? {};
+        if (!isHeld) presence.set(entry, 'missing');
         if (space !== this.work.space || !survives(entry, held)) continue;
-        standings.set(entry, !entry.columns.some((name) => differing.includes(name)));
+        const differs = entry.columns.some((name) => differing.includes(name));
+        presence.set(entry, differs ? 'unequal' : 'equal');
       }
     }, () => undefined);
-    return standings;
+    return presence;
+  }
+
+  /** The deleted entries whose rows the table has in another space, which they may have left. */
+  async inEarlierSpaces(): Promise<Entry[]> {
+    const { db, work, locator, isMirrored, isListed, standingOf } = this.#parts;
+    const spaces = new Map<Entry, string | null | undefined>();
+    // No row has a key that the column's type refuses.
+    await bisect(db, work.deleted, async (part) => {
+      const found = await this.#find(part);
+      for (const [at, entry] of part.entries()) spaces.set(entry, found[at]?.space);
+    }, () => undefined);
+    const entries: Entry[] = [];
+    for (const [entry, space] of spaces) {
+      if (!space || space === work.space || !isMirrored(space)) continue;
+      const canAsk = isListed(space) && !isInDoubt(await standingOf(space));
+      if (!canAsk || locator.of([space], work.name, [entry.key]).length === 0) entries.push(entry);
+    }
+    locator.mustKnow();
+    return entries;
   }
 
   #refusalOfKept({ key }: Entry, space: string, standing: Standing): Refusal {
@@ -415,7 +450,7 @@ export class Target {
         select ${of('given', key.columns)} from given where not exists (
           select from ${table} held where ${this.#hasKey} and (${of('held', key.columns)}) = (${of('given', key.columns)})))
       for key share nowait`);
-    if (edited.length > 0) locks.push(`select from ${table} held join given on ${this.#hasKey} for no key update of held nowait`);
+    if (edited.length > 0) locks.push(`select from ${table} held join given on ${this.#hasKey} ${LOCK}`);
     if (locks.length === 0 || added.length + edited.length === 0) return;
     await this.#parts.db.query(`
       with given as (select * from ${this.#given(this.#columns)})
@@ -474,7 +509,10 @@ export class Target {
     for (const from of [...this.#spaces].filter((space) => space !== work.space)) {
       await this.#noteArrivals(from, entries.filter((_, at) => found[at]?.space === from));
     }
-    await this.#findReplaceable([...existing.keys()].filter((entry) => !this.#parked.has(entry)));
+    for (const entry of added) this.#inserted.add(entry);
+    const unparked = [...existing.keys()].filter((entry) => !this.#parked.has(entry));
+    await this.#findReplaceable(unparked);
+    await this.#findSpared(unparked.filter((entry) => this.#dueOf(entry).cause === 'release'));
     const edited = [...existing.keys()].filter((entry) =>
       this.#dueColumns(entry).some((name) => existing.get(entry)?.includes(name)));
     return { added, edited };
@@ -482,35 +520,61 @@ export class Target {
 
   async #findReplaceable(entries: readonly Entry[]): Promise<void> {
     const namesOf = (entry: Entry) => [...this.#dueOf(entry).fill, ...this.#dueOf(entry).reset];
-    const found = await this.#heldValues(entries, namesOf, 'for no key update of held nowait');
+    const found = await this.#valuesOf(entries, namesOf, 'held', LOCK);
     for (const [entry, values] of found) {
       const { fill, before } = this.#dueOf(entry);
       invariant(before !== undefined, 'only a recorded row has columns to fill or reset');
+      const { columns } = recordOf(entry, this.#parts.version);
+      const lacksValue = (name: string, [, , isBlank]: HeldValue): boolean => {
+        const last = lastHashOf(this.#parts, name, before);
+        return last === undefined ? isBlank : last !== columns[name];
+      };
       const replaceable = values.filter(([name, value]) =>
-        (fill.includes(name) ? value[2] : isAsWritten(value, name, before)));
+        (fill.includes(name) ? lacksValue(name, value) : isAsWritten(value, name, before)));
       this.#replaceable.set(entry, replaceable.map(([name]) => name));
     }
   }
 
-  /** Reads some columns of each entry's row, apart from those of its key and space. */
-  async #heldValues(
-    given: readonly Entry[], namesOf: (entry: Entry) => readonly string[], lock = '',
+  /** Only the column's type can tell that a release which turns 5 into "5" changes nothing. */
+  async #findSpared(entries: readonly Entry[]): Promise<void> {
+    const recordedOf = (entry: Entry): string[] => {
+      const { set, before } = this.#dueOf(entry);
+      return set.filter((name) => before?.columns[name] !== undefined);
+    };
+    const alike = new Map<Entry, string[]>();
+    for (const [entry, values] of await this.#valuesOf(entries, recordedOf, 'given')) {
+      const { before } = this.#dueOf(entry);
+      const same = values.filter(([name, value]) => before && isAsWritten(value, name, before));
+      alike.set(entry, same.map(([name]) => name));
+    }
+    const found = await this.#valuesOf(entries, (entry) => alike.get(entry) ?? [], 'held', LOCK);
+    for (const [entry, values] of found) {
+      const { before } = this.#dueOf(entry);
+      const edited = values.filter(([name, value]) => before && !isAsWritten(value, name, before));
+      this.#spared.set(entry, edited.map(([name]) => name));
+    }
+  }
+
+  /** Reads columns other than the key and space, as each row has them or as it would get them. */
+  async #valuesOf(
+    given: readonly Entry[], namesOf: (entry: Entry) => readonly string[],
+    side: 'held' | 'given' = 'held', lock = '',
   ): Promise<Map<Entry, [string, HeldValue][]>> {
     const { table, spaceColumn } = this.work.table;
     const entries = given.filter((entry) => namesOf(entry).length > 0);
     const names = this.#existing([...new Set(entries.flatMap(namesOf))])
       .filter((name) => name !== spaceColumn && !this.#keys.includes(name));
     const pairs = names.map((name) => {
-      const [column, held] = [this.#column(name), `held.${quoted(name)}`];
+      const [column, value] = [this.#column(name), `${side}.${quoted(name)}`];
       const blank = column?.hasConstantDefault === true ? `(${column.default})::${column.type}` : 'null';
       return `json_build_array(${literal(name)}, json_build_array(
-        ${held}, ${held}::text, (${held} is null or ${held}::text = ${blank}::text) is true))`;
+        ${value}, ${value}::text, (${value} is null or ${value}::text = ${blank}::text) is true))`;
     });
     const values = new Map<Entry, [string, HeldValue][]>();
     await this.#bisect(names.length === 0 ? [] : entries, async (part) => {
       const found = await rowsOf<{ at: string; json: string }>(this.#parts.db, `
         select "given at"::text as at, to_json(array[${pairs.join()}])::text as json
-        from ${this.#given(this.#keys)} join ${table} held on ${this.#hasKey} ${lock}`, [jsonOf(part)]);
+        from ${this.#given([...this.#keys, ...side === 'given' ? names : []])} join ${table} held on ${this.#hasKey} ${lock}`, [jsonOf(part)]);
       for (const { at, json } of found) {
         const entry = part[Number(at) - 1];
         invariant(entry !== undefined, 'the statement returns the positions that it was given');

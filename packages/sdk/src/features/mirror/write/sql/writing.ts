@@ -18,10 +18,12 @@ import {
 } from '../../base/database.js';
 import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
-import type { RowRecord } from '../rows/decision.js';
+import { lostColumns, type RowRecord } from '../rows/decision.js';
 import type { Evidence } from '../rows/evidence.js';
+import { inputsOf } from '../rows/inputs.js';
 import type { Standing } from '../rows/kept-rows.js';
 import { recordAfter, recordOf, versionOf, type Records } from '../rows/records.js';
+import { filledAfter } from './filled-columns.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Due, type Statement } from './target.js';
 import type { RowLocator } from '../rows/row-locator.js';
@@ -136,7 +138,11 @@ export class Writing {
         const before = recorded.get(keyText(entry.key));
         const decision = evidence.decide(work, entry, before, version);
         if (decision.action === 'write') due.set(entry, { ...decision, before });
-        if (decision.action === 'record') alike.push(recordAfter(before, recordOf(entry, version)));
+        if (decision.action !== 'record') continue;
+        const filled = lostColumns(before, entry.columns).length === 0
+          ? undefined : filledAfter(await blaming(work, () => this.#describe(work)), before);
+        const inputs = inputsOf(work, entry);
+        alike.push(recordAfter(before, { ...recordOf(entry, version), inputs, filled }));
       }
       const resets = [...due.values()].some(({ reset }) => reset.length > 0);
       if (resets && !isReviewed) throw new NeedsReview();
@@ -151,9 +157,8 @@ export class Writing {
   /** The feed gives no earlier rows, so `state` remembers the forms of their keys. */
   async targetOf(work: Work, due: ReadonlyMap<Entry, Due> = new Map()): Promise<Target> {
     const { db, locator, records, run, run: { database: { schema } } } = this.#parts;
-    const { name, table, kept, deleted } = work;
-    const description = this.#described.get(name) ?? await describe(db, table);
-    this.#described.set(name, description);
+    const { name, kept, deleted } = work;
+    const description = await this.#describe(work);
     const factsOf = (entries: readonly Entry[]): string[] =>
       [...new Set(formsOf(entries))].map((form) => `key ${name} ${form}`);
     const facts = factsOf(kept);
@@ -172,6 +177,12 @@ export class Writing {
       isMirrored: (space) => isInPattern(this.#parts.run.options.spaces, space),
       standingOf: (space) => this.#standingOf(space), isListed: this.#parts.isListed,
     });
+  }
+
+  async #describe({ name, table }: Work): Promise<Description> {
+    const description = this.#described.get(name) ?? await describe(this.#parts.db, table);
+    this.#described.set(name, description);
+    return description;
   }
 
   async #standingOf(space: string): Promise<Standing> {

@@ -1,0 +1,20 @@
+import { describe, expect, test } from 'vitest';
+import type { Row } from '../../../../protocol/index.js';
+import { workOf } from './changes.js';
+import { hasInputs, inputsOf } from './inputs.js';
+
+describe('the inputs of a `row` function', () => {
+  const source = Object.freeze({ id: 'k', a: 1, b: 2 });
+  test.each<[string, (row: Row) => object, string]>([
+    ['reads one field', ({ a }) => ({ a }), 'a'],
+    ['reads a field that the row lacks', ({ c }) => ({ c }), 'c'],
+    ['asks for fields', (row) => ({ b: 'b' in row, c: Object.hasOwn(row, 'c') }), 'bc'],
+    ['spreads the row', (row) => ({ ...row }), 'abc'],
+    ['returns the row as JSON', (row) => ({ json: row }), 'abc'],
+    ['clones the row', (row) => structuredClone(row), 'abc'],
+  ])('that %s', (_, row, fields) => {
+    const place = { name: 't', space: 's', table: { table: 't', key: 'id', spaceColumn: 'space', row } };
+    const [inputs] = workOf(place, [{ table: 't', key: 'k', row: source }]).kept.map((entry) => inputsOf(place, entry));
+    expect([...'abc'].filter((name) => !hasInputs({ ...source, [name]: null }, inputs))).toEqual([...fields]);
+  });
+});
