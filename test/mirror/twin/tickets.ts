@@ -28,6 +28,9 @@ export class Tickets {
   readonly #untraceable = new Set<string>();
   /** The rows that have left the space in which the table has them, by a trimmed commit. */
   readonly #strayed = new Set<string>();
+  /** The rows in which devices have changed a field that is not copied. */
+  readonly #starred = new Set<string>();
+  #isTrimmed = false;
   #count = 0;
 
   constructor(
@@ -61,10 +64,19 @@ export class Tickets {
     }
   }
 
+  async starOnDevices(): Promise<void> {
+    for (const [id, { space, row }] of this.#rows) {
+      if (ODD_TICKETS.includes(id) || this.#edits.has(id) || !this.random.chance(0.3)) continue;
+      await this.#write({ id, from: space, to: space, row: { ...row, stars: ++this.#count } });
+      this.#edits.delete(id);
+      this.#starred.add(id);
+    }
+  }
+
   async editAsTeam(): Promise<void> {
     const { table, titleColumn } = this.release;
     for (const id of this.#rows.keys()) {
-      const sets = [`${titleColumn} = 'ours'`, "assignee = 'ours'", "cents = -1, assignee = 'ours'", 'id = id'];
+      const sets = [`${titleColumn} = 'ours'`, `${titleColumn} = null`, "assignee = 'ours'", "cents = -1, assignee = 'ours'", 'id = id'];
       const text = `${this.random.pick([`delete from ${table}`, ...sets.map((set) => `update ${table} set ${set}`)])} where id = '${id}'`;
       this.trace.push(text);
       await this.sessions.mirrored.query(text);
@@ -80,6 +92,7 @@ export class Tickets {
 
   /** Call this when the server has dropped all commits so far. */
   trimmed(): void {
+    this.#isTrimmed = true;
     for (const id of this.#edits.keys()) {
       this.#edits.set(id, 'trimmed');
       if (!this.#rows.has(id)) this.#untraceable.add(id);
@@ -94,6 +107,19 @@ export class Tickets {
   async #stored(): Promise<Map<string, Columns>> {
     const { rows } = await this.sessions.mirrored.query<Columns>(`table ${this.release.table}`);
     return new Map(rows.map((row) => [String(row.id), row]));
+  }
+
+  /** Checks the reports of rows that the table lacks, and dismisses them as an operator would. */
+  async dismissReports(): Promise<string[]> {
+    const { rows } = await this.sessions.mirrored.query<{ message: string }>(
+      "delete from mirror_twin.failure where code = 'mirror-rows-differ' and tab = 'tickets' returning message");
+    const stored = await this.#stored();
+    return [...this.#rows.keys()].flatMap((id) => {
+      const isReported = rows.some(({ message }) => message.includes(`"${id}"`));
+      if (!isReported) return !stored.has(id) && this.#edits.has(id) ? [`the edit of ${id} is neither copied nor reported`] : [];
+      const mayBeEdited = this.#isTrimmed && Object.keys(this.#changedOf(id)).length > 0;
+      return stored.has(id) || !mayBeEdited ? [`${id} is reported without a reason`] : [];
+    });
   }
 
   /** The spaces in which the table has rows that must be kept and reported. */
@@ -147,7 +173,8 @@ export class Tickets {
         if (!isEdited) faults.push(`the mirror has brought back ${id}`);
       } else {
         if (was.assignee === 'ours' && becomes.assignee === null) faults.push(`the mirror has reset the team's assignee of ${id}`);
-        const needless = Object.keys(was).filter((name) => was[name] !== becomes[name] && !(name in this.#changedOf(id)));
+        const needless = Object.keys(was).filter((name) => was[name] !== becomes[name] && !(name in this.#changedOf(id)))
+          .filter((name) => name !== 'copied_at' || !this.#starred.has(id));
         if (!isEdited && needless.length > 0) faults.push(`the mirror has set ${needless.join()} of ${id} without an edit`);
       }
     }
@@ -156,6 +183,8 @@ export class Tickets {
     }
     this.#edits.clear();
     this.#strayed.clear();
+    this.#starred.clear();
+    this.#isTrimmed = false;
     return faults;
   }
 }

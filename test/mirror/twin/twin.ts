@@ -205,18 +205,20 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
     const audit = async (): Promise<void> => {
       await beat();
       await settle(() => tickets.missing());
+      differences.push(...await tickets.dismissReports());
       await settle(async () => compared(
         'the status', (await status()).failures.map(({ code, space, key }) => (code === 'mirror-rows-kept' ? space : key)),
         [...await tickets.keepingSpaces(), ...tickets.unmigrated]));
       differences.push(...await tickets.faults());
     };
-    expected.push(/^mirror-rows-kept.*'tickets'/);
+    expected.push(/^mirror-rows-kept.*'tickets'/, /^mirror-rows-differ: (tickets|issues) lacks/);
     await tickets.add(16);
     await audit();
     for (let left = 2; left > 0 && !hasDiverged; left--) {
       await tickets.editAsTeam();
       await world.stop();
       await tickets.editOnDevices();
+      await tickets.starOnDevices();
       const { release, sql } = nextRelease(random, tickets.release);
       if (release.isFaulty) expected.push(/^bad-migration|its migration has failed/);
       const trims = random.pick(['never', 'never', 'before', 'after']);
