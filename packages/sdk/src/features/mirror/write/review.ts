@@ -21,7 +21,7 @@ import { lostColumns, type AbsentRow, type RowRecord } from './rows/decision.js'
 import type { DeferredWrites } from './deferred-writes.js';
 import type { Evidence } from './rows/evidence.js';
 import { inheritedIn } from './rows/inherited.js';
-import { hasInputs, inputsOf } from './rows/inputs.js';
+import { hasInputs } from './rows/inputs.js';
 import { isInDoubt, type Standing } from './rows/kept-rows.js';
 import type { Progress } from './rows/progress.js';
 import {
@@ -221,7 +221,7 @@ async function reviewTable(
     replaced: [
       ...requested?.map((one) => ({ ...one, source: undefined })) ?? shortened.values(),
       ...doomed.map(({ key }) => ({ key: keyText(key), columns: {} })),
-      ...adopted.map((one) => ({ ...recordOf(one, version), inputs: inputsOf(work, one) })),
+      ...await Promise.all(adopted.map((one) => writing.recordAsItIs(work, one))),
     ],
     unexplained: isAdopting && !isComplete
       ? [...unequal.map(nameOf), ...strangers].filter((name) => !isDue(name)) : [],

@@ -76,7 +76,6 @@ export function recordAfter(
   const { columns } = now;
   return {
     ...now,
-    filled: now.filled ?? before?.filled,
     former: those({ ...before?.former, ...before?.columns }, (name) => columns[name] === undefined),
     stored: those({ ...before?.columns, ...before?.stored, ...stored },
       (name, hash) => columns[name] !== undefined && columns[name] !== hash),

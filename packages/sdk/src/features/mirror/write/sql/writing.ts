@@ -18,7 +18,7 @@ import {
 } from '../../base/database.js';
 import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
-import { lostColumns, type RowRecord } from '../rows/decision.js';
+import type { RowRecord } from '../rows/decision.js';
 import type { Evidence } from '../rows/evidence.js';
 import { inputsOf } from '../rows/inputs.js';
 import type { Standing } from '../rows/kept-rows.js';
@@ -138,11 +138,7 @@ export class Writing {
         const before = recorded.get(keyText(entry.key));
         const decision = evidence.decide(work, entry, before, version);
         if (decision.action === 'write') due.set(entry, { ...decision, before });
-        if (decision.action !== 'record') continue;
-        const filled = lostColumns(before, entry.columns).length === 0
-          ? undefined : filledAfter(await blaming(work, () => this.#describe(work)), before);
-        const inputs = inputsOf(work, entry);
-        alike.push(recordAfter(before, { ...recordOf(entry, version), inputs, filled }));
+        if (decision.action === 'record') alike.push(await this.recordAsItIs(work, entry, before));
       }
       const resets = [...due.values()].some(({ reset }) => reset.length > 0);
       if (resets && !isReviewed) throw new NeedsReview();
@@ -152,6 +148,13 @@ export class Writing {
       targets.push(await blaming(work, () => this.targetOf(rest, due)));
     }
     return targets;
+  }
+
+  /** The new record of a row that is not written. */
+  async recordAsItIs(work: Work, entry: Entry, before?: RowRecord): Promise<RowRecord> {
+    const now = recordOf(entry, versionOf(this.#parts.run, work));
+    const filled = filledAfter(await blaming(work, () => this.#describe(work)), before ?? now);
+    return recordAfter(before, { ...now, filled, inputs: inputsOf(work, entry) });
   }
 
   /** The feed gives no earlier rows, so `state` remembers the forms of their keys. */
