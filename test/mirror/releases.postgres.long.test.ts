@@ -218,6 +218,18 @@ describe.concurrent('after the server has trimmed commits, the mirror', () => {
     await fails([]);
   });
 
+  test("keeps the team's value in a column that a helper renames, despite an unrelated edit", async (context) => {
+    let column = 'note';
+    const options = writing({ row: ({ product, amount }) => ({ product, amount, [column]: '!' }) });
+    const { stage, sql, start, edit, has } = await copied(context, options);
+    await sql("update orders set note = '?' where id = 'a'; alter table orders rename note to remark");
+    column = 'remark';
+    await edit([{ ...order('a'), more: { stars: 1 } }, order('d')]);
+    await stage.forgetHistory('shop/1');
+    await start(options);
+    await has('remark', 'a? b! c! d!');
+  });
+
   test.for(SERVER_KINDS)('on %s erases the copies of a deleted space without a confirmation', async (kind, context) => {
     const { stage, start, shopOf, has, fails } = await copied(context, writing({}), { kind });
     await stage.deleteSpace('shop/1');

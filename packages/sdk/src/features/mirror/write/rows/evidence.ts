@@ -61,11 +61,12 @@ export class Evidence {
     place: Place, entry: Entry, before: RowRecord | undefined, version: string,
   ): PresentDecision {
     const row = { table: place.name, key: entry.key };
-    const written = this.ofPresent(row);
-    const isUnrelated = written === 'edit' && this.#keepsInputs(place, entry, before);
+    const [written, now] = [this.ofPresent(row), recordOf(entry, version)];
+    const isUnrelated = written !== 'migration' && now.source !== before?.source
+      && this.#keepsInputs(place, entry, before);
     return decide({
-      kind: 'present', evidence: isUnrelated ? 'unrelated' : written, before,
-      now: recordOf(entry, version), volatile: this.volatile.get(textOf(row)) ?? [],
+      kind: 'present', evidence: isUnrelated ? 'unrelated' : written, before, now,
+      volatile: this.volatile.get(textOf(row)) ?? [],
     });
   }
 
@@ -73,9 +74,11 @@ export class Evidence {
   #keepsInputs(place: Place, entry: Entry, before: RowRecord | undefined): boolean {
     const [text, recorded] = [textOf({ table: place.name, key: entry.key }), before?.inputs];
     if (recorded === undefined || this.#isErased) return false;
-    if (this.refused.get(text)?.isEdit) return hasInputs(entry.source, recorded);
+    const revisions = this.#revisions.get(text);
+    // Without its commits, an edit shows only in the present row.
+    if (!revisions || this.refused.get(text)?.isEdit) return hasInputs(entry.source, recorded);
     let inputs: RowRecord['inputs'] = recorded;
-    for (const { row, isMigration } of this.#revisions.get(text) ?? []) {
+    for (const { row, isMigration } of revisions) {
       if (isMigration && row !== null) {
         // From here on, the row has the shape that the present `row` function reads.
         const fields = inputsOf(place, entry)?.fields;
