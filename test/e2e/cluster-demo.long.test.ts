@@ -2,7 +2,6 @@
  * Runs `npm run cluster`, walks through its guided page in a real browser, and compares what the
  * page shows with what the servers and the operating system say.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -16,22 +15,13 @@ import type { Snapshot } from '../../packages/examples/calendar/src/cluster/snap
 import type { SpaceDetails } from '../../packages/server/src/backup/space-figures.js';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { chromiumFor, launchBrowser } from './browser.js';
+import { portForNodes, runClusterDemo } from './cluster-demo.js';
 import { freePort, printed } from './processes.js';
 
 const chromium = chromiumFor('the demo of the cluster');
 const axeFile = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
 const NODES = ['a', 'b', 'c', 'd'];
 const WAIT = { timeout: 60_000 };
-
-/** The nodes also listen 100 ports above their first one. */
-async function portForNodes(): Promise<number> {
-  const reserved = new Set<number>();
-  for (;;) {
-    const port = await freePort();
-    if (reserved.has(port - 100)) return port - 100;
-    reserved.add(port);
-  }
-}
 
 describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240_000 }, () => {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-cluster-demo-'));
@@ -42,12 +32,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
   let browser: Browser;
   let page: Page;
 
-  function run() {
-    const child = spawn(process.execPath, [
-      'scripts/cluster.mjs', '--skip-build', '--data', data, '--port', `${port}`, '--page-port', `${pagePort}`,
-    ]);
-    return { child, exitCode: once(child, 'exit').then(([code]: unknown[]) => code) };
-  }
+  const run = () => runClusterDemo(data, port, pagePort);
   async function start(): Promise<void> {
     script = run();
     [, url = '', token = ''] = await printed(script.child, /Open the demo: +(\S+)[^]*#token=(\w+)\n/);
@@ -191,9 +176,10 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     expect(await meetings()).toEqual([['Kick-off'], ['Kick-off'], []]);
     await press('Let Cleo invite Ben');
     expect(await meetings()).toEqual([['Kick-off'], ['Kick-off'], []]);
+    expect(await narration()).toContain('runs this race up to 5 times');
     const before = await repeats();
     await press('Send both');
-    const [, winner, loser] = /“(\w+)” was validated.*“(\w+)” collided/.exec(await narration()) ?? [];
+    const [, winner, loser] = /In race [1-5], “(\w+)” was validated.*“(\w+)” collided/.exec(await narration()) ?? [];
     const shown = await meetings();
     expect(shown).toEqual([['Kick-off', 'Planning'], ['Kick-off', winner, loser], ['Review']]);
     const attempts = (await page.getByTestId('attempts').allInnerTexts()).slice(2).map(Number);
@@ -227,6 +213,19 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     await calendar.getByTestId('welcome').waitFor();
     await calendar.close();
     expect(errors).toEqual([]);
+  });
+
+  test('names a node that was killed by hand during an act, and can try again', async () => {
+    await press('3 Meetings');
+    const [, victim = ''] = /Node (\w) leads Ann/.exec(await narration()) ?? [];
+    const { turn } = await snapshot();
+    process.kill(await pidOf(victim), 'SIGKILL');
+    // On a busy machine, the node could be back before a click in the browser has arrived.
+    await fetch(`${url}press?turn=${turn}`, { method: 'POST', headers: { origin: new URL(url).origin } });
+    await expect.poll(narration, WAIT).toContain(`Node ${victim} didn’t answer`);
+    await press('Try again');
+    await press('Let Ann invite Ben');
+    expect(await meetings()).toEqual([['Kick-off'], ['Kick-off'], []]);
   });
 
   test('leaves no process behind after Ctrl-C', async () => {

@@ -96,23 +96,30 @@ function whereIs({ title }: Invitation, { calendars }: Reading): string {
   return `${names.join(' and ')} ${names.length === 1 ? 'calendar' : 'calendars'}`;
 }
 
+interface Race {
+  readonly rivals: readonly Transaction[];
+  /** Counts from 1. */
+  readonly number: number;
+}
+
 /** The race is real, so one transaction may end before the other begins. Then it is held again. */
-async function collide(meetings: Meetings): Promise<Transaction[]> {
-  for (let race = 1; ; race++) {
+async function collide(meetings: Meetings): Promise<Race> {
+  for (let number = 1; ; number++) {
     const rivals = await meetings.invite(...RIVALS);
-    if (rivals.some(({ attempts }) => attempts > 1) || race === RACES_MAX) return rivals;
+    const haveCollided = rivals.some(({ attempts }) => attempts > 1);
+    if (haveCollided || number === RACES_MAX) return { rivals, number };
     for (const rival of RIVALS) await meetings.cancel(rival);
   }
 }
 
-function describeRace([winner, loser]: readonly Transaction[]): string {
+function describeRace({ rivals: [winner, loser], number }: Race): string {
   if (winner?.outcome !== 'applied' || loser?.outcome !== 'alternative') {
     throw new Error('The two meetings did not end up at different times.');
   }
   const fate = loser.attempts > 1
     ? 'collided with it on Ben’s shard, so it ran again' : 'arrived too late to collide';
-  return `“${winner.title}” was validated first and got 11:00. “${loser.title}” ${fate}, `
-    + `found Ben busy, and took ${PEOPLE[loser.by].name}’s second choice.`;
+  return `In race ${number}, “${winner.title}” was validated first and got 11:00. `
+    + `“${loser.title}” ${fate}, found Ben busy, and took ${PEOPLE[loser.by].name}’s second choice.`;
 }
 
 async function* twoShards(stage: Stage): Play {
@@ -138,15 +145,16 @@ async function* twoShards(stage: Stage): Play {
   reading = await meetings.read('now');
   yield {
     text: `Ben is busy, so Cleo’s meeting is in ${whereIs(COFFEE, reading)}: it is all or nothing. `
-      + 'Now Ann and Cleo both want Ben at 11:00, or else at 12:00.',
+      + 'Now Ann and Cleo both want Ben at 11:00, or else at 12:00. '
+      + `The demo runs this race up to ${RACES_MAX} times, until the two collide.`,
     next: 'Send both at the same moment',
     reading, transactions,
   };
 
-  const rivals = await collide(meetings);
-  transactions = [...transactions, ...rivals];
+  const race = await collide(meetings);
+  transactions = [...transactions, ...race.rivals];
   stage.past = { meetings, transactions };
-  return { text: describeRace(rivals), reading: await meetings.read('now'), transactions };
+  return { text: describeRace(race), reading: await meetings.read('now'), transactions };
 }
 
 /** Books the meetings for a visitor who has skipped the third act. */

@@ -25,6 +25,11 @@ export interface Servers {
 
 export type Client = Replica<typeof calendar>;
 
+interface Answer {
+  readonly ok: boolean;
+  readonly text: string;
+}
+
 /** A step fails if the cluster keeps it waiting for this long. */
 export const PATIENCE_MS = 90_000;
 const POLL_MS = 150;
@@ -99,7 +104,7 @@ export class Cluster {
     const path = `/cluster/${command}?name=${node}`;
     await until(`node ${node} to connect`, async () => {
       const answer = await this.#fetch(asked, path, { method: 'POST' });
-      const { code, message } = OrderResult.parse(await answer.json());
+      const { code, message } = OrderResult.parse(JSON.parse(answer.text));
       if (!answer.ok && !TOO_EARLY.includes(code)) throw new Error(message);
       return answer.ok;
     });
@@ -107,7 +112,7 @@ export class Cluster {
 
   /** How many two-phase commits this node has had to begin again as their coordinator. */
   async repeatsOn(node: string): Promise<number> {
-    const metrics = await (await this.#fetch(node, '/metrics')).text();
+    const { text: metrics } = await this.#fetch(node, '/metrics');
     const [, count] = /^oxbow_two_phase_repeats_total\S* (\d+)/m.exec(metrics) ?? [];
     if (count === undefined) throw new Error(`Node ${node} did not report its metrics.`);
     return Number(count);
@@ -163,16 +168,23 @@ export class Cluster {
     if (this.servers.pidOf(node) === undefined) return undefined;
     const signal = AbortSignal.timeout(STATUS_TIMEOUT_MS);
     return this.#fetch(node, '/cluster/status', { signal })
-      .then((answer) => answer.json())
+      .then(({ text }): unknown => JSON.parse(text))
       .then((json) => Status.parse(json), () => undefined);
   }
 
-  #fetch(node: string, path: string, options: RequestInit = {}): Promise<Response> {
+  /** Reads the whole answer, because the visitor may kill the node in the middle of it. */
+  async #fetch(node: string, path: string, options: RequestInit = {}): Promise<Answer> {
     const { portOf, token } = this.servers;
-    return fetch(`http://127.0.0.1:${portOf(node)}${path}`, {
-      headers: { authorization: `Bearer ${token}` },
-      signal: AbortSignal.timeout(PATIENCE_MS),
-      ...options,
-    });
+    try {
+      const response = await fetch(`http://127.0.0.1:${portOf(node)}${path}`, {
+        headers: { authorization: `Bearer ${token}` },
+        signal: AbortSignal.timeout(PATIENCE_MS),
+        ...options,
+      });
+      return { ok: response.ok, text: await response.text() };
+    } catch (cause) {
+      throw new Error(`Node ${node} didn’t answer, perhaps because its process was killed. `
+        + '“Try again” waits until it is back, and starts this act over.', { cause });
+    }
   }
 }

@@ -11,21 +11,23 @@ export function Clocks({ nodes }: { readonly nodes: readonly NodeView[] }) {
     <figure className="figure clocks">
       <figcaption>
         <b>The uncertainty of each clock, live</b>
-        <span>The cluster’s time lies somewhere in each interval</span>
+        <span>Only the widths are to scale, and all are drawn around one centre</span>
       </figcaption>
       <table>
         <thead>
-          <tr><th>Node</th><th>Earliest to latest</th><th>Width</th><th>Commit wait</th></tr>
+          <tr>
+            <th>Node</th><th>Interval</th><th>Width</th><th>Commit wait, 99th percentile</th>
+          </tr>
         </thead>
         <tbody>
-          {running.map(({ name, uncertaintyMs, commitWaitMs = 0 }) => (
+          {running.map(({ name, uncertaintyMs, commitWaitMs }) => (
             <tr key={name} data-node={name}>
               <th scope="row"><NodeMark name={name} /></th>
               <td><i style={{ width: `${100 * (uncertaintyMs ?? scaleMs) / scaleMs}%` }} /></td>
               <td data-testid="uncertainty">
                 {uncertaintyMs === undefined ? 'unknown' : formatMs(uncertaintyMs)}
               </td>
-              <td>{commitWaitMs > 0 ? `≤ ${formatMs(commitWaitMs)}` : 'none'}</td>
+              <td>{commitWaitMs === undefined ? 'unknown' : formatMs(commitWaitMs)}</td>
             </tr>
           ))}
         </tbody>
