@@ -1,7 +1,7 @@
 /**
- * `npm run picture` takes screenshots of the real calendar. In the picture for the README, two
+ * `npm run picture` takes screenshots of the real demos. In the first picture for the README, two
  * people book the same room while both are offline, and then go online. It has a version for light
- * and one for dark pages. The other picture shows the inspector, for docs/dev-loop.md.
+ * and one for dark pages. The others show the inspector, for docs/dev-loop.md, and the cluster.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,8 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { findChromium, launchBrowser } from '../e2e/browser.js';
 import { buildCalendarPage } from '../e2e/calendar-page.js';
-import { freePort, PageServer, SyncServer } from '../e2e/processes.js';
+import { portForNodes, runClusterDemo } from '../e2e/cluster-demo.js';
+import { freePort, PageServer, printed, SyncServer } from '../e2e/processes.js';
 
 const docs = fileURLToPath(new URL('../../docs/', import.meta.url));
 const MORNING = new Date('2027-06-16T08:20:00');
@@ -21,6 +22,7 @@ const SCREEN = { width: 400, height: 540 };
 const TOP = 260;
 const HEIGHT = { offline: 152, online: 200 };
 const INSPECTOR_SCREEN = { width: 1060, height: 800 };
+const CLUSTER_SCREEN = { width: 1366, height: 768 };
 
 interface Panel {
   readonly caption: string;
@@ -116,6 +118,24 @@ async function inspectorScene(browser: Browser, url: string): Promise<Buffer> {
   return panel.screenshot();
 }
 
+/** Shows the cluster's demo after a fourth node has taken its share of the ring. */
+async function clusterScene(browser: Browser, data: string): Promise<Buffer> {
+  const demo = runClusterDemo(data, await portForNodes(), await freePort());
+  try {
+    const [, url = ''] = await printed(demo.child, /Open the demo: +(\S+)\n/);
+    const page = await browser.newPage({ viewport: CLUSTER_SCREEN, reducedMotion: 'reduce' });
+    page.setDefaultTimeout(120_000);
+    await page.goto(url);
+    for (const name of ['2 Shards', 'Add node d']) await page.getByRole('button', { name }).click();
+    await page.getByRole('button', { name: 'Replay' }).waitFor();
+    await page.mouse.move(0, 0);
+    return await page.screenshot();
+  } finally {
+    demo.child.kill('SIGINT');
+    await demo.exitCode;
+  }
+}
+
 const pageOf = (panels: readonly Panel[], scheme: 'light' | 'dark'): string => `<!doctype html>
 <style>
   :root { color-scheme: ${scheme}; font: 600 17px system-ui, sans-serif; color: light-dark(#1f2328, #f0f6fc); }
@@ -150,6 +170,8 @@ try {
     await writeFile(`${docs}clash-${scheme}.png`, await composed(browser, panels, scheme));
   }
   await writeFile(`${docs}inspector.png`, await inspectorScene(browser, pages.url));
+  for (const context of browser.contexts()) await context.close();
+  await writeFile(`${docs}images/cluster-demo.png`, await clusterScene(browser, join(folder, 'cluster')));
 } finally {
   await browser.close();
   await pages.stop();
