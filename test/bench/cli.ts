@@ -112,7 +112,7 @@ if (bench === undefined || values.help) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes and transactions also take:
-  --write-docs     write their tables in docs/benchmarks.md from this run
+  --write-docs     write their tables in the manual from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.

@@ -13,8 +13,15 @@ interface Headline {
   /** The heading above the table, and the beginning of the row's title. */
   readonly section: string;
   readonly row: string;
+  /** The beginning of the table's title, if it isn't the first table of its section. */
+  readonly table?: string;
   /** The columns with which that of Oxbow is compared. */
   readonly others: readonly string[];
+  /**
+   * The ratios of repeated runs, by column, where they differ by more than the noise. The summary
+   * gives the range of these and the table's ratio. Measure them again if a change affects the row.
+   */
+  readonly runs?: Readonly<Record<string, readonly number[]>>;
   readonly isInReadme?: true;
   /** Set for a count of bytes, which is the same in every run. */
   readonly isExact?: true;
@@ -25,15 +32,16 @@ const SYNC = { section: 'Sync servers', others: ['Zero', 'Hocuspocus'] };
 const ETCD = { section: 'Beside etcd', others: ['etcd'] };
 
 const HEADLINES: readonly Headline[] = [
-  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, isInReadme: true },
+  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, runs: { Hocuspocus: [2, 3.1, 3.3] }, isInReadme: true },
   { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, isInReadme: true },
-  { what: 'the same at a light load', row: 'the same with only', ...SYNC },
+  { what: 'the same at a light load', row: 'the same with only', ...SYNC, runs: { Hocuspocus: [2, 2.9] } },
   { what: 'memory of the server', row: 'their memory', ...SYNC },
   { what: 'bytes of a first load, with the default settings', row: 'first load', ...SYNC, isExact: true },
   { what: 'the same if the others compress, too', row: 'the same with WebSocket', ...SYNC, isExact: true },
   { what: 'weight of the client', row: 'weight of the client', ...SYNC, isInReadme: true, isExact: true },
   { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to open one day out of 50,000 rows', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'], isInReadme: true },
+  { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], isInReadme: true },
   { what: 'weight of a first page', section: BROWSER, row: 'Weight of a first page', others: ['Replicache', 'RxDB (Dexie)'], isExact: true },
   { what: 'processor time per commit, 1 writer', row: '1 writer: processor', ...ETCD },
@@ -62,12 +70,14 @@ export function readmeWithHeadlines(readme: string, page: string): string {
 }
 
 function summaryOf(page: string, headlines: readonly Headline[], pathToPage: string): string {
-  const rows = headlines.map(({ what, section, row, others, isExact }) => {
-    const figureOf = figuresOf(page, section, row);
+  const rows = headlines.map((headline) => {
+    const { what, section, others, runs, isExact } = headline;
+    const figureOf = figuresOf(page, headline);
     const [ahead, level, behind]: [string[], string[], string[]] = [[], [], []];
     for (const other of others) {
       const ratio = figureOf('Oxbow') / figureOf(other);
-      const text = `${Number.isFinite(ratio) ? figureText(ratio) : '–'} × ${other.replace(/ \(.*/, '')}`;
+      const range = Number.isFinite(ratio) ? rangeText([ratio, ...runs?.[other] ?? []]) : '–';
+      const text = `${range} × ${other.replace(/ \(.*/, '')}`;
       if (Math.max(ratio, 1 / ratio) < (isExact ? ROUNDING : NOISE)) level.push(text);
       else (ratio < 1 ? ahead : behind).push(text);
     }
@@ -78,10 +88,16 @@ function summaryOf(page: string, headlines: readonly Headline[], pathToPage: str
   return `\n\n${[titles, '| --- | --- | --- | --- |', ...rows].join('\n')}\n\n`;
 }
 
-/** Reads a row of the first table in a section. A figure that is missing is NaN. */
-function figuresOf(page: string, section: string, row: string): (column: string) => number {
+function rangeText(ratios: readonly number[]): string {
+  const [lowest, highest] = [figureText(Math.min(...ratios)), figureText(Math.max(...ratios))];
+  return lowest === highest ? lowest : `${lowest} to ${highest}`;
+}
+
+/** Reads the row of a headline. A figure that is missing is NaN. */
+function figuresOf(page: string, headline: Headline): (column: string) => number {
+  const { section, row, table: start = '' } = headline;
   const [, text = ''] = page.split(`# ${section}\n`);
-  const table = (/^\|[^]*?\n\n/m.exec(text)?.[0] ?? '').split('\n')
+  const table = (text.split('\n\n').find((part) => part.startsWith(`| ${start}`)) ?? '').split('\n')
     .map((line) => line.split('|').slice(1).map((cell) => cell.trim()));
   const cells = table.find(([title]) => title?.startsWith(row));
   return (column) =>

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PAGE, README, readmeWithHeadlines, withHeadlines } from './headlines.js';
-import { TABLES, withTables } from './server-docs.js';
+import { pageOf, PAGES, TABLES, withTables } from './server-docs.js';
 
 test('a benchmark of servers replaces its own table, and marks the figures that it lacks', () => {
   const page = 'Before.\n<!-- bench fan-out -->\nold\n<!-- end -->\nAfter.\n<!-- end -->\n';
@@ -13,9 +13,12 @@ test('a benchmark of servers replaces its own table, and marks the figures that 
   expect(withTables(written, 'fan-out', figures, 'Today.')).toBe(written);
 });
 
-test('docs/benchmarks.md has one place for the tables of each benchmark of servers', () => {
-  const places = readFileSync(PAGE, 'utf8').matchAll(/<!-- bench (\S+) -->[^<]*<!-- end -->/g);
+test('the manual has one place for the tables of each benchmark of servers', () => {
+  const places = PAGES.map((page) => readFileSync(page, 'utf8')).join('')
+    .matchAll(/<!-- bench (\S+) -->[^<]*<!-- end -->/g);
   expect([...places].map(([, name]) => name).sort()).toEqual(Object.keys(TABLES).sort());
+  expect(pageOf('large')).toBe(PAGE);
+  expect(pageOf('locks').pathname).toMatch(/benchmarks\/backends.md$/);
 });
 
 test('the headline ratios of docs/benchmarks.md are those of its tables', () => {
@@ -44,4 +47,22 @@ test('a time within the noise is level, but a weight with the same ratio is not'
 `);
   expect(summary).toContain('clients](#sync-servers) |  | 0.8 × Zero, 1.2 × Hocuspocus |  |');
   expect(summary).toContain('client](#sync-servers) | 0.8 × Zero |  | 1.2 × Hocuspocus |');
+});
+
+test('a headline gives the range of runs that differ, and can come from a later table', () => {
+  const summary = withHeadlines(`<!-- headlines --><!-- end -->
+## Sync servers
+| | Oxbow | Zero | Hocuspocus |
+| the median with only 100 clients | 9 | 90 | 1 |
+
+## A large space
+| longest task, ms | Oxbow | Dexie | Replicache |
+| cold open | 1 | 1 | 1 |
+
+| elapsed time, ms | Oxbow | Dexie | Replicache |
+| cold open | 800 | 100 | 400 |
+
+`);
+  expect(summary).toMatch(/\| 0.1 × Zero \| +\| [\d.]+ to 9 × Hocuspocus/);
+  expect(summary).toContain('| 2 × Replicache, 8 × Dexie |');
 });

@@ -1,9 +1,9 @@
 /**
- * Writes the tables of docs/benchmarks.md. Each benchmark but `client` has a place there,
- * between `<!-- bench NAME -->` and `<!-- end -->`. The text around these places is written by
- * hand, and holds no results.
+ * Writes the tables of docs/benchmarks.md and docs/benchmarks. Each benchmark but `client` has a
+ * place there, between `<!-- bench NAME -->` and `<!-- end -->`. The text around these places is
+ * written by hand, and holds no results.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figureText } from './client/figure-text.js';
@@ -397,6 +397,15 @@ const QUIET_CORES = 0.25;
 /** `MachineLoad` needs two of its seconds for the first figure. */
 const WATCH_MS = 2_100;
 
+const FOLDER = new URL('benchmarks/', PAGE);
+export const PAGES: readonly URL[] =
+  [PAGE, ...readdirSync(FOLDER).map((file) => new URL(file, FOLDER))];
+
+const startOf = (name: Documented): string => `<!-- bench ${name} -->`;
+
+export const pageOf = (name: Documented): URL =>
+  PAGES.find((page) => readFileSync(page, 'utf8').includes(startOf(name))) ?? PAGE;
+
 /** Returns the same benchmark, which also understands `--write-docs`. */
 export function documented(
   name: Documented, measure: (options: { readonly isQuick: boolean }) => Promise<Figures>,
@@ -416,7 +425,10 @@ export function documented(
     const figures = await measure({ isQuick: false });
     const caption = `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus().length} cores.` +
       (isBusy ? ' **Other programs kept the machine busy: compare within a table only.**' : '');
-    writePage(withTables(readFileSync(PAGE, 'utf8'), name, figures, caption));
+    const page = pageOf(name);
+    const text = withTables(readFileSync(page, 'utf8'), name, figures, caption);
+    if (page === PAGE) writePage(text);
+    else writeFileSync(page, text);
     return figures;
   };
 }
@@ -424,10 +436,10 @@ export function documented(
 export function withTables(
   page: string, name: Documented, figures: Figures, caption: string,
 ): string {
-  const start = `<!-- bench ${name} -->`;
+  const start = startOf(name);
   const from = page.indexOf(start);
   const to = page.indexOf(END, from);
-  if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks ${start} or ${END}`);
+  if (from < 0 || to < 0) throw new Error(`The pages of the benchmarks lack ${start} or ${END}`);
   const tables: readonly Table[] = TABLES[name];
   const texts = tables.map((table) => tableText(table, figures));
   return page.slice(0, from) + [start, ...texts, caption, page.slice(to)].join('\n\n');

@@ -98,7 +98,7 @@ const NOTES = `- **Durable** means what each library does by default, which is t
   after a restart.
 - **One day of 50,000.** Because Oxbow's queries are synchronous, it reads all rows of a space when the space opens,
   whereas Dexie reads only those of the day. Most of that time is spent in the browser's own reading. With
-  [a space for each month](#queries-over-many-spaces), Oxbow reads only that month.
+  [a space for each month](benchmarks/features.md#queries-over-many-spaces), Oxbow reads only that month.
 - **Weight** includes sync for RxDB, Oxbow and Replicache, but not \`tabs()\` and \`peers()\`.
   [What a page carries](decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
   [Sync servers](#sync-servers) has the weight of Zero.

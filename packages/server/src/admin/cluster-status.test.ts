@@ -60,7 +60,7 @@ describe('the time of the cluster', () => {
 
   test('is shown with its accuracy, and with how long commits wait', () => {
     const status = { ...seen({ b: CHOSEN, c: CHOSEN }), time };
-    expect(statusText(status)).toContain("known here to 0.4 ms. This node's commits have waited up to 0.00 ms for it.");
+    expect(statusText(status)).toContain("known here to 0.4 ms. 99 % of this node's last commits have waited up to 0.00 ms for it.");
     expect(codesOf(status)).not.toContain('clock-unbound');
   });
 

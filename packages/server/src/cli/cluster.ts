@@ -176,7 +176,7 @@ function timeText(
 ): string {
   const texts = [widthMs === undefined
     ? 'The time of the cluster is not known here.'
-    : `The time of the cluster is known here to ${widthMs.toFixed(1)} ms. This node's commits have waited up to ${waitP99Ms.toFixed(2)} ms for it.`];
+    : `The time of the cluster is known here to ${widthMs.toFixed(1)} ms. 99 % of this node's last commits have waited up to ${waitP99Ms.toFixed(2)} ms for it.`];
   if (civil !== undefined) texts.push(civilText(civil));
   if (clocksOff.length > 0) texts.push(`Clocks that differ: ${clocksOff.join(', ')}.`);
   if (isUnbound) {
