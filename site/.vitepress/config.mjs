@@ -8,13 +8,18 @@ const linksIn = (text, folder) => [...text.matchAll(/^(?:\| |- )\[(.*?)\]\(\.\/(
 const read = (page) => readFileSync(new URL(`../pages/${page}.md`, import.meta.url), 'utf8');
 
 /** The parts of the manual that a newcomer doesn't need yet. */
-const COLLAPSED = ['Connect your backend', 'Run a server', 'Scale and repair', 'Reference', 'Contribute'];
+const COLLAPSED = [
+  'Connect your backend', 'Reference', 'Run a server', 'Scale and repair', 'Reference for operators', 'Contribute',
+];
 
 /** The sidebar is made from the page with the contents. */
 const manual = read('README').split(/^## /m).slice(1).map((part) => {
   const [text] = part.split('\n');
   return { text, collapsed: COLLAPSED.includes(text), items: linksIn(part, '') };
 });
+const internals = [
+  { text: 'Internals', link: '/internals/README', items: linksIn(read('internals/README'), 'internals/') },
+];
 const api = [{ text: 'API', link: '/api/README', items: linksIn(read('api/README'), 'api/') }];
 
 export default defineConfig({
@@ -47,7 +52,7 @@ export default defineConfig({
       { text: 'Manual', link: '/README' },
       { text: 'API', link: '/api/README', activeMatch: '^/api/' },
     ],
-    sidebar: { '/api/': api, '/': manual },
+    sidebar: { '/api/': api, '/internals/': internals, '/': manual },
     outline: [2, 3],
     search: { provider: 'local', options: { miniSearch } },
   },

@@ -34,3 +34,15 @@ test.each(writtenPages())('the examples of %s are formatted, and fit the column 
   const lines = examplesOf(text).flatMap((code) => code.split('\n'));
   expect(lines.filter((line) => line.length > EXAMPLE_COLUMNS)).toEqual([]);
 });
+
+test.each(readdirSync(new URL('docs/examples', root)))('the excerpts in %s are lines of its complete programs', (name) => {
+  const examplesIn = (page: string): string[] =>
+    examplesOf(readFileSync(new URL(page, root), 'utf8')).map((code) => code.replace(/^ +/gm, ''));
+  const programs = examplesIn(`docs/examples/${name}`);
+  const excerpts = examplesIn(`docs/${name}`).flatMap((code) => [...code.matchAll(/^\/\/ From (\S+)\n(.*)/gs)]);
+  expect(excerpts).not.toEqual([]);
+  for (const [, file, lines = ''] of excerpts) {
+    const program = programs.find((code) => code.startsWith(`// ${file}\n`));
+    for (const part of lines.split('// …')) expect(program).toContain(part.trim());
+  }
+});

@@ -14,7 +14,8 @@ import { sveltePlugin } from '../frameworks/svelte-plugin.js';
 export type Recipe = 'React' | 'Vue' | 'Svelte' | 'Solid' | 'Angular' | 'TanStack DB';
 
 const root = process.cwd();
-const sections = readFileSync(join(root, 'docs/frameworks.md'), 'utf8').split(/^## /m);
+const sections = ['docs/frameworks.md', 'docs/examples/frameworks.md']
+  .flatMap((page) => readFileSync(join(root, page), 'utf8').split(/^## /m));
 /** An example whose first line is a comment with the name of its file. */
 const FILE = /^```\w+\n((?:\/\/|<!--) (\w+\.\w+)\b[\s\S]*?)^```/gm;
 const STARTER = join(root, 'packages/create-oxbow/template/src');
@@ -32,8 +33,8 @@ export function projectOf(recipe: Recipe): string {
   const folder = temporaryFolder();
   for (const name of ['app.ts', 'base.ts']) copyFileSync(join(STARTER, name), join(folder, name));
   for (const heading of ['Define a client', 'Other frameworks', recipe]) {
-    const section = sections.find((text) => text.startsWith(`${heading}\n`));
-    if (section === undefined) throw new Error(`docs/frameworks.md has no section "${heading}".`);
+    const section = sections.filter((text) => text.startsWith(`${heading}\n`)).join('');
+    if (section === '') throw new Error(`docs/frameworks.md has no section "${heading}".`);
     for (const [, code = '', name = ''] of section.matchAll(FILE)) writeFileSync(join(folder, name), code);
   }
   return folder;

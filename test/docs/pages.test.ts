@@ -62,6 +62,9 @@ test('the contents of the manual list each of its pages', () => {
   const unlisted = pages.filter((page) => /^docs\/(internals\/|decisions\/)?[a-z-]+\.md$/.test(page) && page !== 'docs/index.md')
     .filter((page) => !read(`${dirname(page)}/README.md`).includes(`](${basename(page)})`));
   expect(unlisted).toEqual([]);
+  for (const page of pages.filter((each) => /^docs\/(benchmarks|examples)\//.test(each))) {
+    expect(read('docs/README.md')).toContain(`](${page.slice('docs/'.length)})`);
+  }
 });
 
 test('every page and section of the docs that a message or comment names exists', () => {
@@ -72,6 +75,21 @@ test('every page and section of the docs that a message or comment names exists'
   const missing = named.filter(({ page, section }) => !existsSync(join(root, page))
     || (section !== undefined && !prose(page).some((line) => /^#+ /.test(line) && line.endsWith(` ${section}`))));
   expect(missing).toEqual([]);
+});
+
+test.each([
+  ['capacity', 'how-much-data'],
+  ['cluster', 'a-damaged-state-without-other-nodes'],
+  ['cluster', 'when-a-majority-is-lost'],
+  ['cluster', 'when-states-differ'],
+  ['erasing', 'on-a-database'],
+  ['postgres', 'damaged-data'],
+  ['presence', 'share-a-large-selection'],
+  ['server', 'behind-a-proxy'],
+  ['server', 'how-much-data'],
+  ['server', 'who-may-read-the-data'],
+])('docs/%s.md keeps the section %s, which a released message names', (page, anchor) => {
+  expect(anchorsOf(`docs/${page}.md`)).toContain(anchor);
 });
 
 test('every file of the repository that the docs name exists', () => {
