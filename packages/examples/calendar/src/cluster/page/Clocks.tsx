@@ -16,7 +16,7 @@ export function Clocks({ nodes }: { readonly nodes: readonly NodeView[] }) {
       <table>
         <thead>
           <tr>
-            <th>Node</th><th>Interval</th><th>Width</th><th>Commit wait, 99th percentile</th>
+            <th>Node</th><th>Interval</th><th>Width</th><th>Commit wait, <br />99th percentile</th>
           </tr>
         </thead>
         <tbody>
