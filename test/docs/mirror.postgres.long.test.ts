@@ -92,7 +92,7 @@ test.concurrent('three commands and two short files bring the rows of a database
 test.concurrent('the shop takes an order offline, books it, and has a price changed by a request', async (context) => {
   const { expect, onTestFinished } = context;
   const url = await postgres.createDatabase();
-  const section = sectionOf('Example: a shop that syncs both ways');
+  const section = readFileSync(new URL('../../docs/examples/mirror.md', import.meta.url), 'utf8');
   const files = filesIn(section);
   const { cwd, run } = project('shop', files);
   await query(url, `${files['shop.sql']} insert into products values (7, 1, 'Saw', 900); insert into stock values (7, 1, 3)`);
