@@ -62,7 +62,7 @@ test('a server is set back to a moment through a pipe, and authors learn which o
   await first.close();
   await exportTo('stopped', 'team', '--at', at, '--data', join(folder, 'data'));
   for (const name of ['running', 'stopped']) {
-    expect(fs.readFileSync(join(folder, name), 'utf8')).toBe('{"table":"item","row":{"id":"1","text":"then"}}\n');
+    expect(fs.readFileSync(join(folder, name), 'utf8')).toBe('{"table":"item","row":{"id":"1","text":"then"},"appVersion":1,"first":true,"lines":1}\n');
   }
   expect(fs.existsSync(join(folder, 'none'))).toBe(false);
 

@@ -80,7 +80,7 @@ export function spaceCommand(): Command {
     .description('Loads a file of `group.export()` or `oxbow space export`. It overwrites nothing, and may be repeated.')
     .argument('<file>', 'the file')
     .option('--space <name>', 'the space to fill with a file of `oxbow space export`')
-    .option('--app-version <n>', 'the version of the app that wrote such a file (default: that of the server)')
+    .option('--app-version <n>', 'the version of the app that wrote such a file (default: what the file says, or that of the server)')
     .addOption(new Option('--dates <as>', 'what texts like dates are, if neither such a file nor a schema says it').choices(['dates', 'text']))
     .option('--unchecked', 'takes the rows of such a file even if they do not fit their schemas')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')

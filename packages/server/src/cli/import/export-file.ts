@@ -17,6 +17,7 @@ export interface ExportedSpace {
   readonly id: string;
   readonly app: string | undefined;
   readonly version: number | undefined;
+  readonly statedVersion: number | undefined;
   readonly outcomesSince: number;
   /** The number of its rows and lines of the ledger. */
   readonly items: number;
@@ -37,6 +38,7 @@ export async function readExport(
   const whole = createHash('sha256');
   const spaces: SpaceReading[] = [];
   let app: string | undefined;
+  let statedVersion: number | undefined;
   let isEnded = false;
   // Several exports may have been joined, or their lines sorted.
   const counted = { unended: 0, lines: 0 };
@@ -68,6 +70,10 @@ export async function readExport(
       const { facts, hash, texts } = present;
       hash.update(hashed);
       facts.items += 1;
+      if (isPlain && line.appVersion !== undefined) {
+        statedVersion ??= line.appVersion;
+        if (line.appVersion !== statedVersion) throw badLine(number, 'begins rows of another version of the app. Open both spaces, and export them again.');
+      }
       if (isPlain && line.isFirst) counted.unended += 1;
       if (isPlain && line.lines !== undefined) {
         counted.unended -= 1;
@@ -89,7 +95,8 @@ export async function readExport(
   if (counted.unended > 0) throw incomplete('The file is cut off: its last line is missing.');
   if (found < counted.lines) throw incomplete(`The file has only ${found} of its ${counted.lines} lines.`);
   return spaces.map(({ facts, hash, texts }) => ({
-    ...facts, id: hash.digest('hex'), namesFiles: facts.namesFiles || texts.ids().length > 0,
+    ...facts, statedVersion, id: hash.digest('hex'),
+    namesFiles: facts.namesFiles || texts.ids().length > 0,
   }));
 }
 

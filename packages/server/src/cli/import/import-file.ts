@@ -45,10 +45,11 @@ export async function importFile(
   const order = async (
     target: Target, step: ImportOrder['step'], from = 0, lines: readonly NumberedLine[] = [],
   ): Promise<void> => {
-    const { id, app, version = flags.appVersion, outcomesSince } = target.exported;
+    const { id, app, version = flags.appVersion, statedVersion, outcomesSince } = target.exported;
     const { dates, unchecked: isUnchecked, intoDeleted: mayFillDeleted } = flags;
     target.progress = await give(target.space, {
-      step, id, app, version, outcomesSince, from, lines, dates, isUnchecked, mayFillDeleted,
+      step, id, app, version, statedVersion, outcomesSince, from, lines,
+      dates, isUnchecked, mayFillDeleted,
     });
     const due = step === 'take' ? from + lines.length : 0;
     if (target.progress.items < due || (step === 'end' && !target.progress.isEnded)) {

@@ -26,7 +26,9 @@ export interface RowItem {
   /** False: the row may have lost its dates, bigints, sets and maps. */
   readonly hasTypes: boolean;
   /** Set if the row is older than the rest of its space, because a step has failed for it. */
-  readonly version?: number;
+  readonly version?: number | undefined;
+  /** The version of all other rows of the file. */
+  readonly appVersion?: number | undefined;
   /** Set on the first line of an export, while the last one has the number of all its lines. */
   readonly isFirst?: true;
   readonly lines?: number;
@@ -90,7 +92,7 @@ function fieldsIn(text: string, number: number): Fields {
 }
 
 function readRow(table: string, fields: Fields, number: number): RowItem {
-  const { key, row, types, version, first, lines, ...rest } = fields;
+  const { key, row, types, version, appVersion, first, lines, ...rest } = fields;
   const stray = Object.keys(rest).find((name) => name !== 'table');
   if (stray !== undefined) {
     throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
@@ -110,10 +112,12 @@ function readRow(table: string, fields: Fields, number: number): RowItem {
   if (item.isFirst !== first || item.lines !== lines) {
     throw badLine(number, 'has a `first` or `lines` that no export has written. Remove it, or move it into `row`.');
   }
-  if (version === undefined) return item;
-  if (isCount(version) && version > 0) return { ...item, version };
-  throw badLine(number, 'has a `version` that is no version of the app. Correct it, or move it into `row`.');
+  if (isVersion(version) && isVersion(appVersion)) return { ...item, version, appVersion };
+  throw badLine(number, 'has a `version` or `appVersion` that is no version of the app. Correct it, or move it into `row`.');
 }
+
+export const isVersion = (value: unknown): value is number | undefined =>
+  value === undefined || (isCount(value) && value > 0);
 
 /** `JSON.parse` rounds a long integer, such as an id of another database, without a word. */
 function mustNotRound(text: string, number: number): void {

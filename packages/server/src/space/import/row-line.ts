@@ -1,7 +1,8 @@
 /**
  * A row as one line of JSON that people can read: `{"table":"event","row":{…}}`. If JSON loses
  * something, or a text looks like a date, the line also has `types` (typed-json.ts in the SDK).
- * A row that lacks a step which the rest of its space has had also has its `version`.
+ * The first line has the `appVersion` of the rows, because an idle space isn't migrated yet. A row
+ * that lacks a step which the rest of its space has had also has its own `version`.
  */
 import { FAILED_KEY, MIGRATION_TABLE, withTypes } from '@oxbow/sdk/internal';
 import { FIRST_FORM, FORM_TABLE, formAt, formOf } from '@oxbow/sdk/model';
@@ -10,6 +11,7 @@ import { FailureList } from '../running/failure-list.js';
 
 /** Writes the lines of `oxbow space export`. It must get the server's own tables first. */
 export class SpaceLines {
+  #isFirst = true;
   #form = FIRST_FORM;
   #failures: FailureList | undefined;
 
@@ -21,13 +23,18 @@ export class SpaceLines {
     }
     if (table.startsWith('.')) return '';
     const version = this.#failures?.versionOf(table, key, row) ?? formAt(this.#form, table, key);
-    return `${rowLine(table, row, undefined, version < this.#form.version ? version : undefined)}\n`;
+    const versions = {
+      ...(version < this.#form.version && { version }),
+      ...(this.#isFirst && { appVersion: this.#form.version }),
+    };
+    this.#isFirst = false;
+    return `${rowLine(table, row, undefined, versions)}\n`;
   }
 }
 
 /** `key`: only for an export that also has the server's own tables, whose rows lack their keys. */
-export function rowLine(table: string, row: Row, key?: KeyText, version?: number): string {
+export function rowLine(table: string, row: Row, key?: KeyText, versions: object = {}): string {
   const { json, types, hasDateText } = withTypes(row);
-  const line = { table, key, row: json, version };
+  const line = { table, key, row: json, ...versions };
   return JSON.stringify(types.length > 0 || hasDateText ? { ...line, types } : line);
 }
