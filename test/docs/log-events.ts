@@ -68,7 +68,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'watchdog-failed': "The watchdog of the app's code lacks a thread or its file. `message` says what follows.",
   'spaces-unlocked': 'The rows of these `spaces` are free again in the database.',
   'files-share-used': 'This `user` has uploaded [as much as one user may](files-server.md#limits). Further files wait on the devices.',
-  'row-not-migrated': 'A `migrate` step has failed for the row with this key, which stays as it was. Deploy a corrected step, and the row is tried again.',
+  'row-not-migrated': 'A `migrate` step has failed for the row with the key `rowKey`, which stays as it was. Deploy a corrected step, and the row is tried again.',
   'release-problem': 'A release of the app stops or rejects work in this space. `code` gives the cause, such as `app-older`, `update-newer` or `mutation-outdated`, and `message` the cure.',
   'old-page-wrote': 'The server has upgraded a call that an old page made after it received migrated rows. If such pages misread the rows, set `minVersion`.',
   'query-failed': 'A function of this `query` has thrown in this `space`. Only the first failure of a link is logged at once.',

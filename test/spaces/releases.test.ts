@@ -27,6 +27,7 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
         args: z.string(), apply: (tx, id) => tx.job.delete(id),
         inverse: (id, { before }) => ({ name: 'save', args: [before.job.get(id)] }),
       }),
+      copyTo: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.job.all().forEach((job) => tx.in(space).job.put(job)) }),
       patchIn: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.in(space).job.update('a', { title: 'far' }) }),
     },
   });
@@ -142,7 +143,7 @@ describe('a row whose step fails', () => {
     await stage.restart({ app: faulty });
     const { team, jobs } = await open(stage, corrected);
     expect(await jobs()).toEqual(['a', 'b', 'c'].map(odd));
-    expect(logged(stage, 'row-not-migrated')).toMatchObject([{ table: 'job', key: 'a' }, { key: 'b' }, { key: 'c' }]);
+    expect(logged(stage, 'row-not-migrated')).toMatchObject([{ table: 'job', rowKey: 'a' }, { rowKey: 'b' }, { rowKey: 'c' }]);
     await expectWarning(stage, 'row-not-migrated');
     expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('row-not-migrated');
     expect(await resultOf(team.mutate.save([{ id: 'b', tags: ['put'] }]))).toBe('applied');
@@ -153,13 +154,22 @@ describe('a row whose step fails', () => {
     expect(await resultOf(after.team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
   });
 
-  test('gets the corrected step in a copy that was exported and imported', async () => {
-    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'z' }]);
-    await (await deploy(stage, faulty)).jobs();
+  test.each(['migrated', 'idle'])('gets the corrected step in a copy that was exported from the %s space', async (state) => {
+    const { stage, first } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'z' }]);
+    await first.replica.close();
+    await stage.restart({ app: faulty });
+    if (state === 'migrated') await (await open(stage, faulty)).jobs();
     await stage.oxbow('space', 'export', 'team', '--to', stage.path('team.jsonl'), ...stage.accessFlags);
     await stage.oxbow('space', 'import', stage.path('team.jsonl'), '--space', 'copy', ...stage.accessFlags);
     const copy = await (await deploy(stage, corrected)).replica.open('copy');
     expect(await copy.read((tx) => tx.job.all(), { timeoutMs: PATIENT.timeout })).toMatchObject([{ tags: ['x', 'y'] }, { tags: ['z'] }]);
+  });
+
+  test('cannot be copied to another space, where the corrected step would miss it', async () => {
+    const { stage } = await startWith(labelled, [odd('a')]);
+    const { team, jobs } = await deploy(stage, faulty);
+    await jobs();
+    expect(await resultOf(team.mutate.copyTo('archive'))).toBe('row-not-migrated');
   });
 
   test('does not come back unconverted by an undo', async () => {

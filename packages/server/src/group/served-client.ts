@@ -251,8 +251,13 @@ export class ServedClient implements ClientHandler, PastReader {
   #onSignedUpdates(signed: SignedUpdates, chars: number, client: CertifiedClient): void {
     const { space } = signed;
     const feed = this.#feeds.get(space);
-    const { message, refused } = client.read(signed, (update, author) =>
-      feed?.cannotSettle(update, author) === true);
+    const { message, refused } = client.read(signed, (update, author) => {
+      const isRefused = feed?.cannotSettle(update, author) === true;
+      if (isRefused && (update.app ?? 1) > this.#node.config.app.version) {
+        noteReleaseProblem(this.#node, 'update-newer', space, { user: author.user });
+      }
+      return isRefused;
+    });
     if (refused.length > 0) this.#giveBack(space, refused);
     this.#onSpaceMessage(message, chars);
   }

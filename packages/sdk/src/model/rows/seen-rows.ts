@@ -6,10 +6,13 @@
 import type { Row, Value } from '../../protocol/index.js';
 import type { AnySchema } from '../values/schema.js';
 import { itemsOf, withStripped } from '../values/stripped.js';
+import type { Reader } from './reader.js';
 import { StoredValues } from './stored-values.js';
 
 export class SeenRows {
   readonly rows: Row[] = [];
+  /** The spaces that they come from. */
+  readonly readers: Reader[] = [];
   #examined = 0;
   /** For each path and unknown value, the last row that has it. */
   #owners: Map<string, Map<string, Row>> | undefined;

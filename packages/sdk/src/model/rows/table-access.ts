@@ -129,7 +129,9 @@ export class TableAccess {
       if (updated && whole) whole = stored.restore(whole, { ...updated, ...whole });
       if (whole === row) continue;
       // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
-      if (this.#hasFailed(keyOfRow(shape, source), source) && !isRepair(shape, source, input)
+      const readers = source === old ? undefined : seen?.readers;
+      if (this.#hasFailed(keyOfRow(shape, source), source, readers)
+        && !isRepair(shape, source, input)
         && !fillsGap(schema, source, Object(whole))) throw notMigrated(name);
       transaction.hasSparedValues = true;
       row = whole;
@@ -155,9 +157,10 @@ export class TableAccess {
   }
 
   /** The list need not count as read, because a row leaves it only by being written. */
-  #hasFailed(key: KeyText, row: Row): boolean {
-    const { shape: { name, steps }, transaction: { reader } } = this.#part;
-    return steps.size > 0 && failedVersion(failedRowsOf(reader), name, key, row) !== undefined;
+  #hasFailed(key: KeyText, row: Row, readers = [this.#part.transaction.reader]): boolean {
+    const { name, steps } = this.#part.shape;
+    return steps.size > 0 &&
+      readers.some((reader) => failedVersion(failedRowsOf(reader), name, key, row) !== undefined);
   }
 }
 

@@ -111,6 +111,7 @@ export class Transaction {
     if (row === undefined || schema === undefined || !this.isWriting) return;
     const seen = this.seenIn(name) ?? new SeenRows();
     if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(name, seen);
+    if (!seen.readers.includes(this.reader)) seen.readers.push(this.reader);
   }
 
   seenIn(table: string): SeenRows | undefined {

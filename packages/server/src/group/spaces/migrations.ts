@@ -41,7 +41,9 @@ export class Migrations {
   /** Migrates as much of the space as this turn has time for. */
   prepare(actor: SpaceActor): Prepared {
     const prepared = this.#migrate(actor);
-    if (prepared === undefined) this.#noteFailedRows(actor);
+    if (prepared === undefined && !actor.isImporting && !actor.hasEndedImport) {
+      this.#noteFailedRows(actor);
+    }
     if (actor.isMigrationStopped) noteReleaseProblem(this.#node, 'migration-stopped', actor.space);
     return prepared;
   }
@@ -68,7 +70,7 @@ export class Migrations {
     if (!this.#isSliceOver()) {
       this.#sliceEndMs ??= uptimeMs(config) + config.limits.migrationMsPerTurn;
       const failed = ({ code, message: reason }: OxbowError, table: string, key: KeyText): void =>
-        outputs.log('error', 'row-not-migrated', { space, table, key: keyValue(key), code, reason });
+        outputs.log('error', 'row-not-migrated', { space, table, rowKey: keyValue(key), code, reason });
       const made = actor.migrate(turn.now, failed, () => this.#isSliceOver());
       this.#group.add(actor, made);
       commits += made.length;
