@@ -97,4 +97,11 @@ test.runIf(chromium !== undefined)('a signed-in page reloads offline, its worker
   await expect.poll(ann.titles).toBe('Buy milk');
   await ann.context.setOffline(false);
   await expect.poll(ben.titles).toBe('Buy milk');
+
+  await ann.context.setOffline(true);
+  await ann.context.addCookies([{ name: 'user', value: 'cy', url }]);
+  await ann.page.reload();
+  await expect.poll(ann.titles).toBe('Buy milk');
+  await ann.context.setOffline(false);
+  await expect.poll(ann.titles).toBe('');
 }, 600_000);
