@@ -43,6 +43,20 @@ export async function quickQuery(parts: ConnectionParts, text: string): Promise<
   return connection.query(text).finally(() => connection.release());
 }
 
+const guardedPools = new WeakSet<Pool>();
+
+/**
+ * If PostgreSQL ends a session that it has just accepted, `pg` can emit the error before `connect`
+ * resolves, which would end the process. With a listener, the first statement fails instead.
+ */
+function guardNewClients(
+  pool: Pool & { on?(event: 'connect', listener: (client: PoolClient) => void): unknown },
+): void {
+  if (guardedPools.has(pool)) return;
+  guardedPools.add(pool);
+  pool.on?.('connect', (client) => client.on('error', () => undefined));
+}
+
 export class Connection {
   readonly #parts: ConnectionParts;
   readonly #client: PoolClient;
@@ -59,6 +73,7 @@ export class Connection {
   }
 
   static async open(parts: ConnectionParts): Promise<Connection> {
+    guardNewClients(parts.pool);
     return new Connection(parts, await parts.pool.connect());
   }
 
