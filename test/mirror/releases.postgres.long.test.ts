@@ -1,41 +1,10 @@
 /** Releases, outages and an operator's requests change only the rows that they must. */
 import { mirrorSql } from '@oxbow/sdk/mirror';
-import { describe, test, type TestContext } from 'vitest';
-import { PATIENT, SERVER_KINDS, type StageOptions } from '../stage/stage.js';
-import { appOf, type Options, type Order } from './app.js';
-import { open, order, usual } from './audited-shop.js';
-
-const CONFIRM = "update mirror_shop.failure set code = 'confirmed' where code = 'mirror-rows-kept'";
-const REQUEST = "update mirror_shop.state set requests = requests + 1 where direction = 'write'";
-const ROUND = "update mirror_shop.state set requests = requests + 1 where direction = 'round'";
-
-const writing = (changes: Partial<NonNullable<NonNullable<Options['write']>['order']>>): Partial<Options> =>
-  ({ write: { order: { ...usual.write.order, ...changes } } });
-
-/** The mirror has copied the orders a, b and c, and is stopped. The audit is empty. */
-async function copied(context: TestContext, more = writing({}), options: StageOptions = {}) {
-  const shop = await open(context, options);
-  const { start, edit, sees, sql, device } = shop;
-  await sql('alter table orders add note text, add unique (id, space)');
-  const stop = await start(more);
-  await edit([order('a'), order('b'), order('c')]);
-  await sees('a1 b1 c1');
-  await stop();
-  await sql('truncate seen');
-  return {
-    ...shop,
-    has: (columns: string, all: string, table = 'orders') => context.expect.poll(
-      () => sql(`select string_agg(concat(id, ${columns}), ' ' order by id) as all from ${table}`), PATIENT).toEqual([{ all }]),
-    add: (id: string, space: string) =>
-      device.transact([space], { id, timeoutMs: PATIENT.timeout }, (tx) => tx.in(space).order.put(order(id))),
-    move: (id: string, from: string, to: string) => device.transact([from, to], { id: id + to, timeoutMs: PATIENT.timeout }, (tx) => {
-      tx.in(from).order.delete(id);
-      tx.in(to).order.put(order(id));
-    }),
-  };
-}
-
-const TEAM = "update orders set amount = 9 where id = 'a'; delete from orders where id = 'b'; truncate seen;";
+import { describe, test } from 'vitest';
+import { PATIENT, SERVER_KINDS } from '../stage/stage.js';
+import { appOf, type Order } from './app.js';
+import { order } from './audited-shop.js';
+import { CONFIRM, copied, ROUND, TEAM, writing } from './copied-shop.js';
 
 describe.concurrent('a release', () => {
   test("fills a migration's new field, and keeps the team's edits and deletions", async (context) => {
@@ -92,75 +61,6 @@ describe.concurrent('a release', () => {
     await has('amount, note', 'a2Bob b2Ann c1Ann d1Ann');
   });
 
-  test.for([
-    ['left to the team', undefined, '', 'a b2 c1 d1'],
-    ['dropped and added again', undefined, 'alter table orders drop note, add note text', 'a1 b2 c1 d1'],
-    ['replaced by another one', 'remark', '', 'a b2 c1 d1'],
-  ] as const)('that is rolled back sets only the due values of a column that was %s', async ([, other, text, rows], context) => {
-    const noting = (name?: string) => writing({ row: ({ product, amount }) => ({ product, amount, ...(name && { [name]: amount }) }) });
-    const { sql, start, edit, has } = await copied(context, noting('note'));
-    await sql("update orders set note = null where id = 'a'; alter table orders add remark text");
-    await edit([order('d')]);
-    const stop = await start(noting(other));
-    await has('note', 'a b1 c1 d');
-    await edit([order('b', 2)]);
-    await has('amount', 'a1 b2 c1 d1');
-    await stop();
-    await sql(`${ROUND}; ${text}`);
-    await start(noting('note'));
-    await has('note', rows);
-  });
-
-  test("keeps the team's null in a renamed column", async (context) => {
-    const { sql, start, edit, has } = await copied(context, writing({ row: ({ product, amount }) => ({ product, amount, note: '!' }) }));
-    await sql("update orders set note = null where id = 'a'; alter table orders rename note to remark");
-    await edit([order('d')]);
-    await start(writing({ row: ({ product, amount }) => ({ product, amount, remark: '!' }) }));
-    await has('remark', 'a b! c! d!');
-  });
-
-  test.for(['`row`', 'a migration'])('that changes a column by %s takes only the edits of copied fields for edits', async (how, context) => {
-    const { sql, start, deploy, edit, shopOf, has, fails } = await copied(context);
-    const starred = (product: number, stars: number) => ['a', 'b'].map((id) => ({ ...order(id), product, stars }));
-    await sql(`${TEAM} delete from orders where id = 'c'`);
-    await edit([...starred(1, 1), order('c', 2)]);
-    if (how === 'a migration') {
-      await deploy(appOf(2, (row) => ({ ...row, product: 7 })));
-      await (await shopOf('bob')).edit(starred(7, 2));
-    }
-    await start(writing(how === '`row`' ? { row: ({ amount }) => ({ product: 7, amount }) } : {}));
-    await has('product, amount', 'a79 c72');
-    await fails([]);
-  });
-
-  test("keeps the team's value if `row` returns the same one in another form", async (context) => {
-    const { sql, start, edit, has } = await copied(context);
-    await sql(`${TEAM} alter table orders alter amount type numeric(8, 2)`);
-    const stop = await start(writing({ row: ({ amount }) => ({ product: 2, amount: String(amount) }) }));
-    await has('product, amount', 'a29.00 c21.00');
-    await stop();
-    await edit([order('d')]);
-    await start(writing({}));
-    await has('product, amount', 'a19.00 c11.00 d11.00');
-  });
-
-  test.for([
-    ['emptied', 'delete from orders', 'd1 e1', 'mirror-rows-differ', /orders lacks 1 .* "a"\./],
-    ['copied', 'insert into sales table orders', 'a2 b1 c1 d1 e1', 'mirror-rows-kept', /"c" .* before a change to the mirror's `write`/],
-  ] as const)('that is rolled back gives the %s old table only what it has missed', async ([, text, rows, code, message], context) => {
-    const { sql, start, edit, add, has, fails, status } = await copied(context);
-    await sql(`create table sales (like orders including all); ${text}`);
-    const stop = await start(writing({ table: 'sales' }));
-    await edit([order('a', 2), order('d')], ['c']);
-    await add('e', 'shop/2');
-    await has('amount', 'a2 b1 d1 e1', 'sales');
-    await stop();
-    await start(writing({}));
-    await has('amount', rows);
-    await fails([code]);
-    context.expect((await status()).failures[0]?.message).toMatch(message);
-  });
-
   test('rewrites no row because `row` reads the clock', async (context) => {
     const clock = () => ({ product: Math.floor(performance.now() / 1_000), note: new Date() });
     const { start, edit, sees } = await copied(context, writing({ row: (one) => ({ ...clock(), amount: one.amount }) }));
@@ -201,33 +101,6 @@ describe.concurrent('after the server has trimmed commits, the mirror', () => {
     await start(writing({}));
     await fails(['mirror-rows-kept']);
     await has('amount', 'a1 b1 c1');
-  });
-
-  test.for(['an outage', 'a migration'])('reports an edit before %s to a row that the team has deleted', async (what, context) => {
-    const { stage, sql, start, deploy, edit, has, fails, status } = await copied(context);
-    await sql("delete from orders where id <> 'a'");
-    await edit([order('a', 2), order('b', 2)]);
-    await stage.forgetHistory('shop/1');
-    if (what === 'a migration') await deploy(appOf(2, (row) => ({ ...row, stars: 0 })));
-    await start(writing({}));
-    await has('amount', 'a2');
-    await fails(['mirror-rows-differ']);
-    context.expect((await status()).failures[0]?.message).toMatch(/orders lacks 1 of the rows of 'shop.1', such as "b"\./);
-    await sql(REQUEST);
-    await has('amount', 'a2 b2 c1');
-    await fails([]);
-  });
-
-  test("keeps the team's value in a column that a helper renames, despite an unrelated edit", async (context) => {
-    let column = 'note';
-    const options = writing({ row: ({ product, amount }) => ({ product, amount, [column]: '!' }) });
-    const { stage, sql, start, edit, has } = await copied(context, options);
-    await sql("update orders set note = '?' where id = 'a'; alter table orders rename note to remark");
-    column = 'remark';
-    await edit([{ ...order('a'), more: { stars: 1 } }, order('d')]);
-    await stage.forgetHistory('shop/1');
-    await start(options);
-    await has('remark', 'a? b! c! d!');
   });
 
   test.for(SERVER_KINDS)('on %s erases the copies of a deleted space without a confirmation', async (kind, context) => {

@@ -5,7 +5,7 @@ import { hasInputs, inputsOf } from './inputs.js';
 
 describe('the inputs of a `row` function', () => {
   const source = Object.freeze({ id: 'k', a: 1, b: 2 });
-  test.each<[string, (row: Row) => object, string]>([
+  test.each<[string, (row: Row) => Row, string]>([
     ['reads one field', ({ a }) => ({ a }), 'a'],
     ['reads a field that the row lacks', ({ c }) => ({ c }), 'c'],
     ['asks for fields', (row) => ({ b: 'b' in row, c: Object.hasOwn(row, 'c') }), 'bc'],
