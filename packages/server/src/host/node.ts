@@ -40,7 +40,7 @@ import { atLeader, searchHandlers, type HostOf } from './questions/question-hand
 import type { Answered, FieldsOf, Handlers } from './questions/question-kinds.js';
 import { RouterHost } from './forwarding/router-host.js';
 import { SpaceSearch } from './questions/space-search.js';
-import { RecoveryOrders } from './recovery-orders.js';
+import { RecoveryOrders, type SaveRecoveryEnd } from './recovery-orders.js';
 import { totalOf, type RecoveryEnd, type RecoveryStatus } from '../group/parts/recovery-period.js';
 
 export interface NodeParts extends Pick<
@@ -53,10 +53,9 @@ export interface NodeParts extends Pick<
   /** The simulation has too few spaces to reach the real bounds. */
   readonly loadBounds?: LoadBounds;
   readonly hasDevAuth?: boolean;
-  /** The stored `oxbow recovery end`, and how to store the next one. */
+  /** The stored end of a recovery's waiting period, and how to store the next one. */
   readonly recoveryEnd?: RecoveryEnd | undefined;
-  readonly saveRecoveryEnd?:
-    ((end: RecoveryEnd, done: (error?: unknown) => void) => void) | undefined;
+  readonly saveRecoveryEnd?: SaveRecoveryEnd | undefined;
   /** Makes the node's state files smaller. Undefined if its engine has none. */
   readonly rewrite?: Rewrite | undefined;
   /** Undefined: the node has no place for files. */
@@ -147,7 +146,7 @@ export class Node<E extends ServingEngine = Engine> {
       ...parts, tell: (node, bytes) => engine.tell(node, bytes), handlers: this.#handlers(hostOf),
     });
     this.#recoveryOrders = new RecoveryOrders({
-      clock: parts.clock, questions: this.#questions, budgets: this.budgets,
+      ...parts, questions: this.#questions, budgets: this.budgets,
       nodes: () => [...new Set([parts.name, ...engine.nodes ?? []])],
     });
     this.files = parts.files &&
@@ -230,17 +229,11 @@ export class Node<E extends ServingEngine = Engine> {
   }
 
   #recoveryHere({ history, ends }: FieldsOf<'recovery'>, done: Answered<'recovery'>): void {
-    const now = this.#parts.clock.now();
-    const period = this.budgets.recoveryOf(history, now);
-    if (ends) period.endsAt = Math.min(period.endsAt, now);
-    const { saveRecoveryEnd, logger } = this.#parts;
-    if (ends && saveRecoveryEnd !== undefined) {
-      return saveRecoveryEnd({ history, at: period.endsAt }, (error) => {
-        if (error === undefined) return this.#recoveryHere({ history, ends: false }, done);
-        logger.log('error', 'recovery-end-unsaved', { error });
-        done();
-      });
+    if (ends) {
+      return this.#recoveryOrders.endHere(history, (isSaved) =>
+        (isSaved ? this.#recoveryHere({ history, ends: false }, done) : done()));
     }
+    const period = this.budgets.recoveryOf(history, this.#parts.clock.now());
     allDone<GroupHost, Partial<RecoveryStatus> | undefined>(
       [...this.#hosts.values()],
       (host, next) => host.request(({ group }, answer) => answer(group.replayOrder?.waiting), next),
@@ -310,6 +303,7 @@ export class Node<E extends ServingEngine = Engine> {
       ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
       search: this.#search, watchHeads: this.#watchHeads, loadQueue: this.#loadQueue,
       tickets: this.#tickets, calls: clientCalls, sharding: among && shardingCode,
+      onHistory: (history) => this.#recoveryOrders.awaitEnd(history),
       saved: (batches) => {
         saved?.(batches);
         this.files?.replicator?.saved(batches);

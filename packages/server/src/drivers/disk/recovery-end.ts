@@ -1,4 +1,4 @@
-/** Stores `oxbow recovery end`, because a node that restarts would hold new work again. */
+/** Stores the end of a waiting period, because a restarted node would hold new work again. */
 import type { RecoveryEnd } from '../../group/parts/recovery-period.js';
 import { noteFile } from './note-file.js';
 

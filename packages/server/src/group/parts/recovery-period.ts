@@ -8,7 +8,7 @@ import { TOO_LATE } from '../../space/decision.js';
 import { begunMs, holdsNewWork } from '../../space/history-ids.js';
 import { remarkIn } from '../../space/review.js';
 
-/** An operator's order to end the waiting period, as a node stores it. */
+/** The end of a waiting period that is over, as a node stores it. */
 export interface RecoveryEnd {
   readonly history: string;
   readonly at: number;

@@ -86,6 +86,8 @@ export interface GroupHostParts {
   readonly share?: GroupConfig['share'];
   /** See `GroupConfig.budgets`. */
   readonly budgets?: GroupConfig['budgets'];
+  /** Called when the group has learned to which history it belongs. */
+  readonly onHistory?: (history: string) => void;
   /** The groups of a node share it. By default, this group has its own. */
   readonly loadQueue?: LoadQueue;
   /** See `GroupOutputs.sayToSpace`. Set it if the cluster can have several groups. */
@@ -399,6 +401,7 @@ export class GroupHost {
       ...(budgets === undefined ? {} : { budgets }),
     };
     budgets?.noteHistory(cluster);
+    this.#parts.onHistory?.(cluster);
     this.#machine = new GroupMachine(config, this.#outputs(), this.#parts.sharding);
     store.bind(cluster, (error) => {
       if (error !== undefined) this.#fail(error);

@@ -1,4 +1,4 @@
-/** Stores `oxbow recovery end` among the settings of the database. It ends no node's term. */
+/** Stores the end of a waiting period among the database's settings. It ends no node's term. */
 import type { RecoveryEndPlace } from '../../../drivers/disk/recovery-end.js';
 import type { Lane } from './lane.js';
 import { quoted } from './schema.js';
