@@ -27,8 +27,8 @@ import {
   charsWrittenIn, fitting, stamped, toldOf, withoutArgs, type Draft,
 } from './commit-forms.js';
 import {
-  Decider, NO_EFFECTS, withoutEffects, writtenIn, type DeciderConfig, type Decision, type Elsewhere,
-  type PartElsewhere, type PartsElsewhere,
+  Decider, NO_EFFECTS, withBuildsOn, withoutEffects, writtenIn, type DeciderConfig, type Decision,
+  type Elsewhere, type PartElsewhere, type PartsElsewhere,
 } from './decision.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
@@ -460,7 +460,8 @@ export class SpaceActor {
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
-      visitTo: (space) => this.#visitTo(space, update, author, ran.replacesNewWork),
+      visitTo: (space) =>
+        withBuildsOn(this.#visitTo(space, update, author, ran.replacesNewWork), parts.get(space)),
       putOff: () => this.#putOff(update, author, ran),
       commit: (csns, timestampUs) => {
         this.#maybeReport(decision);
@@ -512,7 +513,7 @@ export class SpaceActor {
     if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
     if (this.#deleted && made && isMadeBefore(this.#deleted, made, now)) return 'deleted';
     if (effects.length > 0 && this.#isErased(made?.lost)) return 'deleted';
-    if (this.#review.isPartTooLate(effects, made?.lost)) return 'too-late';
+    if (this.#review.isPartTooLate(effects, visit)) return 'too-late';
     return this.#size.whyFull(effects)
       ?? (this.#review.isPartReplacing(effects, visit, now) ? 'replaces-new-work' : undefined);
   }
@@ -529,9 +530,10 @@ export class SpaceActor {
   #visitTo(space: SpaceId, update: Update, { call }: Author, isReported = false): Visit {
     const made = call === undefined ? this.#madeFor(space, update) : undefined;
     const lost = this.#lostCommitOf(update, space);
+    const madeIn = this.#review.madeIn(update);
     return {
       made: made && lost ? { ...made, lost } : made, workId: workIdOf(this.space, update),
-      madeIn: this.#review.madeIn(update), asksForNewWork: lost && !isReported,
+      madeIn, asksForNewWork: madeIn === undefined ? undefined : !isReported,
     };
   }
 

@@ -115,7 +115,7 @@ export interface Decision<N = never> extends Pick<CommitEntry, 'outcome' | 'effe
   readonly failure?: RuleFailure | undefined;
   /** True if the author may not write here, and so must not reach the readers with arguments. */
   readonly isUnentitled?: boolean | undefined;
-  /** True if it is a recovered update that changes rows of newer work in another space. */
+  /** True if it was made before a restore, and changes rows of later work in another space. */
   readonly replacesNewWork?: boolean | undefined;
 }
 
@@ -305,11 +305,11 @@ export class Decider<N extends Neighbour> {
     // Any space of a `transact` may have its id, even one that the work does not touch this time.
     const used = [...parts].filter(([, part]) => isTransact || isUsed(part));
     const visited: VisitedPart<N>[] = [];
-    for (const [other, { effects }] of used) {
+    for (const [other, part] of used) {
       const actor = neighbours?.actorOf(other, elsewhere !== undefined);
       if (actor === undefined) continue;
-      const visit = this.#parts.visitTo(other, given, author);
-      visited.push({ actor, visit, effects: actor.partEffects(effects, visit, now) });
+      const visit = withBuildsOn(this.#parts.visitTo(other, given, author), part);
+      visited.push({ actor, visit, effects: actor.partEffects(part.effects, visit, now) });
     }
     const written = visited.filter(({ effects }) => effects.length > 0);
     if (elsewhere === undefined) return { ...decision, parts: written, visited };
@@ -364,6 +364,13 @@ export const writtenIn = (elsewhere: PartsElsewhere | undefined): readonly Space
 
 const isUsed = ({ effects, reads: { keys, ranges } }: PartElsewhere): boolean =>
   effects.length > 0 || keys.size > 0 || ranges.length > 0;
+
+/** See `Visit.buildsOn`. */
+export function withBuildsOn(visit: Visit, part: PartElsewhere | undefined): Visit {
+  if (visit.made?.lost === undefined || part === undefined) return visit;
+  const read = part.effects.filter(({ table, key }) => part.reads.keys.get(table)?.has(key));
+  return { ...visit, buildsOn: read.map(({ table, key }) => [table, key]) };
+}
 
 function withReads(part: PartElsewhere | undefined, reads: ReadSet): PartElsewhere {
   if (part === undefined) return { effects: NO_EFFECTS, reads };

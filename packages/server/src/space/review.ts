@@ -5,8 +5,7 @@
  * it also reaches an author who gets all rows instead. See docs/internals/identity.md.
  */
 import {
-  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommitted, wasCommittedIn,
-  type Remark,
+  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommittedIn, type Remark,
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
 import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
@@ -79,19 +78,19 @@ export class Review {
       return adding(instead(given, { ...rejected(TOO_LATE), steps: given.steps }), skipping);
     }
     const madeIn = this.madeIn(update);
-    // Pending work that reads a row builds on its newer value, as all offline work does.
-    const replacing = wasCommitted(was) ? given.effects : blind;
     // Only its author's clock says that an unplaced update is new, so blind writes still count.
     const seemsNew = this.#isUnplaced(update) && madeIn === undefined && byId.length === 0;
     const isOutOfOrder = given.replacesNewWork === true
-      || this.#newWork?.isReplacedBy(madeIn, replacing, now) === true
+      || this.#newWork?.isReplacedBy(madeIn, given.effects, now) === true
       || this.#overtaken.disturbs(this.#gapsOfEarlierLoss(update), given.effects, now)
       || this.#overtaken.disturbs(late, seemsNew ? blind : given.effects, now);
     const result = this.resultOf(update, given);
     const remark = result !== 'result' && isOutOfOrder ? 'order' : result;
     const seen = [...missing, ...this.#behindGaps(places)];
-    // If the result is the old one, it did not depend on the missing updates.
-    const reads = result === 'same' || seen.length === 0 ? undefined : given.reads;
+    // If the result is the first one, it did not depend on the missing updates. But a device keeps
+    // only the last result, and an earlier recovery may have lacked the same updates.
+    const isFirstResult = result === 'same' && was?.later === undefined;
+    const reads = isFirstResult || seen.length === 0 ? undefined : given.reads;
     const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
     if (remark !== undefined && remark !== 'same') {
       const row = { csn: nextCsn(), replica: id.replica, remark };
@@ -155,16 +154,28 @@ export class Review {
     ]);
   }
 
-  /** True if the home of a recovered update has to be told that it replaces new work here. */
+  /** True if the home of an older update has to be told that it changes later work here. */
   isPartReplacing(effects: readonly Effect[], visit: Visit, now: number): boolean {
     return visit.asksForNewWork === true
-      && this.#newWork?.isReplacedBy(visit.madeIn, effects, now) === true;
+      && (this.#newWork?.isReplacedBy(visit.madeIn, effects, now) === true
+        || this.#overtaken.disturbs(this.#latePlacesOfPart(visit), effects, now));
   }
 
-  /** Only the home of an update can add a remark, so another space has to reject it. */
-  isPartTooLate(effects: readonly Effect[], lost: Made['lost']): boolean {
-    const late = this.#latePlaces(placesIn(lost));
-    return late.length > 0 && this.#overtaken.overwrites(late, effects).length > 0;
+  /** As in its home, a lost commit is rejected only for rows that it has not read. */
+  isPartTooLate(effects: readonly Effect[], { made, buildsOn = [] }: Visit): boolean {
+    const late = this.#latePlaces(placesIn(made?.lost));
+    if (late.length === 0) return false;
+    const read = new Set(buildsOn.map((row) => JSON.stringify(row)));
+    return this.#overtaken.overwrites(late, effects)
+      .some(({ table, key }) => !read.has(JSON.stringify([table, key])));
+  }
+
+  /** An update whose author has not heard of its commit here may belong in any later gap. */
+  #latePlacesOfPart({ made, madeIn }: Visit): Position[] {
+    const places = placesIn(made?.lost);
+    if (made === undefined || places.length > 0) return this.#latePlaces(places);
+    return madeIn ? this.#latePlaces([[madeIn, made.csn ?? 0]])
+      : this.#overtaken.skippedAfter(made.at);
   }
 
   /** The commit that the update followed in each lost history. */

@@ -72,6 +72,8 @@ export interface Visit {
   readonly madeIn?: string | undefined;
   /** True if the space should answer `replaces-new-work` where that applies. */
   readonly asksForNewWork?: boolean | undefined;
+  /** Only for a lost commit: the rows that it writes after reading them. */
+  readonly buildsOn?: NamedRows['keys'] | undefined;
 }
 
 interface About {
@@ -127,7 +129,7 @@ export interface Rejection {
    * `full` and `full-of-ids`: the space has no room for the rows. `too-large`: no message has room
    * for everything that the mutation has read and written in the space. `deleted`: the space was
    * deleted after the update was made. `repeated`: the space has the id of this work of `transact`.
-   * `too-late`: a recovered update would overwrite rows of updates that had followed it.
+   * `too-late`: a recovered update would blindly overwrite rows of updates that had followed it.
    *
    * `replaces-new-work` is the exception: the home runs the update again, and tells its author.
    */
