@@ -47,6 +47,17 @@ test('an update whose rows have changed only in another open space is a conflict
   await expect.poll(() => hers.conflicts, PATIENT).toMatchObject([{ name: 'addThere', changed: 'result' }]);
 });
 
+test('the first commit of another open space is compared like any other', async () => {
+  const { stage, ann, hers, backup } = await start();
+  const office = await ann.open('office');
+  await valueIn(office, 'sum');
+  await hers.mutate.addThere('office').until('committed');
+  await stage.restore(backup, '--recover');
+  await hers.mutate.add(1).until('committed');
+  expect([await valueIn(office, 'sum'), hers.conflicts]).toEqual([1, []]);
+  expect(stage.reports.map(({ error }) => error.code)).not.toContain('recovery-unverified');
+});
+
 test('a receipt from before a recovery can be undone, even if its update had a new id already', async () => {
   const { stage, hers, backup } = await start();
   const first = hers.mutate.add(5);

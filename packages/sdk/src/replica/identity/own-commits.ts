@@ -148,7 +148,9 @@ export function seenBefore(
   const rows = new Map(read.map((space) => [space, hashOfRows([])]));
   for (const other of open) {
     const { space, kept } = other;
-    if (other === home || other.history !== home.history) continue;
+    // An empty space learns its history only from the commits that are arriving.
+    const isSameHistory = other.history ? other.history === home.history : kept.arriving.size > 0;
+    if (other === home || !isSameHistory) continue;
     const rule = other.ruleSpace ??= ruleOf(other);
     let { csn } = other;
     if (Object.hasOwn(parts, space)) {
