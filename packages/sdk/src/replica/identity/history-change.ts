@@ -5,7 +5,7 @@
  */
 import { OUTCOME_TABLE } from '../../model/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import { byReplica, highest, isRecoveringHistory, realHistory } from '../../protocol/index.js';
+import { byReplica, highest, isRecoveringHistory, realHistory, updateKey } from '../../protocol/index.js';
 import type {
   CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
@@ -13,7 +13,10 @@ import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returni
 import type { ReplicaChanges } from '../disk/changes.js';
 import type { Layers } from '../log/layers.js';
 import { Ledger } from '../log/ledger.js';
-import type { ConflictRecord, Conflicts, FinalOutcome } from '../outcomes/conflict.js';
+import type { LogEntry } from '../log/log.js';
+import {
+  conflictRecord, type ConflictRecord, type Conflicts, type FinalOutcome, type Settlement,
+} from '../outcomes/conflict.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import {
   isLost, lastToReturn, priorAt, withinRoom, withoutRows, withPlace, type Committer,
@@ -171,6 +174,23 @@ export class HistoryChange {
     }
     const before = update.context.was?.outcome;
     return before && (isSameOutcome(before, outcome) ? 'same' : 'result');
+  }
+
+  /** Lists a conflict in place of the one that an earlier recovery has left for the update. */
+  listOnce(entry: LogEntry, settled: Settlement, changed: ConflictRecord['changed']): void {
+    const { conflicts } = this.#state;
+    const { id, at, context } = entry.update;
+    // The leader tab may have sent this conflict already, or even a newer one.
+    const earlier = context.was && conflicts.list.find((one) =>
+      one.changed && one.askedAt === at && one.at < settled.at && one !== conflicts.get(id)
+        && updateKey(one.firstId ?? one.id) === updateKey(entry.firstId));
+    if (earlier) {
+      conflicts.remove(earlier.id);
+      this.#owner.changes.conflictRemoved(earlier.id);
+    }
+    // The user still has to learn of a changed result.
+    const news = changed === 'order' ? earlier?.changed ?? changed : changed;
+    this.#settler.putConflict(conflictRecord(entry, settled, news));
   }
 
   /** The user must not be offered to repeat an update that has taken effect after all. */
