@@ -32,4 +32,35 @@ export function testLatecomers(kind: ServerKind): void {
     expect(status).toMatch(/5 came back differently.*\n {2}set by "ann" in site.*changed its order/);
     expect(status).toContain('1 came back, but could not be compared');
   });
+
+  test(`on ${kind}, work that was still pending is told where it replaces new work`, async () => {
+    const stage = await Stage.start(app, { kind });
+    const ann = await stage.device('ann');
+    const hers = await ann.open('site');
+    for (const id of ['account', 'untouched']) await hers.mutate.set({ id, value: 0 }).until('committed');
+    ann.goOffline();
+    for (const id of ['account', 'untouched']) hers.mutate.change({ id, value: 1 });
+    for (const space of [...OFFICES, 'archive']) hers.mutate.setThere({ space, id: 'account', value: 1 });
+
+    await stage.restore(await stage.backUp(), '--recover');
+    const his = await (await stage.device('bob')).open('site');
+    his.mutate.set({ id: 'account', value: 2 });
+    for (const space of OFFICES) await his.mutate.setThere({ space, id: 'account', value: 2 }).until('committed');
+    ann.goOnline();
+
+    await expect.poll(() => hers.health.pending, PATIENT).toBe(0);
+    const replacing = [{ id: 'account' }, ...OFFICES.map((space) => ({ space }))];
+    expect(hers.conflicts).toMatchObject(replacing.map((args) => ({ args, changed: 'order' })));
+  });
+
+  test(`on ${kind}, a hold whose time has run out stays ended after a restart with a longer one`, async () => {
+    const stage = await Stage.start(app, { kind });
+    await stage.restore(await stage.backUp(), '--recover', '--hold');
+    await stage.restart({ limits: { recoveryWaitMs: 1_500 } });
+    await expect.poll(() => stage.log.map(({ event }) => event), PATIENT).toContain('recovery-ended');
+    await stage.restart();
+    const site = await (await stage.device('ann')).open('site');
+    await site.mutate.add(1).until('committed');
+    expect(site.health.recovery).toBeUndefined();
+  });
 }

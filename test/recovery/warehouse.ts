@@ -15,6 +15,8 @@ export const app = defineApp({
   mutations: {
     ...coordination.mutations,
     set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    change: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, { id, value }) => void tx.cell.update(id, { value }) }),
+    clear: mutation({ args: unchecked<null>(), apply: (tx) => tx.cell.all().forEach(({ id }) => tx.cell.delete(id)) }),
     setThere: mutation({
       args: unchecked<{ space: string; id: string; value: number }>(), spaces: ({ space }) => [space],
       apply: (tx, { space, ...cell }) => tx.in(space).cell.put(cell),
