@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { realHistory } from '@oxbow/sdk/protocol';
 import { invitationId, workspaceId } from '../../../packages/sdk/src/features/workspaces/machine/spaces.js';
+import { mayReturn } from '../../../packages/sdk/src/protocol/wire/returning.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { datedHistory, withRecovery } from '../../../packages/server/src/space/history-ids.js';
@@ -17,7 +18,7 @@ import { Network, QUIET_NETWORK } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { EPOCH_MS, type World } from '../world/world.js';
 import { checkJobs, lockBooks, startBackend } from './backend.js';
-import { Device, PRICES, Server, type app, type Scenery, type Word, type WordRow } from './cast.js';
+import { BOOKS, Device, PRICES, Server, type app, type Scenery, type Word, type WordRow } from './cast.js';
 import { CALM, STEPS, type Disaster } from './draw.js';
 
 const WORKSPACE = workspaceId('home/ann', 'nonce');
@@ -80,6 +81,7 @@ export class LostDay {
     for (const space of OPEN) this.#orders.set(space, this.#words(space).map(({ word }) => word));
     const applied = this.#said.filter((one) => this.#rowOf(one));
     const rejected = this.#said.filter((one) => !this.#rowOf(one));
+    const hasHiddenGap = this.#hasHiddenGap();
     this.#server.crash();
     if (hasPeers) this.#workAsPeers();
     const offline = this.#workOffline();
@@ -106,7 +108,7 @@ export class LostDay {
     // A device that got all rows at once cannot know that the commit before its own stays lost.
     const hasGaps = away !== undefined || keptEntries < STEPS || isDeaf || hasCouriers || again !== 'no' || erasure !== 'none';
     if (!this.#settles(30_000)) {
-      if (!hasGaps && !holds) throw new Violation('nobody waits once all devices are back', this.#state);
+      if (!hasGaps && !holds && !hasHiddenGap) throw new Violation('nobody waits once all devices are back', this.#state);
       this.#server.endWaiting();
     }
     this.#settle();
@@ -340,6 +342,13 @@ export class LostDay {
     for (const endMs = this.#world.now + SETTLE_MS; receipt.stage !== 'committed'; this.#pass(20)) {
       if (this.#world.now > endMs) throw new Violation('everything settles once the faults are over', this.#state);
     }
+  }
+
+  /** Expiry makes commits of its own, which a device cannot recognise in a closed space. */
+  #hasHiddenGap(): boolean {
+    const closed = [BOOKS, MEMBERS, 'home/cid'];
+    return this.#disaster.keptMs !== undefined && closed.some((space) => this.#server.commits(space).some((entry, index, all) =>
+      entry.user === null && !mayReturn(entry) && all[index + 1]?.of !== undefined));
   }
 
   // The day after.
