@@ -18,6 +18,9 @@ test('a held recovery changes no result although expiry has left gaps', () =>
 test('a courier\'s update does not undo its correction in silence after a second restore', () =>
   mustHold(70_025, 70_025, WORLDS['recovery']));
 
+test('a guest keeps their place while the acceptance of their invitation waits behind a gap', () =>
+  mustHold(70_067, 70_067, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

@@ -13,7 +13,7 @@ import { DelayedUpdates } from '../../protocol/exchange/delayed-updates.js';
 import { isForeign, isRecoveringHistory, realHistory } from '../../protocol/index.js';
 import type { FormerPlace, OxbowError, SpaceId, Update } from '../../protocol/index.js';
 import { mayReturn, wasCommitted, wasCommittedIn } from '../../protocol/wire/returning.js';
-import { ownIn, ruleOf } from '../../replica/identity/own-commits.js';
+import { ownCommits, ownIn, ruleOf } from '../../replica/identity/own-commits.js';
 import type { Extension } from '../../replica/extensions.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { readSummaries } from './stored.js';
@@ -191,10 +191,9 @@ export class Recovery<A extends AppDefinition> implements Extension {
     const { id, context, context: { was } } = update;
     if (!wasCommitted(was) || home.replica.insides.state.held(id)?.own !== true) return update;
     const next = new Map(Object.entries(was.next ?? {}));
-    for (const other of this.#host.machine.spaces.values()) {
-      const first = other.replica.insides.state.layers.log.entries.find(({ own }) => own)?.update;
-      const held = first?.context.was;
-      if (other === home || !wasCommitted(held) || !this.#isServed(other)) continue;
+    const others = [...this.#host.machine.spaces.values()].filter((other) => other !== home);
+    for (const held of others.flatMap((other) => this.#heldIn(other, was))) {
+      if (!wasCommitted(held)) continue;
       const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
       for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
         next.set(space, Math.min(us, next.get(space) ?? us));
@@ -202,6 +201,17 @@ export class Recovery<A extends AppDefinition> implements Extension {
     }
     const named = Object.fromEntries([...next].slice(0, seenSpacesMax));
     return { ...update, context: { ...context, was: { ...was, next: named } } };
+  }
+
+  /** Work that lacks its right keeps its place only behind an update that may bring that right. */
+  #heldIn(open: OpenSpace<A>, sent: FormerPlace): (FormerPlace | undefined)[] {
+    const { state } = open.replica.insides;
+    if (this.#isServed(open)) {
+      return [state.layers.log.entries.find(({ own }) => own)?.update.context.was];
+    }
+    if (!wasCommittedIn(sent, ruleOf(state))) return [];
+    return ownCommits(state).map(({ body }) => body?.context.was)
+      .filter((was) => was !== undefined && was.us > sent.us);
   }
 
   #mustWait(open: OpenSpace<A>, { id, context: { was } }: Update): boolean {
