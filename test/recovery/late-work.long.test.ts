@@ -23,6 +23,27 @@ test('an update that comes back differently twice is one conflict', async () => 
   }
 });
 
+test('an author is told if a newer backup brings the first result of a recovered update back', async () => {
+  const stage = await Stage.start(app);
+  const older = await stage.backUp();
+  const ann = await stage.device('ann');
+  const hers = await ann.open('site');
+  await hers.mutate.add(1).until('committed');
+  const newer = await stage.backUp();
+  ann.goOffline();
+  await stage.restore(older, '--recover');
+  const bob = await stage.device('bob');
+  await (await bob.open('site')).mutate.add(5).until('committed');
+  await bob.close();
+  ann.goOnline();
+  await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(6);
+
+  stage.reports.length = 0;
+  await stage.restore(newer, '--recover');
+  await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(1);
+  await expect.poll(() => stage.reports.map(({ error }) => error.code), PATIENT).toContain('recovery-unverified');
+});
+
 test('a latecomer is told that its row has escaped a deletion which ran twice without it', async () => {
   const stage = await Stage.start(app, { server: { limits: { recoveryWaitMs: 0 } } });
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];

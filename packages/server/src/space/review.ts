@@ -50,9 +50,14 @@ export class Review {
 
   /** Returns the decision that counts. It is the same object for nearly all updates. */
   of<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
+    const { id, formerly, context: { awaited, lost, was, isUnsure } } = update;
     // Without `steps` no mutation has run, for example because the update is a repeat.
-    if (given.steps === undefined) return given;
-    const { id, formerly, context: { awaited, lost, was } } = update;
+    if (given.steps === undefined) {
+      // After a second restore, its author may have seen another run than the one in the backup.
+      const isOtherRun = isUnsure && was?.outcome && given.outcome.kind !== 'rejected';
+      const isUntold = isOtherRun && !this.#parts.rows.row(OUTCOME_TABLE, remarkKey(update));
+      return isUntold ? adding(given, [this.#remarking(update, 'unverified')]) : given;
+    }
     const { peers, nextCsn, space } = this.#parts;
     const isOrdinary = !(formerly ?? awaited ?? lost ?? was) && !this.#isUnplaced(update)
       && !this.#overtaken.skipped([id.replica, id.seq]);
@@ -92,11 +97,13 @@ export class Review {
     const isFirstResult = result === 'same' && was?.later === undefined;
     const reads = isFirstResult || seen.length === 0 ? undefined : given.reads;
     const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
-    if (remark !== undefined && remark !== 'same') {
-      const row = { csn: nextCsn(), replica: id.replica, remark };
-      rows.push({ table: OUTCOME_TABLE, key: remarkKey(update), row });
-    }
+    if (remark !== undefined && remark !== 'same') rows.push(this.#remarking(update, remark));
     return adding(given, rows);
+  }
+
+  #remarking(update: Update, remark: Remark): Effect {
+    const row = { csn: this.#parts.nextCsn(), replica: update.id.replica, remark };
+    return { table: OUTCOME_TABLE, key: remarkKey(update), row };
   }
 
   /** See `NewWork.madeIn`. */

@@ -134,6 +134,7 @@ export class HistoryChange {
     const isThere = isThereAfter({ before, after, tables, user });
     this.dropRolledBack(({ id, firstId = id, askedAt }) => isThere(firstId, askedAt));
     if (gone !== undefined) this.#rollBack(gone);
+    if (gone?.hasOtherRun) this.#reportUnverified();
   }
 
   /**
@@ -164,16 +165,20 @@ export class HistoryChange {
    * Returns undefined for an ordinary update, and for one whose outcome speaks for itself.
    */
   compare(update: Update, outcome: FinalOutcome): ConflictRecord['changed'] | 'same' {
-    const { layers: { base }, space, history, isLeaderTab } = this.#state;
+    const { base } = this.#state.layers;
     if (outcome.kind === 'rejected' || outcome.kind === 'unknown') return undefined;
     const remark = base.row(OUTCOME_TABLE, remarkKey(update))?.['remark'];
     if (remark === 'result' || remark === 'order') return remark;
-    if (remark === 'unverified' && isLeaderTab && this.#unverifiedIn !== history) {
-      this.#unverifiedIn = history;
-      this.#owner.report(unverifiedError(space));
-    }
+    if (remark === 'unverified') this.#reportUnverified();
     const before = update.context.was?.outcome;
     return before && (isSameOutcome(before, outcome) ? 'same' : 'result');
+  }
+
+  #reportUnverified(): void {
+    const { space, history, isLeaderTab } = this.#state;
+    if (!isLeaderTab || this.#unverifiedIn === history) return;
+    this.#unverifiedIn = history;
+    this.#owner.report(unverifiedError(space));
   }
 
   /** Lists a conflict in place of the one that an earlier recovery has left for the update. */

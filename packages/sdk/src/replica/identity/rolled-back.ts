@@ -6,7 +6,7 @@
  * recovery.
  */
 import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
-import { OxbowError, updateKey } from '../../protocol/index.js';
+import { isRecoveringHistory, OxbowError, updateKey } from '../../protocol/index.js';
 import type { CommitEntry, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { Ledger } from '../log/ledger.js';
@@ -18,6 +18,8 @@ export interface RolledBack {
   readonly returning: ReadonlySet<CommitEntry>;
   /** How many more updates were lost, of which we know only that they existed. */
   readonly forgotten: number;
+  /** True if the rows include another run of a recovered update, whose result may differ. */
+  readonly hasOtherRun?: boolean;
 }
 
 export interface Restored {
@@ -45,6 +47,7 @@ export function rolledBack(restored: Restored): RolledBack {
   const unknownUntil = Number(tables?.row('.import', keyText('import'))?.['unknownUntil'] ?? -1);
   const returning = new Set<CommitEntry>();
   let forgotten = 0;
+  let hasOtherRun = false;
   for (const { replica, seq } of before.lines()) {
     if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));
   }
@@ -54,12 +57,18 @@ export function rolledBack(restored: Restored): RolledBack {
     if (!isOwnCommit(entry, isOwn, user) || id.seq <= after.seqOf(id.replica)) continue;
     if (isOwn(id.replica)) forgotten--;
     const record = recordOf(entry);
-    if (record === undefined || isThere(body?.formerly ?? id, record.askedAt)) continue;
-    if (entry.at <= unknownUntil) records.push({ ...record, outcome: { kind: 'unknown' } });
+    if (record === undefined) continue;
+    if (isThere(body?.formerly ?? id, record.askedAt)) hasOtherRun ||= isOfRecovery(entry);
+    else if (entry.at <= unknownUntil) records.push({ ...record, outcome: { kind: 'unknown' } });
     else if (returns?.(entry)) returning.add(entry);
     else records.push(record);
   }
-  return { records, returning, forgotten };
+  return { records, returning, forgotten, ...hasOtherRun && { hasOtherRun } };
+}
+
+function isOfRecovery({ body }: CommitEntry): boolean {
+  const { outcome, history = '' } = body?.context.was ?? {};
+  return outcome !== undefined || isRecoveringHistory(history);
 }
 
 /**

@@ -19,14 +19,16 @@ export type FoundInverse = UndoRecord | NoInverse;
 export function committedInverse<A extends AppDefinition>(
   state: SpaceState<A>, held: LogEntry, settled: RecentEntry,
 ): FoundInverse | undefined {
-  const { firstId, update: { id: heldAs, at, formerly, needs } } = held;
+  const { firstId, update: { id: heldAs, at, formerly, needs, context: { was, isUnsure } } } = held;
   const { runner, layers, kept } = state;
   const { id, csn, outcome } = settled.entry;
   if (!isInvertible(state, held, outcome)) return undefined;
   // The user has undone the update already. That undo names the update by the id that it had in
   // the log. If we stored an inverse under the id of the commit, the update could be undone twice.
   if (heldAs.replica !== id.replica && state.undoOf(heldAs) !== undefined) return undefined;
-  const isEmpty = settled.entry.effects.length === 0 && settled.entry.parts === undefined;
+  // After a second restore, even a repeat writes rows of the server.
+  const isEmpty = settled.entry.parts === undefined
+    && settled.entry.effects.every(({ table }) => was && isUnsure && table[0] === '.');
   // An undo has no effects if another undo of the same update came first.
   if (isEmpty && needs?.undoes && !formerly) return { id, csn, error: undefined };
   // The server may have committed the update earlier, under its first id. Then this commit has no
