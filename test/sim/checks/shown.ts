@@ -139,7 +139,7 @@ export class ShownChecks {
         if (confirmed.length > 0) count(coverage[STAYS], undefined);
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
-      else if (resultOf(entry) === resultOf(final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
+      else if (isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
     for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
@@ -255,6 +255,10 @@ function warnsOfOrder({ record, commits }: Listed, late: CommitEntry): boolean {
   const { changed, outcome: { kind } } = record;
   return kind === 'rolled-back' || ((changed !== undefined || kind === 'unknown') && (commits.includes(late) || isAbout(record, late)));
 }
+
+/** True if the two differ only in other spaces, or if a backup has brought an earlier run back. */
+const isBeyondComparison = (confirmed: CommitEntry, final: CommitEntry | undefined): boolean =>
+  resultOf(confirmed) === resultOf(final) || (final !== undefined && hasApplied(final) && final.at < confirmed.at);
 
 const hasApplied = ({ outcome }: CommitEntry): boolean => outcome.kind !== 'rejected';
 const ofUsers = (effects: readonly Effect[]): Effect[] => effects.filter(({ table }) => !/^(\.|oxbowJob)/.test(table));
