@@ -5,7 +5,9 @@
  */
 import { OUTCOME_TABLE } from '../../model/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import { byReplica, highest, isRecoveringHistory, realHistory, updateKey } from '../../protocol/index.js';
+import {
+  byReplica, highest, isRecoveringHistory, realHistory, updateKey,
+} from '../../protocol/index.js';
 import type {
   CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
