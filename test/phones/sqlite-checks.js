@@ -94,8 +94,8 @@ const checks = {
   async 'a file that is no database is reported, and left as it is'() {
     writeFileSync(join(folder, 'letter'), 'Dear Ann. '.repeat(100));
     const storage = sqlite(await openDatabase(join(folder, 'letter')));
-    const error = await refused('store-unavailable', result((done) => storage.open(done)));
-    assert.match(error.message, /not a database/);
+    const error = await refused('store-damaged', result((done) => storage.open(done)));
+    assert.match(error.message, /not a database.*delete its file/);
     assert.equal(readFileSync(join(folder, 'letter'), 'utf8'), 'Dear Ann. '.repeat(100));
   },
 

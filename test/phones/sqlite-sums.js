@@ -3,10 +3,10 @@
  * app was shown, and whether the slow hashes ran, for which it changes globalThis to count calls.
  */
 import { randomBytes } from 'node:crypto';
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { files } from '@oxbow/sdk/files';
-import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { destroyStorage, memory, openReplica, server } from '@oxbow/sdk/node';
 import { sqlite } from '@oxbow/sdk/sqlite';
 import { openDatabase } from 'library';
 import { album as app } from '../files/album-app.js';
@@ -57,6 +57,24 @@ async function start(name, ...changes) {
   return seen;
 }
 
+/** Zeroes one of SQLite's own pages, in a store with an unsent update. */
+async function startOnBrokenFile() {
+  const before = await open(sqlite(await openDatabase(join(folder, 'whole'))), true);
+  before.team.mutate.put({ id: 'unsent' });
+  await before.replica.close();
+  const bytes = readFileSync(join(folder, 'whole'));
+  // A page in the middle of a long value begins with the number of the next one, counted from 1.
+  let at = 0;
+  while (bytes.readUInt32BE(at) !== at / 4_096 + 2 || !bytes.subarray(at, at + 4_096).includes(NOTES)) at += 4_096;
+  bytes.fill(0, at, at + 4_096);
+  for (const name of ['broken', 'destroyed']) writeFileSync(join(folder, name), bytes);
+  const storage = sqlite(await openDatabase(join(folder, 'destroyed')));
+  const { replica, reports, team } = await open(sqlite(await openDatabase(join(folder, 'broken'))));
+  await team.pending()[0].receipt.until('committed');
+  const seen = { rows: team.query((tx) => tx.page.all().length), reports: [...reports], storage: replica.health.storage.status };
+  return { ...seen, destroyed: await destroyStorage(storage).catch(({ code }) => code) };
+}
+
 const changeOne = (where, content) => `UPDATE oxbow_records SET content = ${content} WHERE rowid =
   (SELECT max(rowid) FROM oxbow_records WHERE length(content) > 10000 AND part = 0 AND ${where})`;
 const ROW = changeOne("collection = 'pages'", "replace(content, 'tight', 'light')");
@@ -71,4 +89,5 @@ process.stdout.write(JSON.stringify({
   firstLine: await start('line', changeOne("collection = 'pages'", `replace(content, '["page"', '["cage"')`)),
   commit: await start('commit', changeOne("collection = 'entries' AND content LIKE '%pump is%'", "replace(content, 'dry', 'wet')")),
   photo: await start('photo', changeOne("name LIKE '~ffffpiece%'", "replace(content, 'A', 'B')")),
-}));
+  file: await startOnBrokenFile(),
+}), () => process.exit());

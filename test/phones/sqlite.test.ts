@@ -76,5 +76,6 @@ test.runIf(node !== '')('a start on SQLite skips the slow hashes, but still repo
     intact: quick, withoutSums: slowOnce, wrongSums: slowOnce,
     row: damaged, rowWithoutSums: damaged, firstLine: damaged, commit: damaged,
     photo: { rows: 3_001, photo: 'files-unavailable', reports: ['file-damaged'] },
+    file: { rows: 3_002, reports: ['store-damaged'], storage: 'failing', destroyed: 'store-damaged' },
   });
 }, 300_000);

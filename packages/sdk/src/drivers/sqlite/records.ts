@@ -40,6 +40,12 @@ export const rangeQuery = (collection: string, { from, to }: KeyRange): Statemen
   values: [collection, nameOf(from), nameOf(to)],
 });
 
+/** Like `rangeQuery` with empty values. It reads only the index, and so avoids damaged rows. */
+export function keysQuery(collection: string, range: KeyRange): Statement {
+  const { statement, values } = rangeQuery(collection, range);
+  return { statement: statement.replace('content', "'' AS content"), values };
+}
+
 export function pairsOf(rows: readonly RowOf<typeof PART_COLUMNS>[]): Pair[] {
   const pairs: [key: string, value: string][] = [];
   for (const { name, part, content } of rows) {

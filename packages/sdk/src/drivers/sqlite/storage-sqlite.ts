@@ -11,7 +11,8 @@ import { connectionTo, rowOf } from './connection.js';
 import type { Columns, Connection, RowOf, SqliteDatabase, Statement } from './connection.js';
 import { quickSum } from './quick-sum.js';
 import {
-  CREATE_RECORDS, needsSum, pairsOf, PART_COLUMNS, rangeQuery, statementsOf, sumsOf, sumStatement,
+  CREATE_RECORDS, keysQuery, needsSum, pairsOf, PART_COLUMNS, rangeQuery, statementsOf, sumsOf,
+  sumStatement,
 } from './records.js';
 
 /** Increase this when the tables change in a way that older versions would misread. */
@@ -41,7 +42,8 @@ const inUse = new Set<unknown>();
  * your own transactions on this connection would include the replica's writes. Close the replica
  * before you close the database.
  *
- * Errors: `bad-argument`. When it is opened: `store-in-use`, `store-newer`, `store-unavailable`.
+ * Errors: `bad-argument`. When it is opened: `store-in-use`, `store-newer`, `store-damaged`,
+ * `store-unavailable`.
  *
  * @example
  * ```ts
@@ -141,8 +143,19 @@ class SqliteStore extends QueuedStore {
     });
   }
 
+  /** In a damaged file, records are read one by one, so that the intact updates are still sent. */
   async #select(collection: string, range: KeyRange): Promise<Pair[]> {
-    const { statement, values } = rangeQuery(collection, range);
+    const all = await this.#query(rangeQuery(collection, range)).catch(unlessCorrupt);
+    if (all !== undefined) return all;
+    const pairs: Pair[] = [];
+    for (const [key] of await this.#query(keysQuery(collection, range))) {
+      const one = rangeQuery(collection, { from: key, to: `${key}\0` });
+      pairs.push((await this.#query(one).catch(unlessCorrupt))?.[0] ?? [key, '']);
+    }
+    return pairs;
+  }
+
+  async #query({ statement, values }: Statement): Promise<Pair[]> {
     return pairsOf(await rowsOf(this.#connection, PART_COLUMNS, statement, values));
   }
 
@@ -195,9 +208,25 @@ const storeInUse = (cause?: unknown): OxbowError => new OxbowError(
 
 // The libraries for phones pass on SQLite's message, but not its code.
 
+const isCorrupt = (cause: unknown): boolean =>
+  /image is malformed|malformed database schema|not a database/i.test(errorMessage(cause));
+
+function unlessCorrupt(cause: unknown): undefined {
+  if (!isCorrupt(cause)) throw cause;
+}
+
+/** SQL can neither repair such a file nor drop its tables, and only the app can delete it. */
+const damaged = (cause: unknown): OxbowError => new OxbowError(
+  'store-damaged',
+  `The SQLite file is damaged, or encrypted with another key (${errorMessage(cause)}). `
+    + 'To start again without the unsent updates, close the database and delete its file.',
+  { cause },
+);
+
 function unavailable(cause: unknown): OxbowError {
   if (cause instanceof OxbowError) return cause;
   if (/database is locked/i.test(errorMessage(cause))) return storeInUse(cause);
+  if (isCorrupt(cause)) return damaged(cause);
   return new OxbowError(
     'store-unavailable',
     `Cannot keep a store in this SQLite database (${errorMessage(cause)}). It must be open and writable.`,
@@ -206,6 +235,7 @@ function unavailable(cause: unknown): OxbowError {
 }
 
 function broken(cause: unknown): OxbowError {
+  if (isCorrupt(cause)) return damaged(cause);
   if (/disk is full/i.test(errorMessage(cause))) {
     return new OxbowError('store-full', 'Cannot write to the SQLite store as the disk is full. Free disk space.', { cause });
   }
