@@ -9,8 +9,9 @@ import { followUrl } from '../../packages/sdk/src/features/files/follow-url.js';
 import { Stage } from '../stage/stage.js';
 import { here } from './with-library.js';
 
-const write = textMutation()({ table: 'note', allow: () => true });
-const app = defineApp({ name: 'visits', version: 1, files: {}, tables: { note: textTable() }, mutations: { write } });
+const tables = { note: textTable() };
+const write = textMutation<typeof tables>()({ table: 'note', allow: () => true });
+const app = defineApp({ name: 'visits', version: 1, files: {}, tables, mutations: { write } });
 
 async function openSite() {
   const replica = await openReplica({ app, storage: memory() });
