@@ -194,8 +194,9 @@ export class ShownChecks {
     for (const reversal of this.#reversals(space, commits)) {
       const { later, ofEarlier, ofLater } = reversal;
       const rows = rowsIn(ofLater.effects);
+      const changes = ofEarlier.effects.filter((effect) => !isDeletedAlready(effect, commits.slice(0, ofEarlier.csn - 1)));
       // Deleting a row that has not arrived yet changes nothing.
-      const row = rowsIn(ofEarlier.effects).find((one) => (rows.length > 0 ? rows : later.attempt).includes(one));
+      const row = rowsIn(changes).find((one) => (rows.length > 0 ? rows : later.attempt).includes(one));
       // The edits of a shared text share rows, and never overwrite each other.
       if (row !== undefined && !row.startsWith('body/')) yield { ...reversal, row };
     }
@@ -259,6 +260,9 @@ function warnsOfOrder({ record, commits }: Listed, late: CommitEntry): boolean {
 /** True if the two differ only in other spaces, or if a backup has brought an earlier run back. */
 const isBeyondComparison = (confirmed: CommitEntry, final: CommitEntry | undefined): boolean =>
   resultOf(confirmed) === resultOf(final) || (final !== undefined && hasApplied(final) && final.at < confirmed.at);
+
+const isDeletedAlready = ({ table, key, row }: Effect, before: readonly CommitEntry[]): boolean =>
+  row === null && before.flatMap(({ effects }) => effects).findLast((one) => one.table === table && one.key === key)?.row === null;
 
 const hasApplied = ({ outcome }: CommitEntry): boolean => outcome.kind !== 'rejected';
 const ofUsers = (effects: readonly Effect[]): Effect[] => effects.filter(({ table }) => !/^(\.|oxbowJob)/.test(table));

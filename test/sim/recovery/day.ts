@@ -491,7 +491,9 @@ export class LostDay {
       if (silent && !isWaiting) throw new Violation('lost work returns, or its author is told', `${silent.word} in ${space}`);
       const passedOn = JSON.stringify(replica.entriesAfter((replica.insides.state.kept.since(0)[0]?.entry.csn ?? 1) - 1, Infinity));
       if (passedOn.includes('"was"')) throw new Violation('a commit is passed on without its place', `${device.user} in ${space}`);
-      const shown = replica.query((tx) => tx.word.all());
+      // Work that waits for its right in another space may show pending rows in this one.
+      const hasPending = device.hosts[0]?.unfinished?.some(({ lost, pending }) => lost && pending > 0);
+      const shown = replica.query((tx) => tx.word.all(), hasPending ? { view: 'committed' } : {});
       if (replica.isLoaded && !isWaiting && !isDeepStrictEqual(shown, this.#server.rows(space, 'word'))) {
         throw new Violation('no current client is healthy with rows that the server lacks', `${device.user} in ${space}`);
       }
