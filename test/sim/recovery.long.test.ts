@@ -21,6 +21,9 @@ test('a courier\'s update does not undo its correction in silence after a second
 test('a guest keeps their place while the acceptance of their invitation waits behind a gap', () =>
   mustHold(70_067, 70_067, WORLDS['recovery']));
 
+test('the place of a pending update does not block the lost commit before it', () =>
+  mustHold(70_219, 70_219, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

@@ -196,7 +196,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
       if (!wasCommitted(held)) continue;
       const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
       for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
-        next.set(space, Math.min(us, next.get(space) ?? us));
+        // The time of a pending update is only a lower bound, and must not block the one before it.
+        next.set(space, Math.min(Math.max(us, held.us), next.get(space) ?? Infinity));
       }
     }
     const named = Object.fromEntries([...next].slice(0, seenSpacesMax));
