@@ -74,6 +74,21 @@ describe('a client', () => {
     expect(new Set(await again.read(ids))).toEqual(new Set(['tea', file]));
   });
 
+  test('reconnects with a new token each time that a second tab goes offline and straight back online', async () => {
+    const { newTab } = await newDevice();
+    const token = vi.fn((user: string) => user);
+    const { health } = await newTab({ token }).open('ann');
+    const replica = await newTab().open('ann');
+    for (let round = 0; round < 2; round++) {
+      await expect.poll(() => health.online && replica.health.online).toBe(true);
+      token.mockClear();
+      replica.goOffline();
+      replica.goOnline();
+      await expect.poll(() => token).toHaveBeenCalled();
+    }
+    await expect.poll(() => health.online).toBe(true);
+  });
+
   test('replaces its replica after a hot reload only if the app has changed, and loses no write', async () => {
     const { newTab, openReplicas } = await newDevice();
     const client = newTab({ name: 'reloaded' });

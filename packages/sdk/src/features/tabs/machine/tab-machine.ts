@@ -143,8 +143,12 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   setOnline(isOnline: boolean, now: number): void {
     this.#machine.turn(now, () => {
       const { sessions } = this.#machine;
-      if (!this.#isLeaderTab) this.#wish = isOnline;
-      else if (isOnline) sessions.goOnline(now);
+      if (!this.#isLeaderTab) {
+        this.#wish = isOnline;
+        // Each call is passed on, because an app goes offline and straight back to get a new token.
+        this.#said.delete(`online ${isOnline}`);
+        this.#sayOnce(`online ${isOnline}`, { kind: 'online', isOnline });
+      } else if (isOnline) sessions.goOnline(now);
       else sessions.goOffline();
       this.#machine.onHealth();
     });
