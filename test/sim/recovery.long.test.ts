@@ -24,6 +24,8 @@ test('a guest keeps their place while the acceptance of their invitation waits b
 test('the place of a pending update does not block the lost commit before it', () =>
   mustHold(70_219, 70_219, WORLDS['recovery']));
 
+test('a guest is not skipped just after their invitation has come back', () => mustHold(70_113, 70_113, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

@@ -351,6 +351,17 @@ export class ReplayOrder {
       if (space !== home) this.#keepPlace(home, waiting, space, us);
       else if (waiter.us !== Infinity) Object.assign(waiter, { us, isAhead: true });
     }
+    if (next.has(home) && wasCommitted(was)) this.#lingerForGuest(home, id, was.us);
+  }
+
+  /** An invitation keeps its place for a moment, although its device has moved on in the space. */
+  #lingerForGuest(home: SpaceId, id: UpdateId, us: number): void {
+    const { now, elapsedMs } = this.#node.turn;
+    if (now < this.#period.endsAt || this.#rule?.spaceOf(home) !== home) return;
+    // Where each space has its own members, any update would count as an invitation.
+    if ([...this.#line.waiters(elapsedMs, home)].every(({ space }) => space === home)) return;
+    const waiter = this.#line.waiterFor(home, `${whoOf(home, id)} ${id.seq}`, elapsedMs);
+    this.#line.enter(Object.assign(waiter, { us, untilMs: elapsedMs + LINGER_MS }));
   }
 
   /**
