@@ -144,8 +144,8 @@ export class ReplicaHealth {
    * online only if all its open spaces are.
    *
    * The value stays true for 2 seconds while a lost connection is being replaced. A connection that
-   * dies silently is noticed within 30 seconds, or within 5 seconds if the browser reports a
-   * network change.
+   * dies silently is noticed within 30 seconds (45 if nothing is pending), or within 5 seconds if
+   * the browser reports a network change.
    */
   get online(): boolean {
     return this.links.some(({ state, leaderless }) =>
