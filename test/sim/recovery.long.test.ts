@@ -26,6 +26,9 @@ test('the place of a pending update does not block the lost commit before it', (
 
 test('a guest is not skipped just after their invitation has come back', () => mustHold(70_113, 70_113, WORLDS['recovery']));
 
+test('the other work of a guest does not hide the place of their work in the workspace', () =>
+  mustHold(70_329, 70_329, WORLDS['recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

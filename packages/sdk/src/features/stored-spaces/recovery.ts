@@ -190,15 +190,13 @@ export class Recovery<A extends AppDefinition> implements Extension {
   #withHeldPlaces(home: OpenSpace<A>, update: Update): Update {
     const { id, context, context: { was } } = update;
     if (!wasCommitted(was) || home.replica.insides.state.held(id)?.own !== true) return update;
-    const next = new Map(Object.entries(was.next ?? {}));
     const others = [...this.#host.machine.spaces.values()].filter((other) => other !== home);
-    for (const held of others.flatMap((other) => this.#heldIn(other, was))) {
-      if (!wasCommitted(held)) continue;
-      const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
-      for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
-        // The time of a pending update is only a lower bound, and must not block the one before it.
-        next.set(space, Math.min(Math.max(us, held.us), next.get(space) ?? Infinity));
-      }
+    const placesIn = (isServed: boolean): Map<string, number> => earliestPlaces(others
+      .flatMap((other) => (this.#isServed(other) === isServed ? this.#heldIn(other, was) : [])));
+    // Each space gets one place. Work that lacks its right needs it most, because it can't ask.
+    const next = new Map(Object.entries(was.next ?? {}));
+    for (const [space, us] of new Map([...placesIn(true), ...placesIn(false)])) {
+      next.set(space, Math.min(us, next.get(space) ?? Infinity));
     }
     const named = Object.fromEntries([...next].slice(0, seenSpacesMax));
     return { ...update, context: { ...context, was: { ...was, next: named } } };
@@ -231,6 +229,20 @@ export class Recovery<A extends AppDefinition> implements Extension {
 export const awaitsRecovery = (
   { extensions }: { readonly extensions: readonly Extension[] }, open: OpenSpace,
 ): boolean => extensions.some((one) => one instanceof Recovery && one.isNeeded(open));
+
+/** For each space, the time of the first of these commits, or of those behind them. */
+function earliestPlaces(all: readonly (FormerPlace | undefined)[]): Map<string, number> {
+  const earliest = new Map<string, number>();
+  for (const held of all) {
+    if (!wasCommitted(held)) continue;
+    const places = Object.keys(held.csns).map((space) => [space, held.us] as const);
+    for (const [space, us] of [...places, ...Object.entries(held.next ?? {})]) {
+      // The time of a pending update is only a lower bound, and must not block the one before it.
+      earliest.set(space, Math.min(Math.max(us, held.us), earliest.get(space) ?? Infinity));
+    }
+  }
+  return earliest;
+}
 
 /** The number of the last own commit before `place` that may still have to return to the space. */
 function lastOwnBefore({ space, replica }: OpenSpace, place: FormerPlace): number | undefined {
