@@ -110,6 +110,7 @@ export class DeferredWrites {
       else if (direction === 'held') this.tombstones.keepClaims(space, rows.map(({ id }) => id));
       else for (const row of rows) this.tombstones.add(space, row, clock.now());
     }
+    for (const one of this.tombstones.all()) one.isStored = true;
     await this.#loadDestinations();
     return this;
   }
@@ -284,8 +285,10 @@ export class DeferredWrites {
     const { database, options, home } = this.#run;
     const [refusals, kept] = [new Map<string, Refusal>(), new Map<string, OxbowError>()];
     for (const tombstone of tombstones) {
-      const { space, table: name, key, id, since } = tombstone;
-      const isDue = this.#reported.has(space) || home.clock.now() - since >= LISTING_MS;
+      const { space, table: name, key, id, since, isStored } = tombstone;
+      // A confirmation releases only the stored rows, so it must not be offered for any others.
+      const isDue = this.#reported.has(space)
+        || (isStored === true && home.clock.now() - since >= LISTING_MS);
       if (hidden.has(id) && isDue && !kept.has(space)) {
         kept.set(space, this.#errorOfHidden(tombstone, hidden.get(id) ?? ''));
       }

@@ -485,6 +485,7 @@ export class MirrorWriter {
     deferred.stored(space, outcome, writes.length);
     tombstones.wrote(space, safe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
+    for (const one of tombstones.of(space)) one.isStored = true;
   }
 
   #remember(deletions: readonly RowName[]): void {

@@ -24,6 +24,8 @@ export interface Tombstone extends RowName {
   readonly since: number;
   isSafeToDelete: boolean;
   hasPassed?: boolean;
+  /** True once the database has it. */
+  isStored?: boolean;
 }
 
 /** The last write of a key in a change. */
