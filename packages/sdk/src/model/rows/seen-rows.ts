@@ -1,7 +1,7 @@
 /**
  * The rows of one table that a mutation has read while it writes, in all its spaces. A `put` that
  * moves or copies one of them passes along values that the schema may not know (stored-values.ts).
- * The rows are examined only when a schema strips something, and then each of them once.
+ * Most writes strip nothing, so the rows are indexed lazily.
  */
 import type { Row, Value } from '../../protocol/index.js';
 import type { AnySchema } from '../values/schema.js';

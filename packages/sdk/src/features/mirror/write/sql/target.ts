@@ -107,7 +107,7 @@ export class Target {
   readonly #arrivals = new Map<Entry, Due & { readonly from: string }>();
   /** Those columns of `fill` and `reset` that have no value of the team. */
   readonly #replaceable = new Map<Entry, readonly string[]>();
-  /** Those columns of `set` that have a value of the team, and have only changed their form. */
+  /** Columns that keep the team's edit, because the new value equals the old one once cast. */
   readonly #spared = new Map<Entry, readonly string[]>();
   readonly #inserted = new Set<Entry>();
   readonly #parked = new Set<Entry>();
@@ -555,7 +555,7 @@ export class Target {
     }
   }
 
-  /** Reads columns other than the key and space, as each row has them or as it would get them. */
+  /** Reads the stored (`held`) or incoming (`given`) values, except for the key and space. */
   async #valuesOf(
     given: readonly Entry[], namesOf: (entry: Entry) => readonly string[],
     side: 'held' | 'given' = 'held', lock = '',
