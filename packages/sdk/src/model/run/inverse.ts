@@ -77,15 +77,16 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
   if (inverse === undefined) return undefined;
-  if (hasSettledFailedRow(app, done)) {
-    throw new OxbowError('undo-unknown', 'Cannot undo this update: it replaced a row whose migration had failed.');
-  }
 
+  /** What the update has done in each of its spaces. */
+  const deeds = new Set<DoneThere>();
   const call = (hasAllRows: boolean): Inverse | undefined => {
     const args = outcome.kind === 'alternative'
       ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: (there: Written) => readonly Effect[]): TxCore => {
+      deeds.clear();
       const readerOf = (there: DoneThere): Reader => {
+        deeds.add(there);
         const effects = effectsOf(there);
         const written = new Tables(app);
         written.apply(effects);
@@ -97,6 +98,9 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
       return new app.Tx(transaction);
     };
     const rows = { before: view(undone), after: view(({ effects }) => effects) };
+    if (hasAllRows && [...deeds].some((there) => hasSettledFailedRow(app, there))) {
+      throw new OxbowError('undo-unknown', 'Cannot undo this update: it replaced a row whose migration had failed.');
+    }
     const given = mustBeDone(inverse(args, { ...rows, space, asked, outcome: outcome.kind }));
     return given && { name: given.name, args: copyValue(given.args) };
   };
@@ -110,7 +114,8 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
   }
   try {
     const found = call(true);
-    return found && hasDeletedUnknown(app, done) ? { ...found, isPartial: true } : found;
+    const isPartial = [...deeds].some((there) => hasDeletedUnknown(app, there));
+    return found && isPartial ? { ...found, isPartial } : found;
   } catch (cause) {
     if (lacksRows(cause)) throw cause;
     const message = Object(cause).code === 'value-too-large'
