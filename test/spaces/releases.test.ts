@@ -1,12 +1,12 @@
 /** Ships releases of an app to a real server, and takes them back. */
-import { defineApp, memory, mutation, table, type Receipt } from '@oxbow/sdk/node';
+import { defineApp, memory, mutation, table, unchecked, type Receipt } from '@oxbow/sdk/node';
 import type { Row } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 const Job = z.object({ id: z.string(), title: z.string().optional() });
-type AnyJob = { id: string } & Partial<Record<'title' | 'code' | 'labels' | 'tags' | 'note', unknown>>;
+type AnyJob = { id: string } & Partial<Record<'title' | 'code' | 'labels' | 'tags' | 'note' | 'time', unknown>>;
 
 interface Release {
   readonly fields?: object;
@@ -14,12 +14,13 @@ interface Release {
   readonly minVersion?: number | undefined;
   /** The `version` and `upgrade` of `save`. */
   readonly save?: object;
+  readonly hasSchema?: boolean;
 }
 
-function release(version: number, { fields = {}, migrate = {}, minVersion, save = {} }: Release = {}) {
+function release(version: number, { fields = {}, migrate = {}, minVersion, save = {}, hasSchema = true }: Release = {}) {
   const schema: z.ZodType<AnyJob, AnyJob> = Job.extend(fields);
   return defineApp({
-    name: 'jobs', version, minVersion, tables: { job: table({ schema, key: 'id', migrate: Object(migrate) }) },
+    name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', migrate: Object(migrate) }) },
     mutations: {
       save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
       patch: mutation({ args: Job.loose(), apply: (tx, patch) => tx.job.update(patch.id, patch) }),
@@ -27,6 +28,13 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
         args: z.string(), apply: (tx, id) => tx.job.delete(id),
         inverse: (id, { before }) => ({ name: 'save', args: [before.job.get(id)] }),
       }),
+      removeIn: mutation({
+        args: z.tuple([z.string(), z.string()]), spaces: ([space]) => [space],
+        apply: (tx, [space, id]) => tx.in(space).job.delete(id),
+        inverse: ([space, id], { before }) => ({ name: 'saveIn', args: [space, before.in(space).job.get(id)] }),
+      }),
+      saveIn: mutation({ args: z.tuple([z.string(), schema]), spaces: ([space]) => [space], apply: (tx, [space, job]) => tx.in(space).job.put(job) }),
+      putLikeA: mutation({ args: Job.loose(), apply: (tx, changes) => tx.job.put({ ...tx.job.get('a'), ...changes }) }),
       copyTo: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.job.all().forEach((job) => tx.in(space).job.put(job)) }),
       patchIn: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.in(space).job.update('a', { title: 'far' }) }),
     },
@@ -114,6 +122,20 @@ describe('a rollback', () => {
     }
   });
 
+  test.each(['saved', 'committed'] as const)('reports the same of a %s deletion in another space', async (until) => {
+    const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }, { id: 'b' }]);
+    await first.replica.close();
+    const { replica, jobs } = await deploy(stage, older);
+    const desk = await replica.open('desk');
+    await jobs();
+    for (const [id, codes] of [['b', []], ['a', ['undo-partial']]] as const) {
+      const removal = desk.mutate.removeIn(['team', id]);
+      await removal.until(until);
+      expect(await resultOf(removal.undo())).toBe('applied');
+      expect(stage.reports.map(({ error }) => error.code)).toEqual(codes);
+    }
+  });
+
   test('to before a step closes the space, and tells the operator', async () => {
     const { stage } = await startWith(release(1), [{ id: 'a' }]);
     await (await deploy(stage, older)).jobs();
@@ -172,11 +194,35 @@ describe('a row whose step fails', () => {
     expect(await resultOf(team.mutate.copyTo('archive'))).toBe('row-not-migrated');
   });
 
-  test('does not come back unconverted by an undo', async () => {
-    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'x' }]);
-    const { team, jobs } = await deploy(stage, faulty);
+  test.each([true, false])('cannot be copied or put back if only its unit is old (with a schema: %s)', async (hasSchema) => {
+    const fields = { time: z.number() };
+    const inMinutes = (hoursMax: number) => release(2, { fields, hasSchema, migrate: {
+      2: (row) => {
+        if (Number(row['time']) > hoursMax) throw new Error('Too long.');
+        return { ...row, time: Number(row['time']) * 60 };
+      },
+    } });
+    const { stage } = await startWith(release(1, { fields }), [{ id: 'a', title: 'Roof', time: 30 }]);
+    const { team, jobs } = await deploy(stage, inMinutes(24));
     await jobs();
-    const [failed, sound] = [team.mutate.remove('a'), team.mutate.remove('b')];
+    expect(await resultOf(team.mutate.copyTo('archive'))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.putLikeA({ id: 'b', title: 'Copy of Roof' }))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.putLikeA({ id: 'a', title: 'Tiles' }))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.putLikeA({ id: 'c', title: 'Door', time: 45 }))).toBe('applied');
+
+    const after = await deploy(stage, inMinutes(Infinity));
+    await after.jobs();
+    expect(await resultOf(after.team.mutate.putLikeA({ id: 'b' }))).toBe('applied');
+    expect((await after.jobs()).map(({ time }) => time)).toEqual([1_800, 1_800, 45]);
+  });
+
+  test.each(['team', 'desk'])('does not come back unconverted by an undo in the space %s', async (home) => {
+    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'x' }]);
+    const { replica, jobs } = await deploy(stage, faulty);
+    const { mutate } = await replica.open(home);
+    await jobs();
+    const remove = (id: string) => (home === 'team' ? mutate.remove(id) : mutate.removeIn(['team', id]));
+    const [failed, sound] = [remove('a'), remove('b')];
     expect(() => failed.undo()).toThrow('migration had failed');
     await sound.until('committed');
     expect(() => failed.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));

@@ -1,7 +1,7 @@
 /**
  * The rows of one table that a mutation has read while it writes, in all its spaces. A `put` that
- * moves or copies one of them passes along values that the schema may not know (stored-values.ts).
- * Most writes strip nothing, so the rows are indexed lazily.
+ * moves or copies one of them passes along values that the schema may not know (stored-values.ts),
+ * or that a step has yet to convert (failed-rows.ts). Both are rare, so rows are examined lazily.
  */
 import type { Row, Value } from '../../protocol/index.js';
 import type { AnySchema } from '../values/schema.js';
@@ -16,6 +16,15 @@ export class SeenRows {
   #examined = 0;
   /** For each path and unknown value, the last row that has it. */
   #owners: Map<string, Map<string, Row>> | undefined;
+  readonly #failed: Row[] = [];
+  #lookedUp = 0;
+
+  /** The rows whose migration has failed. `hasFailed` is asked only once about each row. */
+  failed(hasFailed: (row: Row) => boolean): readonly Row[] {
+    for (const row of this.rows.slice(this.#lookedUp)) if (hasFailed(row)) this.#failed.push(row);
+    this.#lookedUp = this.rows.length;
+    return this.#failed;
+  }
 
   /** The rows from which `input` has the values that the schema's `output` lacks. */
   sourcesOf(schema: AnySchema, output: Value, input: Value): ReadonlySet<Row> {

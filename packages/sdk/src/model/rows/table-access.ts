@@ -9,7 +9,7 @@ import { sameValue } from '../values/same.js';
 import { PRIMARY } from './reader.js';
 import { Scan } from './scan.js';
 import type { ScanIndex } from './scan.js';
-import { issuesText, validate, type AnySchema } from '../values/schema.js';
+import { issuesText, validate } from '../values/schema.js';
 import { StoredValues } from './stored-values.js';
 import { withStripped } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
@@ -101,6 +101,7 @@ export class TableAccess {
     const row = asRow(copyValue(this.#valid(input, updated), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
+    if (!updated && shape.steps.size !== 0) this.#refuseFailedCopy(row);
     checkIndexed(shape, row, () => this.#part.row(key));
     if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);
@@ -132,12 +133,23 @@ export class TableAccess {
       const readers = source === old ? undefined : seen?.readers;
       if (this.#hasFailed(keyOfRow(shape, source), source, readers)
         && !isRepair(shape, source, input)
-        && !fillsGap(schema, source, Object(whole))) throw notMigrated(name);
+        && !fillsGap(shape, source, Object(whole))) throw notMigrated(name);
       transaction.hasSparedValues = true;
       row = whole;
     }
     if (result.ok || row !== undefined) return row;
     throw badRow(name, issuesText(result.issues));
+  }
+
+  /** The corrected step would miss the copy. After a change of unit, no schema can notice that. */
+  #refuseFailedCopy(row: Row): void {
+    const { shape, transaction } = this.#part;
+    const seen = transaction.seenIn(shape.name);
+    const failed = seen?.failed((old) =>
+      shape.key in old && this.#hasFailed(keyOfRow(shape, old), old, seen.readers));
+    const isUnconverted = (old: Row): boolean =>
+      isCopy(shape, old, row) && !isRepair(shape, old, row) && !fillsGap(shape, old, row);
+    if (failed?.some(isUnconverted)) throw notMigrated(shape.name);
   }
 
   #replacedBy(row: Value): Row | undefined {
@@ -164,11 +176,19 @@ export class TableAccess {
   }
 }
 
+/** A copy may get a new key and title, but it keeps all fields and at least half their values. */
+function isCopy({ key }: TableShape, old: Row, row: Row): boolean {
+  const fields = Object.keys(old).filter((field) => field !== key);
+  const unchanged = fields.filter((field) => sameValue(old[field], row[field]));
+  return fields.every((field) => field in row) && unchanged.length * 2 >= (fields.length || 1);
+}
+
 const isRepair = ({ schema }: TableShape, old: Row, row: object): boolean =>
   schema !== undefined && !validate(schema, { ...old }).ok && validate(schema, { ...row }).ok;
 
 /** True if `row` has a value of its own for a field that `old` could only get as a default. */
-function fillsGap(schema: AnySchema, old: Row, row: Row): boolean {
+function fillsGap({ schema }: TableShape, old: Row, row: Row): boolean {
+  if (schema === undefined) return false;
   const result = validate(schema, { ...old });
   return result.ok && Object.entries(Object(result.value)).some(([field, value]) =>
     !(field in old) && !sameValue(row[field] ?? value, value));
