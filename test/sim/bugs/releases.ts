@@ -83,8 +83,8 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     name: 'failed-row-can-be-edited',
     what: 'an edit gives a row that has failed its step the defaults of the new schema',
     breaks: VALUE, home,
-    file: 'packages/sdk/src/model/rows/table-access.ts',
-    find: 'steps.size > 0 &&',
+    file: 'packages/sdk/src/model/rows/failed-writes.ts',
+    find: 'shape.steps.size > 0 &&',
     put: 'false &&',
   },
   {

@@ -1,13 +1,15 @@
 /**
  * The rows of one table that a mutation has read while it writes, in all its spaces. A `put` that
  * moves or copies one of them passes along values that the schema may not know (stored-values.ts),
- * or that a step has yet to convert (failed-rows.ts). Both are rare, so rows are examined lazily.
+ * or that a step has yet to convert (failed-rows.ts). Rows are examined only when a `put` needs it.
  */
 import type { Row, Value } from '../../protocol/index.js';
 import type { AnySchema } from '../values/schema.js';
 import { itemsOf, withStripped } from '../values/stripped.js';
+import { fillsGap, hasFailed, isCopy, isRepair, notMigrated } from './failed-writes.js';
 import type { Reader } from './reader.js';
 import { StoredValues } from './stored-values.js';
+import type { TableShape } from './table-shape.js';
 
 export class SeenRows {
   readonly rows: Row[] = [];
@@ -19,11 +21,15 @@ export class SeenRows {
   readonly #failed: Row[] = [];
   #lookedUp = 0;
 
-  /** The rows whose migration has failed. `hasFailed` is asked only once about each row. */
-  failed(hasFailed: (row: Row) => boolean): readonly Row[] {
-    for (const row of this.rows.slice(this.#lookedUp)) if (hasFailed(row)) this.#failed.push(row);
+  /** The corrected step would miss the copy. After a change of unit, no schema can notice that. */
+  refuseFailedCopy(shape: TableShape, row: Row): void {
+    for (const old of this.rows.slice(this.#lookedUp)) {
+      if (hasFailed(shape, old, this.readers)) this.#failed.push(old);
+    }
     this.#lookedUp = this.rows.length;
-    return this.#failed;
+    const isUnconverted = this.#failed.some((old) =>
+      isCopy(shape, old, row) && !isRepair(shape, old, row) && !fillsGap(shape, old, row));
+    if (isUnconverted) throw notMigrated(shape.name);
   }
 
   /** The rows from which `input` has the values that the schema's `output` lacks. */

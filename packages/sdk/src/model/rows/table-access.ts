@@ -4,8 +4,7 @@ import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
-import { failedRowsOf, failedVersion } from './failed-rows.js';
-import { sameValue } from '../values/same.js';
+import { fillsGap, hasFailed, isRepair, notMigrated } from './failed-writes.js';
 import { PRIMARY } from './reader.js';
 import { Scan } from './scan.js';
 import type { ScanIndex } from './scan.js';
@@ -50,7 +49,8 @@ export class TableAccess {
     this.#stepToWrite();
     const text = keyText(key);
     const old = this.#part.row(text);
-    const { name, key: field } = this.#part.shape;
+    const { shape, transaction } = this.#part;
+    const { name, key: field } = shape;
     if (old === undefined) {
       throw new OxbowError(
         'row-missing',
@@ -59,7 +59,7 @@ export class TableAccess {
     }
     const row: Row = { ...old, ...patch };
     if (keyText(row[field]) !== text) throw badRow(name, `an update cannot change its '${field}'`);
-    if (this.#hasFailed(text, old) && !isRepair(this.#part.shape, old, row)) {
+    if (hasFailed(shape, old, [transaction.reader]) && !isRepair(shape, old, row)) {
       throw notMigrated(name);
     }
     this.#store(row, old);
@@ -101,7 +101,7 @@ export class TableAccess {
     const row = asRow(copyValue(this.#valid(input, updated), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
-    if (!updated && shape.steps.size !== 0) this.#refuseFailedCopy(row);
+    if (!updated) transaction.seenIn(shape.name)?.refuseFailedCopy(shape, row);
     checkIndexed(shape, row, () => this.#part.row(key));
     if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);
@@ -130,26 +130,14 @@ export class TableAccess {
       if (updated && whole) whole = stored.restore(whole, { ...updated, ...whole });
       if (whole === row) continue;
       // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
-      const readers = source === old ? undefined : seen?.readers;
-      if (this.#hasFailed(keyOfRow(shape, source), source, readers)
-        && !isRepair(shape, source, input)
+      const readers = seen && source !== old ? seen.readers : [transaction.reader];
+      if (hasFailed(shape, source, readers) && !isRepair(shape, source, input)
         && !fillsGap(shape, source, Object(whole))) throw notMigrated(name);
       transaction.hasSparedValues = true;
       row = whole;
     }
     if (result.ok || row !== undefined) return row;
     throw badRow(name, issuesText(result.issues));
-  }
-
-  /** The corrected step would miss the copy. After a change of unit, no schema can notice that. */
-  #refuseFailedCopy(row: Row): void {
-    const { shape, transaction } = this.#part;
-    const seen = transaction.seenIn(shape.name);
-    const failed = seen?.failed((old) =>
-      shape.key in old && this.#hasFailed(keyOfRow(shape, old), old, seen.readers));
-    const isUnconverted = (old: Row): boolean =>
-      isCopy(shape, old, row) && !isRepair(shape, old, row) && !fillsGap(shape, old, row);
-    if (failed?.some(isUnconverted)) throw notMigrated(shape.name);
   }
 
   #replacedBy(row: Value): Row | undefined {
@@ -167,37 +155,7 @@ export class TableAccess {
     transaction.readKey(shape.name, key);
     return transaction.reader.row(shape.name, key);
   }
-
-  /** The list need not count as read, because a row leaves it only by being written. */
-  #hasFailed(key: KeyText, row: Row, readers = [this.#part.transaction.reader]): boolean {
-    const { name, steps } = this.#part.shape;
-    return steps.size > 0 &&
-      readers.some((reader) => failedVersion(failedRowsOf(reader), name, key, row) !== undefined);
-  }
 }
-
-/** A copy may get a new key and title, but it keeps all fields and at least half their values. */
-function isCopy({ key }: TableShape, old: Row, row: Row): boolean {
-  const fields = Object.keys(old).filter((field) => field !== key);
-  const unchanged = fields.filter((field) => sameValue(old[field], row[field]));
-  return fields.every((field) => field in row) && unchanged.length * 2 >= (fields.length || 1);
-}
-
-const isRepair = ({ schema }: TableShape, old: Row, row: object): boolean =>
-  schema !== undefined && !validate(schema, { ...old }).ok && validate(schema, { ...row }).ok;
-
-/** True if `row` has a value of its own for a field that `old` could only get as a default. */
-function fillsGap({ schema }: TableShape, old: Row, row: Row): boolean {
-  if (schema === undefined) return false;
-  const result = validate(schema, { ...old });
-  return result.ok && Object.entries(Object(result.value)).some(([field, value]) =>
-    !(field in old) && !sameValue(row[field] ?? value, value));
-}
-
-const notMigrated = (table: string): OxbowError => new OxbowError(
-  'row-not-migrated',
-  `Cannot edit this row of '${table}', because its migration has failed. Correct the step, or replace the row.`,
-);
 
 function asRow(value: Value, table: string): Row {
   const plain =

@@ -107,8 +107,8 @@ export class Transaction {
   }
 
   /** Call it for each row that the app gets, because a `put` may move or copy that row. */
-  noteSeen({ name, schema, steps }: TableShape, row: Row | undefined): void {
-    if (row === undefined || !this.isWriting || (schema === undefined && steps.size === 0)) return;
+  noteSeen({ name }: TableShape, row: Row | undefined): void {
+    if (row === undefined || !this.isWriting) return;
     const seen = this.seenIn(name) ?? new SeenRows();
     if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(name, seen);
     if (!seen.readers.includes(this.reader)) seen.readers.push(this.reader);

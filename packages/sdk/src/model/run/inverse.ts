@@ -79,14 +79,14 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
   if (inverse === undefined) return undefined;
 
   /** What the update has done in each of its spaces. */
-  const deeds = new Set<DoneThere>();
+  let deeds: DoneThere[] = [];
   const call = (hasAllRows: boolean): Inverse | undefined => {
     const args = outcome.kind === 'alternative'
       ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: (there: Written) => readonly Effect[]): TxCore => {
-      deeds.clear();
+      deeds = [];
       const readerOf = (there: DoneThere): Reader => {
-        deeds.add(there);
+        deeds.push(there);
         const effects = effectsOf(there);
         const written = new Tables(app);
         written.apply(effects);
@@ -98,7 +98,7 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
       return new app.Tx(transaction);
     };
     const rows = { before: view(undone), after: view(({ effects }) => effects) };
-    if (hasAllRows && [...deeds].some((there) => hasSettledFailedRow(app, there))) {
+    if (hasAllRows && deeds.some((there) => hasSettledFailedRow(app, there))) {
       throw new OxbowError('undo-unknown', 'Cannot undo this update: it replaced a row whose migration had failed.');
     }
     const given = mustBeDone(inverse(args, { ...rows, space, asked, outcome: outcome.kind }));
@@ -114,7 +114,7 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
   }
   try {
     const found = call(true);
-    const isPartial = [...deeds].some((there) => hasDeletedUnknown(app, there));
+    const isPartial = deeds.some((there) => hasDeletedUnknown(app, there));
     return found && isPartial ? { ...found, isPartial } : found;
   } catch (cause) {
     if (lacksRows(cause)) throw cause;
