@@ -33,7 +33,8 @@ test('a store in better-sqlite3 obeys the storage laws', async () => {
     const env = { ...process.env, CFLAGS: '-O0', CXXFLAGS: '-O0' };
     await run('npm', ['run', 'build-release', '--silent'], { cwd: join(modules, 'better-sqlite3'), env });
   }
-  await expectLaws(process.execPath, 'better-sqlite3', modules);
+  // npm builds for the Node on the PATH, which may not be the one that runs this test.
+  await expectLaws('node', 'better-sqlite3', modules);
 }, 600_000);
 
 test("sqlite() accepts the libraries' own types, but not a promise", () => {
