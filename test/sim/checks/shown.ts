@@ -14,6 +14,7 @@ export const STAYS = 'a confirmed result stays';
 export const FOLLOWS = 'an update follows what its author saw';
 const GONE = 'its device is gone, or has forgotten the space';
 const ERASED = 'its commit was erased';
+const COUNTED = 'its author was told how many updates were lost';
 const UNVERIFIED = 'its author was told that it could not be compared';
 
 /** A space as one device shows it. */
@@ -57,6 +58,8 @@ export class ShownChecks {
   /** By device and space. */
   readonly #seen = new Map<string, Map<readonly CommitEntry[], number>>();
   readonly #unverified = new Set<string>();
+  /** For each device, the reported losses that have not excused a missing update yet. */
+  readonly #counted = new Map<string, number>();
   readonly #partsOf: (entry: CommitEntry) => readonly Effect[];
 
   /** `partsOf` returns what the update of a commit has written to other spaces. */
@@ -120,6 +123,11 @@ export class ShownChecks {
     this.#unverified.add(`${device} ${space}`);
   }
 
+  /** The device has reported `updates-rolled-back`, with this number of unlisted updates. */
+  counted(device: string, updates: number): void {
+    this.#counted.set(device, (this.#counted.get(device) ?? 0) + updates);
+  }
+
   /** The device is gone or has lost its store, or the app has made it forget this space. */
   forgot(device: string, space?: string): void {
     for (const all of space === undefined ? this.#made.values() : [this.#in(space)]) {
@@ -140,6 +148,7 @@ export class ShownChecks {
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
       else if (isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
+      else if (final === undefined && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
     for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
@@ -150,6 +159,12 @@ export class ShownChecks {
       }
     }
     coverage[FOLLOWS].examined += this.#in(space).size;
+  }
+
+  #takeCounted(device: string): boolean {
+    const left = this.#counted.get(device) ?? 0;
+    if (left > 0) this.#counted.set(device, left - 1);
+    return left > 0;
   }
 
   /** For a run in which all devices came back in time: no update may have changed places. */

@@ -22,7 +22,7 @@ import { checkTogether } from '../checks/together.js';
 import { hasFeature } from '../combined.js';
 import { truthOf, type Setting } from '../setting.js';
 import { forgetsNothing, learnsOutcomes, programsKeepAll, showsGone } from '../swarm.js';
-import { userOf } from '../world/network.js';
+import { deviceNamed, userOf } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { AcrossView } from './across-view.js';
@@ -203,7 +203,10 @@ export class SimProgram implements Viewer, Customer {
           throw new Violation('the server takes the valid updates that a peer brings', error.message);
         }
         serverless()?.reported(this.process, error);
-        if (error.code === 'updates-rolled-back') this.#forgotten += countIn(error.message);
+        if (error.code === 'updates-rolled-back') {
+          this.#forgotten += countIn(error.message);
+          this.#parts.setting.shown.counted(deviceNamed(this.name), countIn(error.message));
+        }
       },
     });
     this.#host = host;

@@ -21,6 +21,7 @@ import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
 import { hasFeature } from '../combined.js';
 import { truthOf, type Setting } from '../setting.js';
+import { deviceNamed } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { AcrossView } from './across-view.js';
@@ -165,7 +166,10 @@ export class SimTab implements Viewer, Customer {
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         this.#trace(`reports ${error.code}`);
         serverless()?.reported(this.process, error);
-        if (error.code === 'updates-rolled-back') profile.forgotten.count += countIn(error.message);
+        if (error.code === 'updates-rolled-back') {
+          profile.forgotten.count += countIn(error.message);
+          this.#parts.setting.shown.counted(deviceNamed(name), countIn(error.message));
+        }
         if (error.code === 'store-evicted') profile.losses.reported(this.#host.storage.evicted?.unsynced ?? []);
       },
     };
