@@ -139,7 +139,7 @@ const bugs: readonly ListedBug[] = [
     breaks: 'a server throws nothing while it serves a client',
     file: `${server}/space/store/recent-log.ts`,
     find: `if (csn + 1 < this.#first) return 'trimmed';`,
-    put: '',
+    put: 'csn = Math.max(csn, this.#first - 1);',
   },
   {
     name: 'snapshot-of-the-future',
