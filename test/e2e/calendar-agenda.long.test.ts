@@ -96,10 +96,14 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
   });
 
   it('find sample bookings in the calendar of a new server, unless the address names a space', async () => {
-    const named = await world.arrive('Dana', {}, '?space=team-42');
-    await named.at('no-rooms').waitFor();
-    const dana = await world.arrive('Dana', {}, '');
+    const dana = await world.arrive('Dana', {}, '?space=team-42');
+    await dana.at('no-rooms').waitFor();
+    await dana.page.addInitScript(`new MutationObserver(() => {
+      window.hasLookedEmpty ||= document.body?.textContent.includes('No rooms yet');
+    }).observe(document, { subtree: true, childList: true, characterData: true })`);
+    await dana.page.goto(new URL('/', dana.page.url()).href);
     await expect.poll(() => dana.at('booking').count(), PATIENCE).toBe(20);
+    expect(await dana.page.evaluate('window.hasLookedEmpty')).toBe(false);
     expect([await dana.at('space').innerText(), dana.errors]).toEqual(['Riverside Studio', []]);
   });
 });

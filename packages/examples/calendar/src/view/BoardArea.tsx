@@ -1,6 +1,7 @@
 /** The middle of the screen: the board, or a page that says why there is none. */
 import type { ReactNode } from 'react';
 import { useRooms, useSync } from './status/hooks.js';
+import { filling } from '../sample/unused.js';
 import type { Act, Session } from '../session/session.js';
 import type { Booking, Slot } from '../shapes.js';
 import { inTheWay } from '../slots.js';
@@ -17,6 +18,7 @@ import { proposedStart, type BookingDialogState } from './booking/useBookingDial
 import { useClock } from './basics/useClock.js';
 import { isTouched } from './basics/useModal.js';
 import type { BoardView } from './basics/usePlace.js';
+import { useStore } from './basics/useStore.js';
 import { quoted } from '../quote.js';
 
 export interface BoardAreaProps {
@@ -33,8 +35,9 @@ export interface BoardAreaProps {
 
 function WithoutRooms({ session, onAddRoom }: BoardAreaProps) {
   const { upToDate, byChoice, link, arriving, refused } = useSync(session);
+  const isLoading = useStore(filling) || !upToDate;
   if (refused !== undefined) return <NoRight space={session.space} code={refused} />;
-  if (!upToDate && !byChoice && link !== 'offline') return <Fetching arriving={arriving} />;
+  if (isLoading && !byChoice && link !== 'offline') return <Fetching arriving={arriving} />;
   return (
     <NoRooms
       unsure={!upToDate}
