@@ -61,6 +61,7 @@ function Navigation({ title, date, view, onStep, onDate, onToday, onView }: TopB
           <button
             key={each}
             type="button"
+            aria-label={initial + rest}
             aria-pressed={view === each}
             onClick={() => onView(each)}
             data-testid={`view-${each}`}
