@@ -153,6 +153,7 @@ function startNode(name) {
 function start(name, args) {
   const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
   running.set(name, child);
+  if (hasStarted) console.log(`[${name}] starts as process ${child.pid}`);
   for (const stream of [child.stdout, child.stderr]) {
     createInterface({ input: stream }).on('line', (line) => {
       // While all nodes stop, each would warn that it has lost the others.
@@ -199,7 +200,7 @@ function tellWhere(guide) {
   The shared calendar:  ${page}
   Other calendars:      ${page}?space=harbour, or any other name
   The cluster, live:    ${names.map((name) => `http://localhost:${clientPort(name)}/cluster#token=${token}`).join('\n                        ')}
-  Nodes (process ids):  ${names.map((name) => `${name} ${running.get(name)?.pid}`).join(', ')} (end one with kill -9, and it is started again)
+  Nodes (process ids):  ${[...ports.keys()].filter((name) => running.has(name)).map((name) => `${name} ${running.get(name).pid}`).join(', ')} (end one with kill -9, and it is started again)
   At the command line:  ${oxbow} status ${admin}
                         ${oxbow} doctor ${admin}${database === undefined ? '' : `
   The rows, in SQL:     psql ${database.url} -c 'select space, tbl, data from oxbow.rows'`}

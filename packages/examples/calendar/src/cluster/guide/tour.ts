@@ -13,7 +13,7 @@ const START: Scene = {
 };
 const END: Scene = {
   text: 'The cluster keeps running until you press Ctrl-C. Book something in the calendar, '
-    + 'kill any of these processes yourself, and watch it come back.',
+    + 'end any node with “kill -9” and its process id, and watch it come back.',
 };
 
 export class Tour {

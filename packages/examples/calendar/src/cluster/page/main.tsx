@@ -7,6 +7,8 @@ import './cluster.css';
 import { ClusterDemo } from './ClusterDemo.js';
 
 const POLL_MS = 250;
+/** The pause while the cluster is stopped. */
+const RETRY_MS = 3_000;
 
 const host = document.getElementById('root');
 if (host === null) throw new Error('The page has no element #root.');
@@ -40,10 +42,11 @@ async function poll(): Promise<void> {
   try {
     snapshot = await (await ask('snapshot')).json();
     draw(true);
+    setTimeout(poll, POLL_MS);
   } catch {
     draw(false);
+    setTimeout(poll, RETRY_MS);
   }
-  setTimeout(poll, POLL_MS);
 }
 
 void poll();
