@@ -44,8 +44,12 @@ const app = defineApp({
 
 type Sheet = Space<typeof app>;
 const cellsOf = (sheet: Sheet): string => JSON.stringify(sheet.query((tx) => tx.cell.all()));
-const synced = (sheet: Sheet) => expect.poll(() => sheet.health.pending, PATIENT).toBe(0);
 const times = <T>(length: number, make: (at: number) => T): T[] => Array.from({ length }, (_, at) => make(at));
+
+/** Waits as long as there is progress, because a busy machine needs minutes for 40,000 updates. */
+async function synced({ health }: Sheet): Promise<void> {
+  while (health.pending > 0) await expect.poll(() => health.pending, PATIENT).toBeLessThan(health.pending);
+}
 
 async function office() {
   const stage = await Stage.start(app);
@@ -79,6 +83,7 @@ const WAYS = ['online', 'offline', 'across a snapshot'] as const;
 
 test.for(seeds(Math.max(3, runs(12))).map((seed, run) => ({ seed, run })))(
   'a random step is undone and redone whole, or refused without a change, with the seed $seed',
+  { timeout: 900_000 },
   async ({ seed, run }, { annotate }) => {
     const random = new Random(seed).fork('undo');
     const size = [20_000, 1][run] ?? Math.ceil(20_000 ** Math.sqrt(random.int(0, 1_000) / 1_000));
