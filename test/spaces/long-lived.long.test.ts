@@ -49,6 +49,7 @@ const callsOfReplica = (replica: Replica<typeof app>): Calls => ({
   transact: (round) => replica.transact(['team', 'other'], { ...waiting, id: `work-${round}` }, heavy()),
   spaces: () => replica.spaces('*', waiting),
   wake: () => replica.wake(),
+  flush: () => replica.flush(),
   keepStorage: () => replica.keepStorage(),
   exportUnsynced: () => replica.exportUnsynced(),
   importUnsynced: async () => replica.importUnsynced(await replica.exportUnsynced(), waiting),
