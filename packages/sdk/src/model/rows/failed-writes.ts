@@ -9,7 +9,7 @@ import { failedRowsOf, failedVersion } from './failed-rows.js';
 import type { Reader } from './reader.js';
 import { keyOfRow, type TableShape } from './table-shape.js';
 
-/** The list need not count as read, because a row leaves it only by being written. */
+/** The list of failed rows stays out of the read set: a row leaves it only by being written. */
 export function hasFailed(shape: TableShape, row: Row, readers: readonly Reader[]): boolean {
   return shape.steps.size > 0 && shape.key in row && readers.some((reader) =>
     failedVersion(failedRowsOf(reader), shape.name, keyOfRow(shape, row), row));
