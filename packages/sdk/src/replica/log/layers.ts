@@ -129,11 +129,20 @@ const refusalOf = ({ standingOf, neighbours }: Layers, entry: LogEntry): Outcome
   neighbours?.refusalOf(entry) ?? refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
 
 /**
- * True if the update must run again, because an update that it depends on was refused since its
- * last run, or is no longer refused.
+ * True if the update must run again whatever it has read: it is stale, or an update that it depends
+ * on was refused since its last run, or is no longer refused.
  */
-export function isRefusalNew(layers: Layers, entry: LogEntry): boolean {
-  return entry.update.needs !== undefined && !sameValue(refusalOf(layers, entry), entry.refusal);
+export const isDue = (layers: Layers, entry: LogEntry): boolean => entry.stale
+  || (entry.update.needs !== undefined && !sameValue(refusalOf(layers, entry), entry.refusal));
+
+/**
+ * True if no update of the log has to run again, so that the batch need not look at them. That is
+ * the usual case while a queue drains, because the commits write what their updates had written.
+ */
+export function isCalm(layers: Layers, above: Touches): boolean {
+  if (!above.isEmpty) return false;
+  for (const entry of layers.log.watched) if (isDue(layers, entry)) return false;
+  return true;
 }
 
 /** Runs the update. `others`: the rows of other spaces, if its mutation writes to several. */

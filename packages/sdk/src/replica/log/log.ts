@@ -14,6 +14,9 @@
  *   only after everything that its author had seen, so no receiver gets it too early. A receiver
  *   that has the first n of them can continue from there, even if a later update was inserted in
  *   the middle of the stamp order.
+ *
+ * A device may return with hundreds of thousands of updates, so code that runs for each batch of
+ * commits must not read `entries`, which copies the list.
  */
 import { sameValue } from '../../model/index.js';
 import type { Execution, ParsedArgs } from '../../model/index.js';
@@ -22,6 +25,7 @@ import { byReplica, highest, invariant, updateKey } from '../../protocol/index.j
 import type {
   Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
+import { EntryList, isLeft } from './entry-list.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
 
 /** The execution of an update that has not run yet. */
@@ -76,8 +80,9 @@ export class LogEntry {
    * present batch of changes, because others are still compared with it.
    */
   removed = false;
-  /** True if the update must run again even if nothing that it has read has changed. */
-  stale = true;
+  #stale = true;
+  /** The `watched` set of the log that has this entry. */
+  watchedIn: Set<LogEntry> | undefined;
   receipt: UpdateReceipt | undefined;
   /** Set if the latest run was refused only because this update depends on a refused one. */
   refusal: Outcome | undefined;
@@ -99,6 +104,17 @@ export class LogEntry {
     this.update = update;
     this.own = own;
     this.user = user;
+  }
+
+  /** True if the update must run again even if nothing that it has read has changed. */
+  get stale(): boolean {
+    return this.#stale;
+  }
+
+  set stale(isStale: boolean) {
+    this.#stale = isStale;
+    if (isStale || this.update.needs) this.watchedIn?.add(this);
+    else this.watchedIn?.delete(this);
   }
 
   /** True if this replica must bring the update to the server. */
@@ -155,13 +171,10 @@ function sameEffects(a: readonly Effect[], b: readonly Effect[]): boolean {
  * disk was damaged.
  */
 class Held {
-  /**
-   * The sequence number that belongs to `entries[0]`. That update may have left the log already.
-   */
+  /** The lowest sequence number. Until `compact`, that update may have left the log already. */
   first: number;
-  /** Ordered by sequence number. */
-  entries: (LogEntry | undefined)[] = [];
-  count = 0;
+  /** By sequence number, and in that order. */
+  readonly entries = new Map<number, LogEntry>();
   last: number;
   /** Updates up to this number may be passed on. 0: none. */
   released = 0;
@@ -171,6 +184,8 @@ class Held {
   named = 0;
   /** The highest first id among these updates, for each replica id under which some were made. */
   readonly firstIds = new Map<ReplicaId, number>();
+  /** The last results of `through`. */
+  readonly #through = { saved: 0, shared: 0 };
 
   constructor(first: number) {
     this.first = first;
@@ -178,7 +193,19 @@ class Held {
   }
 
   get(seq: number): LogEntry | undefined {
-    return this.entries[seq - this.first];
+    return this.entries.get(seq);
+  }
+
+  /** The last update that has reached the stage together with all earlier ones. 0: none. */
+  through(stage: Reached): number {
+    let found = this.#through[stage];
+    for (let seq = Math.max(found + 1, this.first); seq <= this.last; seq++) {
+      const its = this.get(seq)?.stage;
+      if (its === stage || its === 'shared') found = seq;
+      else if (its !== undefined) break;
+    }
+    this.#through[stage] = found;
+    return found < this.first ? 0 : found;
   }
 
   /** The sequence number of the last update that is on disk. All earlier ones are on disk, too. */
@@ -191,38 +218,38 @@ class Held {
   add(entry: LogEntry): void {
     const { seq } = entry.update.id;
     invariant(seq > this.last, 'updates of a replica come in sequence');
-    while (this.first + this.entries.length < seq) this.entries.push(undefined);
-    this.entries.push(entry);
+    this.entries.set(seq, entry);
     if (!entry.own) this.firstIds.set(entry.firstId.replica, entry.firstId.seq);
-    this.count += 1;
     this.last = seq;
   }
 
   /** Removes the first update or the last one. */
   remove(seq: number): void {
-    this.entries[seq - this.first] = undefined;
-    this.count -= 1;
-    if (seq === this.last) {
-      // The updates just before this one may be missing, too. Then the last one is further back.
-      while (this.entries.length > 0 && this.entries.at(-1) === undefined) this.entries.pop();
-      this.last = this.first + this.entries.length - 1;
-    }
+    this.entries.delete(seq);
+    // The updates just before the last one may be missing, too.
+    while (this.entries.size > 0 && !this.entries.has(this.last)) this.last -= 1;
     this.released = Math.min(this.released, this.last);
     this.signed = Math.min(this.signed, this.last);
+    this.#through.saved = Math.min(this.#through.saved, this.last);
+    this.#through.shared = Math.min(this.#through.shared, this.last);
   }
 
-  /** Removes the empty places at the beginning of the list. */
   compact(): void {
-    const gone = this.entries.findIndex((entry) => entry !== undefined);
-    if (gone <= 0) return;
-    this.entries.splice(0, gone);
-    this.first += gone;
+    while (this.first < this.last && !this.entries.has(this.first)) this.first += 1;
   }
 }
 
+/** The stages that an own update reaches while it is in the log. */
+export type Reached = 'saved' | 'shared';
+
 export class TentativeLog {
   /** In stamp order, with strictly ascending ranks. */
-  #entries: LogEntry[] = [];
+  #entries = new EntryList<LogEntry>();
+  /**
+   * The updates that may have to run again although no row has changed: stale ones, and those that
+   * depend on other updates.
+   */
+  readonly watched = new Set<LogEntry>();
   /** The updates of each replica, by sequence number. */
   readonly #held = new Map<ReplicaId, Held>();
   /** The updates that have got new ids, by their first ones. */
@@ -230,7 +257,7 @@ export class TentativeLog {
   /** The undos, by the ids of the updates that they undo. */
   readonly #undos = new Map<string, readonly LogEntry[]>();
   /** Updates that may be passed on, ordered by `arrival`. */
-  #outbox: LogEntry[] = [];
+  #outbox = new EntryList<LogEntry>();
   #arrivals = 0;
   #removals = 0;
   #ownCount = 0;
@@ -253,16 +280,21 @@ export class TentativeLog {
   }
 
   get entries(): readonly LogEntry[] {
-    return this.#entries;
+    return this.#entries.all;
+  }
+
+  /** Like `entries.find`, but without a copy. */
+  find(isWanted: (entry: LogEntry) => boolean): LogEntry | undefined {
+    return this.#entries.find(isWanted);
   }
 
   /** The updates of this space, and those of others that also write to it (joint-log.ts). */
   get all(): readonly LogEntry[] {
-    return this.#entries;
+    return this.entries;
   }
 
   get size(): number {
-    return this.#entries.length;
+    return this.#entries.array.length - this.#entries.start;
   }
 
   /** How many updates in the log were made in this browser or program. */
@@ -294,12 +326,44 @@ export class TentativeLog {
   }
 
   countOf(replica: ReplicaId): number {
-    return this.#held.get(replica)?.count ?? 0;
+    return this.#held.get(replica)?.entries.size ?? 0;
   }
 
   /** All updates of that replica in the log, in sequence. */
   of(replica: ReplicaId): LogEntry[] {
-    return this.#held.get(replica)?.entries.filter((entry) => entry !== undefined) ?? [];
+    return [...this.#held.get(replica)?.entries.values() ?? []];
+  }
+
+  /** The first own update of each replica, in stamp order. */
+  firstOwns(): LogEntry[] {
+    return [...this.#held.values()].flatMap((held) => {
+      let seq = held.first;
+      while (seq <= held.last && !held.get(seq)?.own) seq += 1;
+      return held.get(seq) ?? [];
+    }).sort((a, b) => a.rank - b.rank);
+  }
+
+  /** For each tab, the sequence number up to which its updates in the log have that stage. */
+  through(stage: Reached): VersionVector {
+    const vector: Record<ReplicaId, number> = {};
+    for (const [replica, held] of this.#held) {
+      const seq = held.through(stage);
+      if (seq > 0) vector[replica] = seq;
+    }
+    return vector;
+  }
+
+  /** That update and the earlier ones of its replica, from the first that lacks the stage. */
+  lacking(stage: Reached, { replica, seq: lastSeq }: UpdateId): LogEntry[] {
+    const held = this.#held.get(replica);
+    const entries: LogEntry[] = [];
+    if (held === undefined) return entries;
+    const from = Math.max(held.first, held.through(stage) + 1);
+    for (let seq = from; seq <= Math.min(held.last, lastSeq); seq++) {
+      const entry = held.get(seq);
+      if (entry !== undefined) entries.push(entry);
+    }
+    return entries;
   }
 
   /**
@@ -387,7 +451,7 @@ export class TentativeLog {
    * Moves an own update to the next stage on its way to the server. No other code may change the
    * stage of an update in the log.
    */
-  ascend(entry: LogEntry, stage: 'saved' | 'shared'): void {
+  ascend(entry: LogEntry, stage: Reached): void {
     if (stage === 'saved') this.#saves += 1;
     this.#countOwn(entry, -1);
     entry.stage = stage;
@@ -396,15 +460,15 @@ export class TentativeLog {
 
   /** Own updates that may not be passed on yet, in stamp order. */
   unreleasedOwn(): LogEntry[] {
-    return this.#entries.filter(({ own, arrival, removed }) => own && arrival === 0 && !removed);
+    return this.entries.filter(({ own, arrival, removed }) => own && arrival === 0 && !removed);
   }
 
-  /** Adds a new update of this replica. It must have the highest stamp. */
+  /** Adds a new update of this replica. It must have the highest stamp, and `ran` must follow. */
   push(entry: LogEntry): void {
-    const top = this.#entries.at(-1);
+    const top = this.#entries.array.at(-1);
     invariant(top === undefined || isBelow(top, entry), 'an own update has the highest stamp');
     entry.rank = top === undefined ? 0 : top.rank + 1;
-    this.#entries.push(entry);
+    this.#entries.array.push(entry);
     this.#hold(entry);
     this.#noteNamed(entry.update.context.vector);
   }
@@ -427,9 +491,12 @@ export class TentativeLog {
     this.#revision += 1;
     const fresh = [...arrived].sort((a, b) => (isBelow(a, b) ? -1 : 1));
     // For each replica, stamp order is also the order of the sequence numbers.
-    for (const entry of fresh) this.#hold(entry);
-    this.#entries = merged(this.#entries, fresh);
-    this.#entries.forEach((entry, i) => { entry.rank = i; });
+    for (const entry of fresh) {
+      this.#hold(entry);
+      this.watched.add(entry);
+    }
+    this.#entries = new EntryList(merged(this.entries, fresh));
+    this.entries.forEach((entry, i) => { entry.rank = i; });
   }
 
   /**
@@ -441,7 +508,7 @@ export class TentativeLog {
     this.#revision += 1;
     this.#arrivals += 1;
     entry.arrival = this.#arrivals;
-    this.#outbox.push(entry);
+    this.#outbox.array.push(entry);
     const { replica, seq } = entry.update.id;
     const held = this.#held.get(replica);
     if (held !== undefined) held.released = seq;
@@ -459,7 +526,7 @@ export class TentativeLog {
       const held = this.#held.get(replica);
       if (held !== undefined) held.released = Math.min(held.released, seq - 1);
     }
-    this.#outbox = this.#outbox.filter(({ arrival }) => arrival > 0);
+    this.#outbox = new EntryList(this.#outbox.all.filter(({ arrival }) => arrival > 0));
   }
 
   /**
@@ -469,8 +536,9 @@ export class TentativeLog {
    */
   rearrive(): void {
     this.#revision += 1;
-    this.#outbox = this.#entries.filter(({ arrival, removed }) => arrival > 0 && !removed);
-    for (const entry of this.#outbox) entry.arrival = ++this.#arrivals;
+    const released = this.entries.filter(({ arrival, removed }) => arrival > 0 && !removed);
+    for (const entry of released) entry.arrival = ++this.#arrivals;
+    this.#outbox = new EntryList(released);
   }
 
   /**
@@ -496,6 +564,9 @@ export class TentativeLog {
    */
   remove(entry: LogEntry): void {
     invariant(!entry.removed, 'an entry leaves the log once');
+    const wasWatched = this.watched.delete(entry);
+    invariant(wasWatched || !entry.update.needs, 'needs are known when an update enters the log');
+    entry.watchedIn = undefined;
     entry.removed = true;
     this.#revision += 1;
     this.#removals += 1;
@@ -505,28 +576,29 @@ export class TentativeLog {
     const held = this.#held.get(replica);
     if (held === undefined) return;
     held.remove(seq);
-    if (held.count === 0) this.#held.delete(replica);
+    if (held.entries.size === 0) this.#held.delete(replica);
   }
 
   /** Must be called at the end of a batch of changes. Drops the entries that were removed. */
   compact(): void {
     if (this.#removals === 0) return;
-    // Commits usually remove the oldest entries, and then the others need not be looked at.
-    const left = (entries: LogEntry[]): LogEntry[] => (entries.slice(0, this.#removals).some(isLeft)
-      ? entries.filter(isLeft) : entries.slice(this.#removals));
-    this.#entries = left(this.#entries);
-    this.#outbox = left(this.#outbox);
+    this.#entries.compact(this.#removals);
+    this.#outbox.compact(this.#removals);
     this.#removals = 0;
     for (const held of this.#held.values()) held.compact();
   }
 
-  /**
-   * Updates that arrived after `cursor`, in order of arrival. Searched from the end, because most
-   * cursors are near it.
-   */
+  /** Updates that arrived after `cursor`, in order of arrival. */
   after(cursor: number, entriesMax: number): readonly LogEntry[] {
-    const from = this.#outbox.findLastIndex(({ arrival }) => arrival <= cursor) + 1;
-    return this.#outbox.slice(from, from + entriesMax);
+    const { array, start } = this.#outbox;
+    let low = start;
+    let high = array.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((array[middle]?.arrival ?? Infinity) <= cursor) low = middle + 1;
+      else high = middle;
+    }
+    return array.slice(low, low + entriesMax);
   }
 
   #countOwn({ own, stage }: LogEntry, by: 1 | -1): void {
@@ -543,6 +615,7 @@ export class TentativeLog {
   }
 
   #hold(entry: LogEntry): void {
+    entry.watchedIn = this.watched;
     this.#countOwn(entry, 1);
     this.#noteNames(entry);
     const { replica, seq } = entry.update.id;
@@ -561,8 +634,6 @@ export class TentativeLog {
  */
 export const isSameWish = (a: Pick<Update, 'name' | 'at'>, b: Pick<Update, 'name' | 'at'>): boolean =>
   a.name === b.name && a.at === b.at;
-
-const isLeft = (entry: LogEntry): boolean => !entry.removed;
 
 /** Adds the entry to the list of that id, and drops the entries that have left the log. */
 function listUnder(lists: Map<string, readonly LogEntry[]>, id: UpdateId, entry: LogEntry): void {

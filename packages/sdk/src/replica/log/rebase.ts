@@ -16,8 +16,9 @@
  */
 import type { Execution } from '../../model/index.js';
 import type { CommitEntry, Effect, Row } from '../../protocol/index.js';
-import { isMet, isRefusalNew, lay, run, withRow } from './layers.js';
+import { isCalm, isDue, isMet, lay, run, withRow } from './layers.js';
 import type { Batch, Committed, Layers, Rebased } from './layers.js';
+import { isLeft } from './entry-list.js';
 import type { LogEntry } from './log.js';
 import type { RowChange } from './overlay.js';
 import { Touches } from './touch.js';
@@ -78,15 +79,14 @@ export class Rebase implements Batch {
 
   finish(): Rebased {
     const { log, overlay, watch } = this.#layers;
-    const lowest = log.entries.find(({ removed }) => !removed)?.rank ?? Infinity;
-    const above = this.#touches.dropQuiet(lowest);
+    const above = this.#touches.dropQuiet(log.find(isLeft)?.rank ?? Infinity);
     const changed: LogEntry[] = [];
-    const written = log.entries.findLast(({ execution }) => execution.effects.length > 0);
+    const entries = isCalm(this.#layers, above) ? [] : log.entries;
+    const written = entries.findLast(({ execution }) => execution.effects.length > 0);
     const highest = written?.rank ?? -1;
-    for (const entry of log.entries) {
+    for (const entry of entries) {
       if (entry.removed) continue;
-      const isDue = entry.stale || isRefusalNew(this.#layers, entry);
-      if (!isDue && (above.isEmpty || !isMet(entry, above))) continue;
+      if (!isDue(this.#layers, entry) && (above.isEmpty || !isMet(entry, above))) continue;
       watch?.reruns(entry, above);
       // If neither this update nor a later one has written anything, this update sees the newest
       // version of each row. Scans of the newest versions are cheaper, as they skip older ones.

@@ -25,6 +25,11 @@ export class Causes {
     this.#kept = kept;
   }
 
+  /** If this is false, `noteRefused` has nothing to do. */
+  get hasRefused(): boolean {
+    return this.#refused !== undefined;
+  }
+
   /** The server has refused this own update. */
   refused({ update: { id }, attempt, execution }: LogEntry): void {
     (this.#refused ??= new Writes(this.#shapes)).add(id, id, [...attempt, ...execution.effects]);
@@ -38,6 +43,7 @@ export class Causes {
     const refused = this.#refused;
     if (refused === undefined) return;
     for (const entry of entries) {
+      if (!refused.mayMeet(entry)) continue;
       const { execution: { reads, effects }, update: { id, needs }, refusedBelow = [] } = entry;
       if (entry.removed || refusedBelow.length >= obstaclesMax) continue;
       const needed = needs?.seqs[id.replica]?.map((seq) => ({ ...id, seq }));
@@ -92,6 +98,8 @@ class Writes<W> {
   readonly #byId = new Map<string, number[]>();
   readonly #byKey = new Map<string, number[]>();
   readonly #byIndex = new Map<string, Places>();
+  /** The written keys of all tables. */
+  readonly #keys = new Set<string>();
 
   constructor(shapes: Shapes) {
     this.#shapes = shapes;
@@ -105,10 +113,19 @@ class Writes<W> {
     append(this.#byId, updateKey(id), writer);
     effects.forEach(({ table, key, row }, i) => {
       append(this.#byKey, nameOf(table, key), writer);
+      this.#keys.add(key);
       for (const one of [row, before?.[i]]) {
         if (one) this.#rows.push({ table, key, row: one, writer });
       }
     });
+  }
+
+  /** A quick test for updates that have read at most one row. If it fails, `met` finds nothing. */
+  mayMeet({ onlyRead, execution: { reads, effects }, update }: LogEntry): boolean {
+    const mayHaveRead = onlyRead
+      ? this.#keys.has(onlyRead.key) : reads.keys.size + reads.ranges.length > 0;
+    return mayHaveRead || update.needs !== undefined
+      || effects.some(({ key }) => this.#keys.has(key));
   }
 
   /** The first wanted writers that this use meets, at most `obstaclesMax`. */

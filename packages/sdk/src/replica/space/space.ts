@@ -259,8 +259,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * nothing changed.
    */
   pending(): readonly PendingUpdate[] {
-    const { entries } = this.#state.layers.log;
-    return (this.#pending ??= entries.map((entry) => this.#pendingOf(entry)));
+    const { log } = this.#state.layers;
+    return (this.#pending ??= log.entries.map((entry) => this.#pendingOf(entry)));
   }
 
   /**
@@ -427,8 +427,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * a file.
    */
   get awaitedCount(): number {
-    const { size, ownCount, entries } = this.#state.layers.log;
-    return size === ownCount ? size : entries.filter(({ isAwaited }) => isAwaited).length;
+    const { log } = this.#state.layers;
+    if (log.size === log.ownCount) return log.size;
+    return log.entries.filter(({ isAwaited }) => isAwaited).length;
   }
 
   /** How many own updates are not committed yet. */
@@ -439,7 +440,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   /** When the oldest own update without a commit was made, in ms since 1970. */
   get oldestAt(): number | undefined {
     const { log } = this.#state.layers;
-    const oldest = log.ownCount === 0 ? undefined : log.entries.find(({ own }) => own);
+    const oldest = log.ownCount === 0 ? undefined : log.find(({ own }) => own);
     return oldest && calledAt(oldest.update);
   }
 

@@ -6,7 +6,7 @@
  */
 import type { AppDefinition } from '../../model/index.js';
 import { byReplica, type UpdateId, type VersionVector } from '../../protocol/index.js';
-import type { LogEntry } from '../log/log.js';
+import type { LogEntry, Reached } from '../log/log.js';
 import type { SpaceState } from './state.js';
 
 interface StagesConfig<A extends AppDefinition> {
@@ -84,12 +84,11 @@ export class OwnStages<A extends AppDefinition> {
    * Others have told how far own updates have come. `vector`: for each tab of this browser, the
    * number of its last update that has reached `stage`.
    */
-  raise(stage: 'saved' | 'shared', vector: VersionVector): void {
+  raise(stage: Reached, vector: VersionVector): void {
     const { layers: { log } } = this.#state;
     for (const [replica, seq] of byReplica(vector)) {
       if (!this.#state.ids.isOurs(replica)) continue;
-      for (const entry of log.of(replica)) {
-        if (entry.update.id.seq > seq) break;
+      for (const entry of log.lacking(stage, { replica, seq })) {
         if (!this.#isNext(entry, stage)) continue;
         log.ascend(entry, stage);
         this.raised += 1;
@@ -102,7 +101,7 @@ export class OwnStages<A extends AppDefinition> {
    * Usually an update reaches others only after it was saved. The exception are updates that were
    * sent because the disk failed.
    */
-  #isNext(entry: LogEntry, stage: 'saved' | 'shared'): boolean {
+  #isNext(entry: LogEntry, stage: Reached): boolean {
     if (entry.stage === 'saved') return stage === 'shared';
     return entry.stage === 'local' && (stage === 'saved' || this.#hasLeft(entry));
   }

@@ -347,12 +347,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   firstOwns(): LogEntry[] {
-    const firsts = new Map<ReplicaId, LogEntry>();
-    for (const entry of this.layers.log.entries) {
-      const { own, removed, update: { id } } = entry;
-      if (own && !removed && !firsts.has(id.replica)) firsts.set(id.replica, entry);
-    }
-    return [...firsts.values()];
+    return this.layers.log.firstOwns();
   }
 
   /** The own update in the log that undoes the given one. */

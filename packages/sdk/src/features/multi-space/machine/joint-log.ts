@@ -109,6 +109,11 @@ export class JointLog extends TentativeLog {
     return this.#hasRemovedParts ? this.#parts.filter(({ removed }) => !removed) : this.#parts;
   }
 
+  /** Removed parts count until `compact`. */
+  get hasParts(): boolean {
+    return this.#parts.length > 0;
+  }
+
   get #hasRemovedParts(): boolean {
     return this.#parts.length > this.#partOf.size;
   }
@@ -137,7 +142,7 @@ export class JointLog extends TentativeLog {
   }
 
   override get all(): readonly LogEntry[] {
-    if (this.#parts.length === 0) return this.entries;
+    if (!this.hasParts) return this.entries;
     return (this.#all ??= merged(this.entries, this.#parts, this.isBelow));
   }
 
@@ -168,7 +173,7 @@ export class JointLog extends TentativeLog {
   }
 
   override push(entry: LogEntry): void {
-    const top = this.all.at(-1);
+    const top = this.hasParts ? this.all.at(-1) : undefined;
     invariant(top === undefined || this.isBelow(top, entry), 'an own update is above all parts');
     super.push(entry);
     if (top !== undefined) entry.rank = top.rank + 1;
@@ -183,9 +188,9 @@ export class JointLog extends TentativeLog {
   }
 
   override compact(): void {
-    const { entries } = this;
+    const { size } = this;
     super.compact();
-    if (entries !== this.entries || this.#hasRemovedParts) this.#all = undefined;
+    if (size !== this.size || this.#hasRemovedParts) this.#all = undefined;
     if (this.#hasRemovedParts) this.#parts = [...this.parts];
   }
 

@@ -16,7 +16,8 @@ import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import type { Execution, NamedSpaces, Reader } from '../../../model/index.js';
 import { invariant, isForeign } from '../../../protocol/index.js';
 import type { CommitEntry, Effect, PlaceOfUpdate, SpaceId } from '../../../protocol/index.js';
-import { isMet, isRefusalNew, lay, run } from '../../../replica/log/layers.js';
+import { isLeft } from '../../../replica/log/entry-list.js';
+import { isCalm, isDue, isMet, lay, run } from '../../../replica/log/layers.js';
 import type { Committed, Layers, Rebased } from '../../../replica/log/layers.js';
 import { noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
 import type { LogEntry } from '../../../replica/log/log.js';
@@ -32,8 +33,8 @@ interface Lane {
   readonly changed: LogEntry[];
   /** The index of the next entry in `log.all`. */
   next: number;
-  /** The last update that had written any rows when the batch came to this log. */
-  readonly lastWriter: LogEntry | undefined;
+  /** The last update that had written any rows when the batch began to go through this log. */
+  lastWriter: LogEntry | undefined;
 }
 
 export class JointRebase extends Rebase {
@@ -50,7 +51,7 @@ export class JointRebase extends Rebase {
     const touches = touchesOf(layers);
     super(layers, touches);
     this.#touches = touches;
-    this.#own = laneOf(joint, layers, 0, touches);
+    this.#own = { joint, layers, above: touches, changed: [], next: 0, lastWriter: undefined };
   }
 
   override commit(
@@ -86,8 +87,8 @@ export class JointRebase extends Rebase {
       const csn = parts?.[space] ?? 0;
       // A space that has another history may never get this commit.
       const own = this.#find(this.#own.joint.space)?.history ?? '';
-      const isDue = csn > neighbour.csn && !isForeign(own, neighbour.history);
-      if (isDue) neighbour.joint.log.setDue(part, csn);
+      const willArrive = csn > neighbour.csn && !isForeign(own, neighbour.history);
+      if (willArrive) neighbour.joint.log.setDue(part, csn);
       else this.#removePart(this.#reach(space, part), part);
     }
   }
@@ -98,10 +99,15 @@ export class JointRebase extends Rebase {
   }
 
   override finish(): Rebased {
-    const { joint: { log }, changed } = this.#own;
-    const lowest = log.all.find(({ removed }) => !removed)?.rank ?? Infinity;
-    const above = this.#touches.dropQuiet(lowest);
+    const { joint: { log }, layers, changed } = this.#own;
+    const lowest = log.hasParts ? log.all.find(isLeft) : log.find(isLeft);
+    const above = this.#touches.dropQuiet(lowest?.rank ?? Infinity);
+    if (!log.hasParts && this.#others.size === 0 && isCalm(layers, above)) {
+      end(this.#own);
+      return { changed, beneath: this.#touches, above };
+    }
     this.#own.above = above;
+    this.#own.lastWriter = lastWriterIn(log);
     for (let lane = this.#lowest(); lane !== undefined; lane = this.#lowest()) {
       const entry = lane.joint.log.all[lane.next];
       lane.next += 1;
@@ -136,8 +142,7 @@ export class JointRebase extends Rebase {
     if (entry.partsIn !== undefined) this.#passed.add(entry);
     if (entry.isDecided === true) return;
     const { layers, above, lastWriter } = lane;
-    const isDue = entry.stale || isRefusalNew(layers, entry);
-    if (!isDue && !isMet(entry, above) && !this.#isPartMet(entry)) return;
+    if (!isDue(layers, entry) && !isMet(entry, above) && !this.#isPartMet(entry)) return;
     layers.watch?.reruns(entry, above);
     const isTop = lastWriter === undefined || entry.rank > lastWriter.rank;
     const reader = isTop ? layers.overlay.top : layers.overlay.readerAt(entry.rank);
@@ -246,12 +251,13 @@ export class JointRebase extends Rebase {
   }
 }
 
-function laneOf(
-  joint: Joint, layers: Layers, next: number, touches = touchesOf(layers),
-): Lane {
-  const lastWriter = joint.log.all.findLast(({ execution }) => execution.effects.length > 0);
-  return { joint, layers, above: touches, changed: [], next, lastWriter };
+function laneOf(joint: Joint, layers: Layers, next: number): Lane {
+  const lastWriter = lastWriterIn(joint.log);
+  return { joint, layers, above: touchesOf(layers), changed: [], next, lastWriter };
 }
+
+const lastWriterIn = (log: Joint['log']): LogEntry | undefined =>
+  log.all.findLast(({ execution }) => execution.effects.length > 0);
 
 const isAtEnd = ({ joint: { log }, next }: Lane): boolean => next >= log.all.length;
 

@@ -124,14 +124,8 @@ export function toldKept<A extends AppDefinition>(
  * In the leader tab: how far the updates of this browser have come, to be told to the other tabs.
  */
 export function keptOf<A extends AppDefinition>({ insides: { state } }: Space<A>): Kept {
-  const saved: Record<ReplicaId, number> = {};
-  const shared: Record<ReplicaId, number> = {};
-  for (const { own, stage, update: { id: { replica, seq } } } of state.layers.log.entries) {
-    if (!own || stage === 'local') continue;
-    saved[replica] = Math.max(saved[replica] ?? 0, seq);
-    if (stage === 'shared') shared[replica] = Math.max(shared[replica] ?? 0, seq);
-  }
-  return { saved, shared };
+  const { log } = state.layers;
+  return { saved: log.through('saved'), shared: log.through('shared') };
 }
 
 /** Reissued updates count as saved under their former ids. */
