@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
-const NEWEST = 'a936a331';
+const NEWEST = 'a6fa1693';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory()).map(({ name }) => name);
@@ -13,6 +13,8 @@ export const isBefore05 = (build: string): boolean =>
 export const isBefore06 = (build: string): boolean => isBefore05(build) || build === 'b80b8e0f';
 
 export const isBefore07 = (build: string): boolean => isBefore06(build) || build === '1de86d7b';
+
+export const isBefore08 = (build: string): boolean => isBefore07(build) || build === 'a936a331';
 
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;

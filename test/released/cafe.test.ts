@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { isBefore08 } from './builds.js';
 import { startCafe, startWorker, today, type Device, type SaleIds } from './cafe.js';
 import { menus, QUEUE } from './cafe-app.js';
 
@@ -101,8 +102,11 @@ describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (
     test('an edit keeps the values of the row whose step has failed', async () => {
       const { scene, of, node } = await reopen('cafe-migrated.gz', menus.corrected);
       const { bar } = await scene.running(node.device(of.menus.corrected, 'ann', { of }));
+      // Since 0.8, a space lists such a row, so the corrected step reaches it.
+      const values = isBefore08(build) ? { labels: 'hot, spicy' } : { tags: SOUP.tags };
+      await bar.read(() => undefined, PATIENT);
       await bar.mutate.rename({ id: 'soup', title: 'Stew' }).until('committed');
-      expect(await bar.read((tx) => tx.dish.get('soup'), PATIENT)).toMatchObject({ title: 'Stew', labels: 'hot, spicy' });
+      expect(await bar.read((tx) => tx.dish.get('soup'), PATIENT)).toMatchObject({ title: 'Stew', ...values });
     });
 
     test('a later release converts each row once, whichever release has migrated its space', async () => {

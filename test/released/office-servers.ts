@@ -15,11 +15,14 @@ export const OFFICE_SERVER: Pick<ServerOptions, 'app' | 'auth'> = {
   },
 };
 
-/** Runs sqlite-device.ts under Node 24, which has `node:sqlite`. Returns what it has printed. */
-export async function runSqliteDevice(step: 'leave' | 'send', database: string, url = ''): Promise<string> {
+export const runSqliteDevice = (step: 'leave' | 'send', database: string, url = ''): Promise<string> =>
+  runOnNode24('sqlite-device.ts', step, database, url);
+
+/** Runs a program of this folder under Node 24, which has `node:sqlite`. Returns what it has printed. */
+export async function runOnNode24(name: string, ...args: readonly string[]): Promise<string> {
   const node = findNode24();
   if (node === undefined) throw new Error('Install Node 24, or set OXBOW_NODE_24 to its path.');
-  const program = join(import.meta.dirname, 'sqlite-device.ts');
+  const program = join(import.meta.dirname, name);
   const flags = ['--no-warnings', '--conditions=oxbow-source', '--import', 'tsx'];
-  return (await promisify(execFile)(node, [...flags, program, step, database, url], { timeout: 120_000 })).stdout;
+  return (await promisify(execFile)(node, [...flags, program, ...args], { timeout: 120_000 })).stdout;
 }

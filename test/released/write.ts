@@ -20,6 +20,7 @@ import type { ReleasedPage } from './released.page.js';
 import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
 import { writeCafe } from './write-cafe.js';
+import { writeDepot } from './write-depot.js';
 import { writeLab } from './write-lab.js';
 import { writeOffice } from './write-office.js';
 import { writeShop } from './write-shop.js';
@@ -138,7 +139,7 @@ async function writeClient(): Promise<void> {
         "export { office } from './office-app.ts';", "export { wiki } from './wiki-app.ts';",
         "export { shop } from './shop-app.ts';", "export { yard } from './yard-app.ts';",
         "export { lab } from './lab-app.ts';", "export { cafe, menus } from './cafe-app.ts';",
-        "export * from '@oxbow/sdk/undo';",
+        "export * from '@oxbow/sdk/undo';", "export { depots } from './depot-app.ts';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
@@ -186,6 +187,7 @@ try {
   await writeYard(folder, into);
   await writeLab(folder, into);
   await writeCafe(folder, into);
+  await writeDepot(folder, into);
   await writeClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
