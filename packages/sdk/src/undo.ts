@@ -1,3 +1,4 @@
 /** Undo and redo for a space or a replica: docs/conflicts.md. */
+export { restoreOverwritten } from './features/undo/restore-overwritten.js';
 export { undoStack } from './features/undo/undo-stack.js';
 export type { UndoneStep, UndoOptions, UndoStack, UndoStep } from './features/undo/undo-stack.js';

@@ -110,7 +110,8 @@ export class ShownChecks {
       const { id, firstId = id, name, askedAt: at } = record;
       const made = this.#byId.get(`${space} ${updateKey(id)} ${at}`) ?? this.#in(space).get(nameOf({ id: firstId, name, at }));
       const key = `${updateKey(id)} ${record.csn} ${record.outcome.kind}`;
-      if (made === undefined || made.conflicts.has(key)) continue;
+      // A stale undo says nothing about a lost history, so it must not excuse one.
+      if (made === undefined || made.conflicts.has(key) || record.changed === 'undo') continue;
       // A tab may get a conflict from its leader just before the rows of the new history.
       const tellsOfLoss = record.changed !== undefined || record.outcome.kind === 'rolled-back';
       const revokes = [...made.confirmed.values()].filter((one) => (tellsOfLoss || !commits.includes(one)) && !isAbout(record, one));

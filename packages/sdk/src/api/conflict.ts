@@ -67,11 +67,22 @@ export class Conflict<N extends string = string, Args = Value> {
    *
    * - `result`: a server had lost it, and it came back with another outcome or other rows.
    * - `order`: it arrived after updates whose authors had seen it, and changed rows that they used.
+   * - `undo`: the user undid it before its commit, but it had replaced newer values than the undo
+   *   brought back. See `overwritten`.
    *
    * `effects` has its rows. Calling `retry` with the same arguments only dismisses the conflict.
    */
-  get changed(): 'result' | 'order' | undefined {
+  get changed(): 'result' | 'order' | 'undo' | undefined {
     return this.#record.changed;
+  }
+
+  /**
+   * If `changed` is `undo`, the rows as the update found them on the server, which
+   * `restoreOverwritten` from `@oxbow/sdk/undo` brings back. It is undefined if the device doesn't
+   * know them, because it received a snapshot or the update wrote to several spaces.
+   */
+  get overwritten(): readonly Effect[] | undefined {
+    return this.#record.overwritten;
   }
 
   /** The rows that the update wrote when it first ran on this device. */

@@ -14,13 +14,15 @@ type Packed = readonly [json?: unknown, meta?: unknown];
 type PackedEffect = readonly [table: string, key: string, row: Packed | null];
 
 interface Fields extends Omit<
-  ConflictRecord, 'args' | 'attempt' | 'outcome' | 'effects' | 'refused'
+  ConflictRecord, 'args' | 'attempt' | 'outcome' | 'effects' | 'refused' | 'overwritten' | 'left'
 > {
   readonly refused?: ConflictRecord['refused'];
   readonly args: Packed;
   readonly attempt: readonly PackedEffect[];
   readonly outcome: Exclude<FinalOutcome, { readonly kind: 'rejected' }> | Rejected;
   readonly effects: readonly PackedEffect[];
+  readonly overwritten?: readonly PackedEffect[] | undefined;
+  readonly left?: readonly PackedEffect[] | undefined;
 }
 interface Rejected {
   readonly kind: 'rejected';
@@ -37,6 +39,8 @@ export function conflictText(record: ConflictRecord): string {
       ? { ...record.outcome, detail: pack(record.outcome.detail) }
       : record.outcome,
     effects: record.effects.map(packEffect),
+    overwritten: record.overwritten?.map(packEffect),
+    left: record.left?.map(packEffect),
   };
   return JSON.stringify(fields);
 }
@@ -51,6 +55,8 @@ export function readConflict(text: string): ConflictRecord {
     attempt: fields.attempt.map(unpackEffect),
     outcome: fields.outcome.kind === 'rejected' ? rejection(fields.outcome) : fields.outcome,
     effects: fields.effects.map(unpackEffect),
+    overwritten: fields.overwritten?.map(unpackEffect),
+    left: fields.left?.map(unpackEffect),
     // Older records do not have this field.
     refused: fields.refused ?? [],
   };

@@ -66,7 +66,15 @@ export interface ConflictRecord {
    */
   readonly firstId?: UpdateId | undefined;
   /** Set if the update has taken effect, but not as people were shown. See `Conflict.changed`. */
-  readonly changed?: 'result' | 'order' | undefined;
+  readonly changed?: 'result' | 'order' | 'undo' | undefined;
+  /**
+   * Set if `changed` is `undo` and the device knows what the update has replaced (stale-undos.ts):
+   * the rows as the update found them on the server, the same rows as its undo leaves them, and the
+   * version of the app whose format they have.
+   */
+  readonly overwritten?: readonly Effect[] | undefined;
+  readonly left?: readonly Effect[] | undefined;
+  readonly appVersion?: number | undefined;
 }
 
 /** Own conflicts that the user has not acknowledged yet, oldest first. */
