@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { defineApp, defineClient, openReplica, type Client } from '@oxbow/sdk';
+import { defineApp, defineClient, memory, openReplica, type Client } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
@@ -45,6 +45,41 @@ describe('a client', () => {
     session = 'ann';
     const again = await home(otherTab, 'ann');
     await expect.poll(() => again.read((tx) => tx.todo.all())).toEqual([{ id: 'milk', by: 'ann' }]);
+  });
+
+  test("never sends one user's work with the token of the next after an anonymous connection", async () => {
+    const authorize = (token?: string) => (token ? { user: token, spaces: ['home'] } : { user: null, spaces: ['news'] });
+    const { newTab, reports } = await newDevice({ server: { auth: { authorize } } });
+    let session = '';
+    const client = newTab({ token: () => session, offline: true });
+    (await home(client, 'ann')).mutate.add('milk');
+    const replica = await client.open('ann');
+    replica.goOnline();
+    await expect.poll(() => replica.user).toBe(null);
+    session = 'ben';
+    replica.goOffline();
+    replica.goOnline();
+    await expect.poll(() => reports).toContain('store-other-user');
+    session = 'ann';
+    const again = await home(client, 'ann');
+    client.replicaOf('ann')?.goOnline();
+    await expect.poll(() => again.read((tx) => tx.todo.all())).toEqual([{ id: 'milk', by: 'ann' }]);
+  });
+
+  test.each(['connected', 'opened'])('leaves a store to its user after it was %s anonymously and closed', async (how) => {
+    const { newTab } = await newDevice({ server: { auth: { authorize: () => ({ user: null, spaces: ['news'] }) } } });
+    const storage = memory();
+    const client = newTab({ storage: () => storage, offline: true });
+    (await home(client, 'ann')).mutate.add('milk');
+    const replica = await client.open('ann');
+    if (how === 'connected') {
+      replica.goOnline();
+      await expect.poll(() => replica.user).toBe(null);
+    }
+    await replica.close();
+    if (how === 'opened') await (await openReplica({ app, user: null, storage })).close();
+    await expect(client.open('ben')).rejects.toMatchObject({ code: 'store-other-user' });
+    expect((await home(client, 'ann')).query(ids)).toEqual(['milk']);
   });
 
   test('keeps the unsent work of an organisation while another is active, in any tab', async () => {

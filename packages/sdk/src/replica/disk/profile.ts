@@ -13,6 +13,8 @@ export interface Profile {
    * The user whom a server has verified last, or else the one whom the app has named. Null: nobody.
    */
   readonly user: string | null;
+  /** While `user` is null: the user before that, whose updates may still be waiting here. */
+  readonly owner?: string | undefined;
   /** True if a server has verified the user for this replica id. */
   readonly isVerified: boolean;
   /** The name of the app that writes here. Older stores do not have it. */
@@ -39,7 +41,8 @@ export function readProfile(text: string | undefined): Profile | undefined {
       const isVerified = 'isVerified' in value && value.isVerified === true;
       const app = 'app' in value && typeof value.app === 'string' ? value.app : undefined;
       const usedUntil = 'usedUntil' in value ? wholeMs(Number(value.usedUntil)) : undefined;
-      return { replica, user, isVerified, app, usedUntil };
+      const owner = 'owner' in value && typeof value.owner === 'string' ? value.owner : undefined;
+      return { replica, user, owner, isVerified, app, usedUntil };
     }
   }
   throw new OxbowError(
@@ -65,10 +68,10 @@ export function otherApp({ app }: Profile, ours: string): OxbowError | undefined
  * be sent in the name of the other. `user`: who is signed in now. It is no error if nobody is
  * signed in and no server has verified the owner, because the server may know no users at all.
  */
-export function otherUser(
-  { user: owner, isVerified }: Profile, user: string | null,
-): OxbowError | undefined {
-  if (owner === null || user === owner || (user === null && !isVerified)) return undefined;
+export function otherUser(profile: Profile, user: string | null): OxbowError | undefined {
+  const owner = profile.user ?? profile.owner;
+  if (owner === undefined || user === owner) return undefined;
+  if (user === null && (profile.user === null || !profile.isVerified)) return undefined;
   return new OxbowError(
     'store-other-user',
     `The store belongs to '${owner}', not to '${user ?? 'nobody'}'. Sign in as '${owner}', or open another store.`,

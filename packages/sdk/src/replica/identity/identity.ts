@@ -44,7 +44,7 @@ export class Identity {
     this.#profile = { ...known, app };
     this.#times.inherited = profile?.usedUntil ?? -1;
     const isOther = user !== undefined && user !== this.#profile.user;
-    if (isOther) this.#become({ ...this.#profile, user, isVerified: false });
+    if (isOther) this.#changeUser(user, false);
   }
 
   /** The replica id that new spaces write under. */
@@ -93,7 +93,7 @@ export class Identity {
   verified(user: string | null): boolean {
     if (this.#profile.isVerified && this.#profile.user === user) return false;
     const isOther = this.#profile.user !== user;
-    this.#become({ ...this.#profile, user, isVerified: true });
+    this.#changeUser(user, true);
     return isOther;
   }
 
@@ -160,6 +160,12 @@ export class Identity {
     if (hasUnsettled && !isSameUser) return false;
     this.#refused = { id, ms: now };
     return true;
+  }
+
+  /** A store that is used anonymously keeps its owner, or the next user would inherit their work. */
+  #changeUser(user: string | null, isVerified: boolean): void {
+    const owner = user === null ? this.#profile.user ?? this.#profile.owner : undefined;
+    this.#become({ ...this.#profile, user, owner, isVerified });
   }
 
   #become(profile: Profile): void {
