@@ -9,6 +9,11 @@ export type {
   MutationOptions, Patch, ReadTx, RefusalPolicy, RowOf, ScanOf, ServerContext, ServerRulesOf,
   SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
 } from './model/index.js';
+// With `declaration: true`, TypeScript must be able to name the type of everything that an app
+// exports, and it can only use the entries of packages on which the app itself depends.
+export type { StandardSchemaV1 } from '@standard-schema/spec';
+export type { DefineMutation } from './model/define/mutation.js';
+export type { MutationOf, WordSearch } from './model/define/inference.js';
 export { OxbowError } from './protocol/index.js';
 export type {
   BundleHeader, CommitEntry, Effect, Outcome, ReplicaId, Row, SpaceId, Summary, UpdateId, Value,

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { defineApp, mutation, observe, runQuery, table, Tables } from '../index.js';
 import * as modelLimits from '../values/limits.js';
 
@@ -115,4 +115,11 @@ describe('a query', () => {
     const { result } = runQuery(app, tables, (tx) => tx.things.scan());
     expect(() => result.all()).toThrow(expect.objectContaining({ code: 'tx-ended' }));
   });
+});
+
+it('a table from a second copy of the SDK is refused with that cause', async () => {
+  vi.resetModules();
+  const second = await import('./table.js');
+  const tables = { job: second.table<{ id: string }>()({ key: 'id' }) };
+  expect(() => defineApp({ name: 'jobs', version: 1, tables, mutations: {} })).toThrow('@oxbow/sdk is loaded twice');
 });

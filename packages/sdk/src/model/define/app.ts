@@ -5,7 +5,7 @@
  */
 import { isReserved, OxbowError } from '../../protocol/index.js';
 import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
-import type { AnyTables, App, MutationOf, QueryOf, ReadTx, ReportOf } from './inference.js';
+import type { AnyTable, App, MutationOf, QueryOf, ReadTx, ReportOf } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
@@ -40,7 +40,7 @@ type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
  * ```
  */
 export function defineApp<
-  const T extends AnyTables, M extends Record<string, unknown>,
+  const T extends Record<keyof T, AnyTable>, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
   Q = unknown,
 >(options: {
@@ -136,7 +136,10 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   const where = `table '${name}'`;
   mustBeName(name, where);
   must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} already exists`);
-  must(definition instanceof TableDefinition, `${where} must be created with table({…})`);
+  must(
+    definition instanceof TableDefinition,
+    `${where} must be created with table({…}). If it was, @oxbow/sdk is loaded twice: keep one copy`,
+  );
   const { key, indexes, schema, migrate, writer, rewind } = definition;
   mustBeField(key, `the key of ${where}`);
   mustBeRecord(indexes, `the indexes of ${where}`, modelLimits.indexesPerTableMax);

@@ -84,11 +84,12 @@ type TextPrefix<P extends readonly unknown[]> = number extends P['length'] ? [..
 type Searchable<R, F, S, Head extends unknown[] = []> =
   F extends readonly [infer First, ...infer Rest]
     ? First extends Words<string>
-      ? S & Search<[...Head, text: string], S>
+      ? S & WordSearch<[...Head, text: string], S>
       : Searchable<R, Rest, S, [...Head, EntryPart<R, First>]>
-    : F extends readonly [] ? S : S & Search<[...Key[], text: string], S>;
+    : F extends readonly [] ? S : S & WordSearch<[...Key[], text: string], S>;
 
-interface Search<P extends unknown[], S> {
+/** The method that a scan has if its index uses {@link words}. */
+export interface WordSearch<P extends unknown[], S> {
   /**
    * Rows in which each word of the text is the beginning of a word. A text without words finds all
    * rows. If the index has fields before `words()`, their values come first.
@@ -253,6 +254,15 @@ type InverseIn<Names, N> = Omit<Inverse, 'name'>
   & { readonly name: string extends N ? N : N extends NoInfer<Names> ? N : NoInfer<Names> };
 
 /**
+ * Each of these means the same as `Rejection`. They are here because the compiler prints their text
+ * when a function returns something else. Of a type alias, it would print only the name.
+ */
+interface Hints {
+  check: Rejection & { hint?: 'Return true, false or reject(). To test for a row, use has().' };
+  write: Rejection & { hint?: 'Return nothing or reject(). A mutation cannot be async.' };
+}
+
+/**
  * The options of {@link mutation}. Only `apply` is required.
  *
  * An update first runs `check`, and then `apply` if the check passes. If it fails, each of the
@@ -322,12 +332,14 @@ export interface MutationOptions<T, S, Names = string, N = string> {
    */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: MutationContext,
-  ) => boolean | Rejection;
+  ) => boolean | Rejection | Hints['check'];
   /**
    * Makes the change by writing rows through a {@link Tx}. It can still return `reject(…)`, in
    * which case nothing is written.
    */
-  readonly apply: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
+  readonly apply: (
+    tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext,
+  ) => void | Rejection | Hints['write'];
   /**
    * Returns other arguments to try, in order of preference, if the original ones fail the check.
    * Each alternative goes through `check` too.
@@ -337,7 +349,9 @@ export interface MutationOptions<T, S, Names = string, N = string> {
    * Runs if the original arguments and all alternatives fail the check. By default, the update is
    * rejected with the reason that `check` gave, or with `check-failed`.
    */
-  readonly merge?: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
+  readonly merge?: (
+    tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext,
+  ) => void | Rejection | Hints['write'];
   /**
    * Rules that only the server runs, for things that a client cannot know or must not decide. Code
    * that you put here is still sent to browsers as part of the app. Use {@link withServerRules} to
@@ -357,22 +371,26 @@ export interface ServerRulesOf<T, S> {
    */
   readonly authorize?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
-  ) => boolean | Rejection;
+  ) => boolean | Rejection | Hints['check'];
   /** A second check, which runs after the mutation's own `check` and has the same effect. */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
-  ) => boolean | Rejection;
+  ) => boolean | Rejection | Hints['check'];
   /**
    * Runs after `apply` or `merge` in the same transaction, so it sees what they wrote. It can still
    * reject the update.
    */
-  readonly after?: (tx: TxOf<T>, args: ArgsOut<S>, context: ServerContext) => void | Rejection;
+  readonly after?: (
+    tx: TxOf<T>, args: ArgsOut<S>, context: ServerContext,
+  ) => void | Rejection | Hints['write'];
 }
 
 /**
- * A mutation as `mutation()` returns it. It is a function, because TypeScript looks last at calls
- * that return functions. So it already knows the tables of the app when it checks the mutations.
- * The parameter only carries a type: the names of the app's mutations.
+ * A mutation as {@link mutation} returns it, on the tables `T` and with the argument schema `S`.
+ *
+ * It is a function, because TypeScript looks last at calls that return functions. So it already
+ * knows the tables of the app when it checks the mutations. The parameter only carries a type: the
+ * names of the app's mutations.
  */
 export type MutationOf<T, S, Names = string> = (name?: Names) => MutationOptions<T, S>;
 

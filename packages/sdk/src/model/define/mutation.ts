@@ -7,14 +7,17 @@ import type { Steps, StepsTo } from './step-types.js';
 type Upgrade<U, S> = number extends keyof U ? unknown
   : { readonly upgrade?: StepsTo<U, ArgsIn<S>> };
 
-/**
- * Defines a mutation outside `defineApp`, for example in a module of its own. Because TypeScript
- * cannot infer the tables there, you pass their type first: `mutation<typeof tables>()({ … })`. The
- * options are described in {@link MutationOptions}.
- */
-export function mutation<T>(): <S = undefined, U extends Steps = Steps>(
+/** What `mutation<Tables>()` returns: a function that defines mutations on the tables `T`. */
+export type DefineMutation<T> = <S = undefined, U extends Steps = Steps>(
   options: MutationOptions<T, S> & Upgrade<U, S>,
 ) => MutationOf<T, S>;
+
+/**
+ * Defines a mutation outside `defineApp`, for example in a module of its own. Because TypeScript
+ * cannot infer the tables there, you pass their type first: `mutation<Tables>()({ … })`. The
+ * options are described in {@link MutationOptions}.
+ */
+export function mutation<T>(): DefineMutation<T>;
 /**
  * Defines a mutation: a change that a user can ask for, and what to do if it conflicts with other
  * changes. {@link MutationOptions} describes each option. Inside `defineApp`, all types are

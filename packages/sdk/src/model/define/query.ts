@@ -65,7 +65,7 @@ export type QueryValue<A, N extends QueryName<A>> =
 
 /**
  * Defines a named query outside `defineApp`, for example in a module of its own. Pass the type of
- * the tables first: `query<typeof tables>()({ … })`.
+ * the tables first: `query<Tables>()({ … })`.
  */
 export function query<T>(): <S = undefined, V = unknown>(
   options: NamedQueryOptions<T, S, V>,

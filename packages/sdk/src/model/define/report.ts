@@ -49,7 +49,7 @@ export type ReportValue<A, N extends ReportName<A>> =
 
 /**
  * Defines a report outside `defineApp`, for example in a module of its own. Pass the type of the
- * tables first: `report<typeof tables>()({ … })`.
+ * tables first: `report<Tables>()({ … })`.
  */
 export function report<T>(): <S = undefined, V = number>(
   options: ReportOptions<T, S, V>,

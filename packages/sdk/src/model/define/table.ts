@@ -1,6 +1,7 @@
 /**
  * `table()` defines one table. It can be called in three ways, because TypeScript cannot infer some
- * type parameters of a function while others are given by hand.
+ * type parameters of a function while others are given by hand. The form with a schema comes last,
+ * because the compiler explains a mistake by the last overload.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
@@ -81,7 +82,33 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
 }) => TableOf<R, R, K, Named<I>>);
 
 /**
- * Defines a table. The types of its rows and indexes are inferred from the schema.
+ * Defines a table from a TypeScript type, without a schema.
+ *
+ * @example
+ * ```ts
+ * const booking = table<Booking>()({
+ *   key: 'id',
+ *   indexes: { bySlot: ['room', 'hour'] },
+ * });
+ * ```
+ */
+export function table<R extends object>(): CurriedTable<R>;
+/**
+ * Defines a table without a schema, in the short form `table<Booking>({ … })`. Once you give one
+ * type argument, TypeScript infers no others. Index names and their parts are therefore checked
+ * when you use them (`bad-query`) rather than at compile time, and the results of `migrate` are not
+ * checked.
+ */
+export function table<R extends object>(options: RewindOption & {
+  /** The field that holds the primary key. */
+  readonly key: KeyField<R>;
+  /** The table's indexes by name. Each one lists the fields that it sorts by. */
+  readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
+  /** Migrations by app version. See docs/upgrades.md. */
+  readonly migrate?: Steps;
+}): TableOf<R, R, KeyField<R>, AnyIndexes>;
+/**
+ * Defines a table with a schema, from which the types of its rows and indexes are inferred.
  *
  * The schema must leave its own output unchanged, because it runs again whenever an update changes
  * a row. Rows that other versions of your app have committed are accepted as they are, and if such
@@ -119,32 +146,6 @@ export function table<
    */
   readonly rewind?: boolean;
 }): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
-/**
- * Defines a table from a TypeScript type, without a schema.
- *
- * @example
- * ```ts
- * const booking = table<Booking>()({
- *   key: 'id',
- *   indexes: { bySlot: ['room', 'hour'] },
- * });
- * ```
- */
-export function table<R extends object>(): CurriedTable<R>;
-/**
- * Defines a table without a schema, in the short form `table<Booking>({ … })`. Once you give one
- * type argument, TypeScript infers no others. Index names and their parts are therefore checked
- * when you use them (`bad-query`) rather than at compile time, and the results of `migrate` are not
- * checked.
- */
-export function table<R extends object>(options: RewindOption & {
-  /** The field that holds the primary key. */
-  readonly key: KeyField<R>;
-  /** The table's indexes by name. Each one lists the fields that it sorts by. */
-  readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
-  /** Migrations by app version. See docs/upgrades.md. */
-  readonly migrate?: Steps;
-}): TableOf<R, R, KeyField<R>, AnyIndexes>;
 export function table(options?: LooseOptions): unknown {
   if (options === undefined) return (later: LooseOptions) => new TableDefinition(later);
   if (typeof options === 'object' && options !== null) return new TableDefinition(options);

@@ -34,7 +34,7 @@ export type Part = readonly [space: string, writes: readonly Write[]];
 export function mirrored<T extends AnyTables>(tables: T) {
   const marked = Object.entries(tables).map(([name, table]) => {
     if (table instanceof TableDefinition) return [name, new TableDefinition(table, MUTATION)];
-    throw new OxbowError('bad-app', `Cannot mirror '${name}': it must be created with table({…}).`);
+    throw new OxbowError('bad-app', `Cannot mirror '${name}': it must be created with table({…}). If it was, @oxbow/sdk is loaded twice: keep one copy.`);
   });
   return {
     // reason: these are the same tables, each with a writer.

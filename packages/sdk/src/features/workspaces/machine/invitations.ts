@@ -44,9 +44,10 @@ export interface InvitationsOptions<Role extends string, AppTx> {
   readonly rejoin?: (tx: AppTx, workspace: string) => void;
 }
 
-interface InvitationsTx {
+/** An app's declarations can spell out a type alias, but they couldn't name an interface here. */
+type InvitationsTx = {
   readonly invitation: { all(): readonly InvitationRow<unknown>[]; delete(id: string): void };
-}
+};
 
 const INVITATIONS_MAX = 100;
 const DAY_MS = 86_400_000;
@@ -68,9 +69,9 @@ function hasEnded(invitation: InvitationRow<unknown>, context: ServerContext): b
 }
 
 /** Call it when a user stops managing, who could otherwise come back with a link. */
-export function revokeAllOf(tx: InvitationsTx, user: string): void {
+export const revokeAllOf = (tx: InvitationsTx, user: string): void => {
   for (const { id, by } of tx.invitation.all()) if (by === user) tx.invitation.delete(id);
-}
+};
 
 export const mustBeHome = (
   { user }: { readonly user: string | null }, _args: unknown, { space }: MutationContext,
