@@ -213,11 +213,20 @@ class FileStore extends QueuedStore {
   #read(prefix: number, from: string, to: string): Result<readonly Pair[]> {
     try {
       const range = { start: keyBytes(prefix, from), end: keyBytes(prefix, to) };
-      const records = [...this.#database.getRange(range)];
-      return succeeded(records.map(({ key, value }): Pair => [keyOfBytes(key), value]));
+      // `getRange` would pass each value through a buffer that all of a thread's reads share. If
+      // the process loads a second copy of lmdb, that buffer goes stale, and whole records look
+      // damaged. `get` makes its strings directly from the file.
+      const keys = [...this.#database.getKeys(range)];
+      return succeeded(keys.map((key): Pair => [keyOfBytes(key), this.#valueOf(key)]));
     } catch (cause) {
       return failed(brokenError(this.#path, cause));
     }
+  }
+
+  #valueOf(key: Buffer): string {
+    const value = this.#database.get(key);
+    if (value === undefined) throw new Error('a listed record cannot be found');
+    return value;
   }
 
   /**

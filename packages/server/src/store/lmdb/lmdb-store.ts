@@ -89,6 +89,8 @@ export interface FileOfStore {
   errorOf(task: () => unknown): Promise<OxbowError | undefined>;
   /** An error of this task becomes the failure of the file, and so of all its groups. */
   failOnError(task: () => unknown): Promise<void>;
+  /** Makes this the failure of the file, too. */
+  giveUp(error: OxbowError): void;
   inTurn<T>(task: () => Promise<T> | T): Promise<T>;
   /** Call this with a record that does not match its checksum. It is dropped, or reported. */
   examine(suspect: Suspect): Promise<void>;
@@ -218,7 +220,10 @@ export class LmdbStore implements StateStore {
           // Even if nothing was dropped, another load or the scrub may just have done it.
           return inTurn(false);
         }
-        done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error), space));
+        const failure = damaged(`space '${space}' cannot be read`, error);
+        // If reading itself is broken, no other space can be read either.
+        if (failure.code !== 'store-damaged') this.#file.giveUp(failure);
+        done(undefined, this.#report(failure, space));
       });
     });
     if (!this.#isOnDisk(space)) return inTurn();

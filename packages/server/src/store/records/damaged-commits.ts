@@ -6,12 +6,14 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { csnOf, spaceKey, spanOf } from './store-keys.js';
 import {
-  isSound, readSpaceRecord, sealBytes, SEAL_CHARS, type PutRecord, type RecordView,
+  isSound, mustReadRightly, readSpaceRecord, sealBytes, SEAL_CHARS, type PutRecord,
+  type RecordView,
 } from './store-records.js';
 
 /**
  * Deletes the commits of the space up to the last one that is damaged or missing. Returns false,
- * and writes nothing, if all commits are whole or the newest one is not. Errors: `store-damaged`.
+ * and writes nothing, if all commits are whole or the newest one is not. Errors: `store-damaged`,
+ * `store-failed`.
  */
 export function dropDamagedCommits(view: RecordView, space: SpaceId, put: PutRecord): boolean {
   const recordKey = spaceKey(space);
@@ -32,6 +34,7 @@ export function dropDamagedCommits(view: RecordView, space: SpaceId, put: PutRec
   }
   const dropped = commits.filter(({ csn }) => csn === undefined || csn < first);
   if (first > record.csn || (first === record.first && dropped.length === 0)) return false;
+  mustReadRightly();
   for (const { key } of dropped) put(key, null);
   put(recordKey, sealBytes(recordKey, JSON.stringify({ ...record, first, chars })));
   return true;

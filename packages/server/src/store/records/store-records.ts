@@ -134,9 +134,23 @@ export function readSpaceRecord(key: Buffer, value: string): SpaceRecord {
   return JSON.parse(openRecord(key, value)) as SpaceRecord;
 }
 
+let readingFault = (): OxbowError | undefined => undefined;
+
+/** `check` returns an error if this thread can't read even healthy records. */
+export function checkReadingWith(check: typeof readingFault): void {
+  readingFault = check;
+}
+
+/** Call this before you drop or pass over a record that looks damaged. Errors: `store-failed`. */
+export function mustReadRightly(): void {
+  const fault = readingFault();
+  if (fault !== undefined) throw fault;
+}
+
+/** Returns `store-damaged`, or `store-failed` if the fault is in reading and not in the records. */
 export function damaged(what: string, cause?: unknown): OxbowError {
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  return new OxbowError(
+  return readingFault() ?? new OxbowError(
     'store-damaged',
     `The state store is damaged: ${what}${why}. In a cluster, the node gets its state from another node. ` +
       'For a single node, first save every space that can be read: `oxbow backup --data`. ' +
