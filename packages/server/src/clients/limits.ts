@@ -249,7 +249,8 @@ export interface NodeLimits {
   readonly keptMs: number;
   /**
    * The total size of the commits that all spaces keep in memory. Above it, the spaces with the
-   * longest lists drop half of theirs. The cache that readers share may take a further eighth.
+   * longest lists drop half of theirs. The cache that readers share may take half as many
+   * bytes in addition, and at most 64 MiB.
    */
   readonly keptCharsInAllMax: number;
   /**

@@ -832,6 +832,11 @@ export class SpaceActor {
     return keptFactorOf(this.#size.rowCount);
   }
 
+  /** Call this when the space leaves the server's memory. */
+  closed(): void {
+    this.#recent.forgetDecoded();
+  }
+
   halveRecentLog(): void {
     this.#recent.halve();
     this.snapshots.trimmed(this.#recent.firstCsn);

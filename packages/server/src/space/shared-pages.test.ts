@@ -12,7 +12,7 @@ describe('the pages that the readers of a space share', () => {
   it('are those that each reader would cut, whatever has changed in between', () => {
     const changes = fc.array(fc.tuple(fc.nat(82), fc.option(fc.nat(200_000), { freq: 2 })), { maxLength: 6 });
     fc.assert(fc.property(changes, (steps) => {
-      const shared = new SharedPages(new CacheRoom(2e6));
+      const shared = new SharedPages(new CacheRoom(4e6));
       let rows = ROWS;
       for (const [key, chars] of steps) {
         const row = rowOf(key, chars ?? 0);
@@ -24,7 +24,7 @@ describe('the pages that the readers of a space share', () => {
   });
 
   it('are made again only where a commit has changed a row', () => {
-    const shared = new SharedPages(new CacheRoom(2e6));
+    const shared = new SharedPages(new CacheRoom(4e6));
     const before = new Set(shared.cut('note', ROWS));
     const after = [...shared.cut('note', [rowOf(0), ...ROWS.slice(1)])];
     expect(after.length).toBeGreaterThan(2);
@@ -32,7 +32,7 @@ describe('the pages that the readers of a space share', () => {
   });
 
   it('are not taken from another table that has the same row objects', () => {
-    const shared = new SharedPages(new CacheRoom(2e6));
+    const shared = new SharedPages(new CacheRoom(4e6));
     for (const table of ['note', 'copy']) expect([...shared.cut(table, ROWS)]).toEqual([...cutPages(table, ROWS)]);
   });
 

@@ -5,7 +5,8 @@
  */
 import { cutPages, encodeRows, invariant } from '@oxbow/sdk/protocol';
 import type { PageRow, Row, SnapshotPage } from '@oxbow/sdk/protocol';
-import type { CacheRoom } from './store/cache-room.js';
+import { rowBytes, valueBytes } from '../transactions/row-bytes.js';
+import { Cache, type CacheRoom } from './store/cache-room.js';
 
 /** Shorter pages are cheap to make, and most belong to spaces with a single reader. */
 const SHARED_CHARS_MIN = 4_096;
@@ -17,11 +18,10 @@ interface MadePage {
 }
 
 export class SharedPages {
-  readonly #room: CacheRoom;
-  readonly #byFirstRow = new Map<Row, MadePage>();
+  readonly #byFirstRow: Cache<Row, MadePage>;
 
   constructor(room: CacheRoom) {
-    this.#room = room;
+    this.#byFirstRow = new Cache(room);
   }
 
   /** Yields the same pages as `cutPages`. */
@@ -45,10 +45,11 @@ export class SharedPages {
   #makePage(table: string, first: Row, rest: Lookahead): SnapshotPage {
     const [page] = cutPages(table, rest);
     invariant(page !== undefined, 'one row is enough for a page');
-    const chars = encodeRows(page.rows).length;
-    if (chars >= SHARED_CHARS_MIN) {
-      this.#room.put(this.#byFirstRow, first, { page, next: rest.at(page.rows.length) }, chars);
-    }
+    const text = encodeRows(page.rows);
+    if (text.length < SHARED_CHARS_MIN) return page;
+    // The page keeps its rows in memory after commits have replaced them, or the space has closed.
+    const bytes = page.rows.reduce((sum, [, row]) => sum + rowBytes(row), valueBytes(text));
+    this.#byFirstRow.put(first, { page, next: rest.at(page.rows.length) }, bytes);
     return page;
   }
 }

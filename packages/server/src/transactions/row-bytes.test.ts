@@ -15,6 +15,11 @@ const heapBytesOf = (make: (id: number) => Row): number => Number(execFileSync(p
 test.for<[string, (id: number) => Row]>([
   ['dates', (id) => ({ id, from: new Date(1e12 + id), to: new Date(2e12 + id), at: new Date(3e12 + id) })],
   ['bigints', (id) => ({ id, counts: Array.from({ length: 50 }, (_, at) => BigInt(id * at)) })],
+  ['pairs of numbers', (id) => JSON.parse(JSON.stringify({ id, path: Array.from({ length: 20 }, (_, at) => [at, id]) }))],
+  ['points', (id) => JSON.parse(JSON.stringify({ id, path: Array.from({ length: 20 }, (_, at) => ({ x: at + 0.5, y: id + 0.5 })) }))],
+  ['empty objects', (id) => JSON.parse(JSON.stringify({ id, cells: Array.from({ length: 20 }, () => ({})) }))],
+  ['sets', (id) => ({ id, groups: Array.from({ length: 10 }, (_, at) => new Set([at])) })],
+  ['long keys', (id) => JSON.parse(JSON.stringify({ id, seen: { [`${id}`.padEnd(1_000, 'x')]: true } }))],
   ['Japanese text', (id) => ({ id, text: Buffer.from(`${id}${'語'.repeat(500)}`).toString() })],
 ])('the estimate for a row with %s is close to the memory that it takes', ([, make]) => {
   const ratio = rowBytes(make(COUNT)) / heapBytesOf(make);

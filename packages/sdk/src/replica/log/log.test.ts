@@ -1,4 +1,4 @@
-/** A long queue drains in linear time only if a batch of commits leaves the rest of the log alone. */
+/** A long queue drains in linear time only if commits leave the rest of the log alone. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { defineApp, mutation, table, unchecked } from '../../model/index.js';
 import type { Update } from '../../protocol/index.js';
@@ -21,6 +21,11 @@ const app = defineApp({
 
 const applied = (csn: number, update: Update) =>
   committed(csn, update, { effects: [{ table: 'item', key: `${update.args}`, row: { id: update.args } }] });
+
+function present<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error('a value is missing');
+  return value;
+}
 
 function logOf(count: number) {
   const log = new TentativeLog();
@@ -56,7 +61,7 @@ test('an update is rejected when one that it needs is refused, even if no row ch
   one.mutate('copy', 'a');
   one.write();
   const [mine] = one.ownUpdates();
-  one.commit(applied(1, theirs), committed(2, mine!, { outcome: { kind: 'rejected', code: 'no' } }));
+  one.commit(applied(1, theirs), committed(2, present(mine), { outcome: { kind: 'rejected', code: 'no' } }));
   expect(one.space.pending().map(({ outcome }) => outcome.kind)).toEqual(['rejected']);
 });
 
@@ -66,9 +71,9 @@ test('an update that was marked as stale runs again with the next batch, even if
   one.mutate('put', 'b');
   one.write();
   const { log } = one.space.insides.state.layers;
-  const second = log.entries[1]!;
+  const second = present(log.entries[1]);
   second.stale = true;
-  one.commit(applied(1, one.ownUpdates()[0]!));
+  one.commit(applied(1, present(one.ownUpdates()[0])));
   expect([second.stale, log.watched.size]).toEqual([false, 0]);
 });
 
@@ -76,7 +81,7 @@ test('updates are passed on from any cursor while the first ones leave', () => {
   const { log, entries } = logOf(100);
   for (const entry of entries) log.release(entry);
   for (let gone = 1; gone <= 100; gone++) {
-    log.remove(entries[gone - 1]!);
+    log.remove(present(entries[gone - 1]));
     log.compact();
     for (const cursor of [0, gone, 50, 99, 100]) {
       const from = Math.max(cursor, gone);
@@ -90,7 +95,7 @@ test('a sequence number that is used again does not inherit the stage of its for
   const { log, add, entries } = logOf(3);
   for (const entry of entries) log.ascend(entry, 'saved');
   expect([log.through('saved'), log.through('shared')]).toEqual([{ me: 3 }, {}]);
-  log.remove(entries[2]!);
+  log.remove(present(entries[2]));
   log.compact();
   const again = add(3);
   expect(log.through('saved')).toEqual({ me: 2 });

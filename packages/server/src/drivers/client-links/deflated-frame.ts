@@ -3,15 +3,16 @@
  * so a connection keeps no state of zlib, and clients that get the same frame share the work.
  */
 import { deflateRawSync, deflateSync } from 'node:zlib';
-import { CacheRoom } from '../../space/store/cache-room.js';
+import { Cache, CacheRoom } from '../../space/store/cache-room.js';
+import { valueBytes } from '../../transactions/row-bytes.js';
 import { binaryFrame } from './text-frame.js';
 
 /** A smaller frame fits into a few packets anyway. */
 export const DEFLATE_CHARS_MIN = 4_096;
 /** For rows, this saves 9 % more than level 1. Level 6 saves a further 5 %, in twice the time. */
 const LEVEL = { level: 4 };
-/** The newest frames are remembered up to this length in all. */
-const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024;
+/** The newest frames are remembered in this much memory. */
+const REMEMBERED_BYTES_MAX = 8 * 1024 * 1024;
 /** The beginning of a frame names its space, and its page or first commit. */
 const KEY_CHARS = 400;
 
@@ -22,8 +23,7 @@ interface Made {
 
 export class DeflatedFrames {
   /** The whole text would be a bad key, because V8 hashes a long string only by its length. */
-  readonly #made = new Map<string, Made>();
-  readonly #room = new CacheRoom(REMEMBERED_CHARS_MAX);
+  readonly #made = new Cache<string, Made>(new CacheRoom(REMEMBERED_BYTES_MAX));
 
   /** A binary WebSocket frame, in the form of `textFrame`. */
   of(text: string): string {
@@ -31,7 +31,7 @@ export class DeflatedFrames {
     const known = this.#made.get(key);
     if (known?.text === text) return known.frame;
     const frame = binaryFrame(deflateSync(text, LEVEL).toString('latin1'));
-    this.#room.put(this.#made, key, { text, frame }, text.length);
+    this.#made.put(key, { text, frame }, KEY_CHARS + valueBytes(text) + frame.length);
     return frame;
   }
 }

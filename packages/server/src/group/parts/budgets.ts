@@ -30,8 +30,7 @@ export interface HeldSpaces {
  * then tries again.
  */
 const SHORT_MS = 1_000;
-/** Decoded commits and encoded pages take about four bytes for each character of their text. */
-const CACHE_CHARS_MAX = 16 * 1024 * 1024;
+const CACHE_BYTES_MAX = 64 * 1024 * 1024;
 
 export class NodeBudgets {
   readonly quotas: UserQuotas;
@@ -66,7 +65,7 @@ export class NodeBudgets {
     this.#recoveryEnd = recoveryEnd;
     this.quotas = new UserQuotas(limits, hasDevAuth);
     this.queries = new QueryRoom(limits.queriesBytesMax);
-    this.cache = new CacheRoom(Math.min(CACHE_CHARS_MAX, limits.keptCharsInAllMax / 8));
+    this.cache = new CacheRoom(Math.min(CACHE_BYTES_MAX, limits.keptCharsInAllMax / 2));
     this.pages = new SharedPages(this.cache);
     this.#keptCharsMax = limits.keptCharsInAllMax;
     this.#recoveryWaitMs = limits.recoveryWaitMs;

@@ -541,6 +541,8 @@ export class SpaceDirectory {
   }
 
   #remove(space: SpaceId): void {
+    const held = this.#spaces.get(space);
+    if (held?.kind === 'open') held.actor.closed();
     this.#spaces.delete(space);
     this.#idle.delete(space);
     for (const figures of [this.#memory, this.#keptChars, this.#fullness]) figures.delete(space);

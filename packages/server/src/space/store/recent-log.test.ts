@@ -67,7 +67,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
   });
 
   it('are decoded once for all readers that lag, and only as far as one message reaches', () => {
-    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1e6, cache: new CacheRoom(1_000) }, [], 0);
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1e6, cache: new CacheRoom(10_000) }, [], 0);
     for (let csn = 1; csn <= 50; csn++) kept.push(entryAt(csn), 100);
     const first = kept.after(0, 50, 250);
     expect(first).toEqual([1, 2, 3].map(entryAt));
@@ -75,6 +75,21 @@ describe('the newest commits of a space, which the server keeps in memory', () =
     expect(kept.after(1, 1)[0]).toBe(first[1]);
     kept.after(3, 50);
     expect(kept.after(1, 1)[0]).not.toBe(first[1]);
+  });
+
+  it('leave the cache when they leave the log, and when the space is closed', () => {
+    const cache = new CacheRoom(1e9);
+    const kept = new RecentLog({ keptEntriesMax: 20, keptCharsMax: 1e6, cache }, [], 0);
+    const readAllAfter = (commits: number): number => {
+      for (let left = commits; left > 0; left--) kept.push(entryAt(kept.firstCsn + kept.chars), 1);
+      kept.after(kept.firstCsn - 1, 20);
+      return cache.bytes;
+    };
+    const bytes = readAllAfter(120);
+    expect(bytes).toBeGreaterThan(0);
+    expect(readAllAfter(100)).toBe(bytes);
+    kept.forgetDecoded();
+    expect(cache.bytes).toBe(0);
   });
 
   it.each([

@@ -8,7 +8,8 @@
  */
 import { encodeEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
-import type { CacheRoom } from './cache-room.js';
+import { rowBytes, valueBytes } from '../../transactions/row-bytes.js';
+import { Cache, type CacheRoom } from './cache-room.js';
 import type { KeptCommit } from './state-store.js';
 import { decodeKept, ifReadable, isDecoded } from './stored-commits.js';
 
@@ -30,6 +31,9 @@ export const keptFactorOf = (rows: number): number =>
  * takes about two kilobytes, and makes garbage collection slower.
  */
 const WARM = 8;
+/** The objects of a decoded commit and of its forms for readers, without rows and arguments. */
+const DECODED_BYTES = 1_024;
+const EFFECT_BYTES = 64;
 /**
  * Deleted commits leave free elements at the start of the array. When there are this many, they are
  * removed together.
@@ -56,7 +60,7 @@ export class RecentLog {
    */
   #first: number;
   /** The commits that lagging readers have asked for, by number. */
-  #decoded: Map<number, CommitEntry> | undefined;
+  #decoded: Cache<number, CommitEntry> | undefined;
 
   /** `stored` are the commits up to the number `csn`, without gaps. */
   constructor(config: RecentLogConfig, stored: readonly KeptCommit[], csn: number) {
@@ -107,6 +111,11 @@ export class RecentLog {
     this.#compact();
   }
 
+  /** Call this when the space is closed, so that the cache does not keep its commits in memory. */
+  forgetDecoded(): void {
+    this.#decoded?.clear();
+  }
+
   push(entry: CommitEntry, chars: number): void {
     this.#entries.push(entry);
     this.#chars.push(chars);
@@ -142,11 +151,12 @@ export class RecentLog {
   #sharedAt(at: number): CommitEntry | undefined {
     const kept = this.#entries[at];
     if (typeof kept !== 'string') return kept;
-    const decoded = this.#decoded ??= new Map<number, CommitEntry>();
-    const known = decoded.get(this.#first + at - this.#start);
+    const known = this.#decoded?.get(this.#first + at - this.#start);
     if (known !== undefined) return known;
     const entry = this.#decodeAt(at, decodeWithRows);
-    if (entry !== undefined) this.#config.cache?.put(decoded, entry.csn, entry, kept.length);
+    const { cache } = this.#config;
+    if (entry === undefined || cache === undefined) return entry;
+    (this.#decoded ??= new Cache(cache)).put(entry.csn, entry, decodedBytes(entry, kept));
     return entry;
   }
 
@@ -193,9 +203,16 @@ export class RecentLog {
     // Free the memory of this commit at once. Its element in the array may stay for a long time,
     // and up to a thousand large commits could wait there.
     this.#entries[this.#start] = '';
+    this.#decoded?.delete(this.#first);
     this.#start += 1;
     this.#first += 1;
   }
+}
+
+/** The text counts once, for the shorter form that the commit's author gets. */
+function decodedBytes({ effects, body, outcome }: CommitEntry, text: string): number {
+  const rows = effects.reduce((sum, { row }) => sum + EFFECT_BYTES + rowBytes(row), 0);
+  return DECODED_BYTES + rows + valueBytes(body?.args) + valueBytes(outcome) + valueBytes(text);
 }
 
 /** The rows of a long commit would otherwise be decoded later, where a failure is not expected. */

@@ -16,6 +16,7 @@ import type {
 import { Connection, SILENCE_MS, standby, type ConnectOptions } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
 import { Lane } from './lane.js';
+import { LoadPace } from './load-pace.js';
 import { cancelAbandoned, LOCK_NOT_AVAILABLE, lockedSpaces } from './locks.js';
 import { SameServer } from './same-server.js';
 import {
@@ -70,6 +71,7 @@ export class SqlDatabase implements Database {
   readonly #closing = new AbortController();
   readonly #writer: Lane;
   readonly #owners: Lane;
+  readonly #pace = new LoadPace();
   readonly #readers: Lane;
   /** For chunk-table.ts. It has no connection until it is used. */
   readonly files: Lane;
@@ -293,8 +295,8 @@ export class SqlDatabase implements Database {
   }
 
   loadCommits(space: SpaceId, done: Done<readonly Omit<CommitRecord, 'space'>[]>): void {
-    this.#answer(done, this.#select<Omit<CommitRecord, 'space'>>(
-      this.#readers, this.#sql.loadCommits, [space]));
+    this.#answer(done, this.#pace.run(() =>
+      this.#select<Omit<CommitRecord, 'space'>>(this.#readers, this.#sql.loadCommits, [space])));
   }
 
   loadLedger(space: SpaceId, done: Done<readonly Line[]>): void {
@@ -303,8 +305,8 @@ export class SqlDatabase implements Database {
 
   loadRows(space: SpaceId, after: string | undefined, done: Done<RowPage>): void {
     const values = [space, ...placeOf(after)];
-    this.#answer(
-      done, this.#select<PagedRow>(this.#readers, this.#sql.loadRows, values).then(pageOf));
+    this.#answer(done, this.#pace.run(() =>
+      this.#select<PagedRow>(this.#readers, this.#sql.loadRows, values).then(pageOf)));
   }
 
   readPast(
