@@ -47,7 +47,7 @@ test('a module without an app is refused, and the message lists its exports', as
   await expect(loadApp(join(folder, 'e.mjs'))).rejects.toMatchObject({ code: 'app-invalid' });
   writeFileSync(join(folder, 'f.ts'), 'import "./gone.ts"');
   await expect(loadApp(join(folder, 'f.ts'))).rejects.toMatchObject({
-    code: 'app-invalid', message: expect.stringContaining('Build it first') as string,
+    code: 'app-invalid', message: expect.stringMatching(/Could not resolve "\.\/gone\.ts"\n.*f\.ts:1:8/) as string,
   });
   await expect(loadApp(join(folder, 'none.mjs'))).rejects.toMatchObject({ code: 'app-not-found' });
 });
