@@ -60,6 +60,7 @@ serviceAccount:
 # With --calls-issuer, it also forwards the well-known path at which MCP clients look for the sign-in.
 # The other paths are for operators.
 # For files and calls, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
+# It needs sticky routing, which the chart sets only for ingress-nginx: see docs/networks.md.
 ingress:
   enabled: false
   className: ""

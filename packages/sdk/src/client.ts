@@ -33,6 +33,8 @@ export interface ClientOptions<A extends AppDefinition>
   extends Omit<OpenOptions<A>, 'user' | 'storage' | 'sync' | 'signal' | 'virtual'> {
   /** The URL of the sync server, or the URLs of a cluster's nodes, as for {@link server}. */
   readonly url?: string | readonly string[] | undefined;
+  /** If true, the client never falls back to HTTP on networks that block WebSockets. */
+  readonly websocketOnly?: boolean;
   /**
    * A route of your web server that answers a POST request with the user's token as text. It is
    * called for each connection, and again when the token has expired.
@@ -332,7 +334,10 @@ export class Client<A extends AppDefinition> {
     const options = this.#options;
     const sync = [...options.sync?.(user) ?? []];
     // An environment variable that is not set must not turn syncing off.
-    if ('url' in options) sync.push(server(options.url ?? 'undefined', this.#tokenOf(user)));
+    if ('url' in options) {
+      const { url, websocketOnly } = options;
+      sync.push(server(url ?? 'undefined', { ...this.#tokenOf(user), websocketOnly }));
+    }
     if (storage && canShare(storage)) sync.push(tabs());
     const login = this.#login;
     const onReport = (error: OxbowError): void => {

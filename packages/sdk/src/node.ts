@@ -6,6 +6,7 @@ import { keysFile } from './features/peers/drivers/keys-file.js';
 import { NodeWebRtc } from './features/peers/drivers/node-webrtc.js';
 import { ReplicaKeys } from './features/peers/drivers/replica-keys.js';
 import { zlibReader } from './drivers/transport/inflate-node.js';
+import { httpLinks } from './drivers/transport/transport-http.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { openPeers } from './features/peers/open-peers.js';
@@ -31,7 +32,8 @@ export { keysFile } from './features/peers/drivers/keys-file.js';
 export function server(
   urls: string | readonly string[], options: ServerOptions = {},
 ): Transport {
-  return socketTransport(urls, options, (to, protocol) => new WebSocket(to, protocol, {
+  const withHttp = { ...options, loadHttp: async () => httpLinks };
+  return socketTransport(urls, withHttp, (to, protocol) => new WebSocket(to, protocol, {
     maxPayload: limits.frameBytesMax,
     perMessageDeflate: false,
     handshakeTimeout: limits.connectTimeoutMs,

@@ -2,11 +2,13 @@
 import type { ReadBinary } from './drivers/transport/inflate.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
+import { loadedPart } from './host/on-demand.js';
 import { OxbowError } from './protocol/index.js';
 
 /**
- * Syncs with a server over WebSocket. `urls` is the server's URL, or the URLs of all nodes of a
- * cluster. They are tried in random order, so it doesn't matter if some nodes are down.
+ * Syncs with a server over WebSocket, or over HTTP while the network blocks WebSockets. `urls` is
+ * the server's URL, or the URLs of all nodes of a cluster. They are tried in random order, so it
+ * doesn't matter if some nodes are down.
  *
  * If the connection is lost, the replica reconnects automatically, to another node if necessary. It
  * tries immediately when the browser reports that the network is back. A node may redirect the
@@ -35,13 +37,20 @@ import { OxbowError } from './protocol/index.js';
 export function server(
   urls: string | readonly string[], options: ServerOptions = {},
 ): Transport {
-  return socketTransport(urls, options, (to, protocol) => {
+  return socketTransport(urls, { ...options, loadHttp }, (to, protocol) => {
     if (typeof WebSocket === 'undefined') {
       throw new OxbowError('no-websocket', "There is no WebSocket here: import server from '@oxbow/sdk/node'.");
     }
     return new WebSocket(to, protocol);
   }, typeof DecompressionStream === 'function' ? readerOnDemand : undefined);
 }
+
+/**
+ * A network that blocks sockets still passes this request. `openReplica` always loads the part,
+ * so a service worker has it, too.
+ */
+const loadHttp = async () =>
+  (await loadedPart('the fallback to HTTP', 'offline', import('./parts/offline.js'))).httpLinks;
 
 /**
  * `openReplica` loads this part while the socket connects. If that fails, the link ends, and the

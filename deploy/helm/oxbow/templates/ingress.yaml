@@ -5,7 +5,9 @@ kind: Ingress
 metadata:
   name: {{ include "oxbow.name" . }}
   labels: {{- include "oxbow.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.ingress.annotations }}
+  {{- /* Links over HTTP need sticky routing by `poll`. The other variables spread sockets, calls and files. */}}
+  {{- $sticky := dict "nginx.ingress.kubernetes.io/upstream-hash-by" "$arg_poll$http_sec_websocket_key$http_authorization$uri" }}
+  annotations: {{ toJson (mergeOverwrite $sticky .Values.ingress.annotations) }}
 spec:
   {{- with .Values.ingress.className }}
   ingressClassName: {{ quote . }}

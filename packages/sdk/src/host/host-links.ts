@@ -12,7 +12,7 @@ interface Attempt {
 }
 
 export interface HostLinksEvents {
-  opened(id: LinkId): void;
+  opened(id: LinkId, via: Link['via']): void;
   received(id: LinkId, frame: string): void;
   closed(id: LinkId, reason: string): void;
 }
@@ -36,7 +36,7 @@ export class HostLinks {
         opened: (link) => {
           if (this.#links.get(id) !== attempt) return link.close();
           attempt.link = link;
-          this.#events.opened(id);
+          this.#events.opened(id, link.via);
         },
         received: (frame) => {
           if (this.#links.get(id) === attempt) this.#events.received(id, frame);

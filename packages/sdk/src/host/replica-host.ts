@@ -110,7 +110,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.#steady = new SteadyClock(config.clock);
     this.#outputs = this.#newOutputs();
     this.#links = new HostLinks(config.transports, {
-      opened: (id) => this.machine.linkOpened(id, this.now),
+      opened: (id, via) => {
+        this.machine.sessions.byLink(id)?.carriedBy(via);
+        this.machine.linkOpened(id, this.now);
+      },
       received: (id, frame) => this.machine.frame(id, frame, this.now),
       closed: (id, reason) => this.machine.linkClosed(id, reason, this.now),
     });

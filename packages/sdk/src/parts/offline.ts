@@ -4,6 +4,7 @@
  */
 import { waitForSeen } from '../api/session-wait.js';
 import { streamReader } from '../drivers/transport/inflate.js';
+import { httpLinks } from '../drivers/transport/transport-http.js';
 import { unsyncedFiles } from '../features/export/rescue.js';
 import { exportBundle, importBundle } from '../features/export/space-bundles.js';
 import { comeBack } from '../features/page-cache/page-return.js';
@@ -17,5 +18,5 @@ export {} from '../host/replica-host.js';
 
 export const part = provide('offline', {
   waitForSeen, streamReader, unsyncedFiles, exportBundle, importBundle, comeBack, forget, stored,
-  discard, tendStoredSpaces, reportStalls,
+  discard, tendStoredSpaces, reportStalls, httpLinks,
 });

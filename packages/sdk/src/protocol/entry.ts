@@ -29,3 +29,4 @@ export {
   /** @deprecated Use `tabNumberOf`. */
   tabNumberOf as seatOf,
 } from './data/tab-ids.js';
+export * from './wire/poll.js';

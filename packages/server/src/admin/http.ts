@@ -1,6 +1,6 @@
 /**
  * The node's HTTP server: health checks, metrics, the routes for files, calls and operators, and
- * the upgrade to WebSocket.
+ * the links of clients over WebSocket or HTTP.
  *
  * `/livez` says "do not restart me", and `/readyz` says "send me traffic". A node that is still
  * starting, or about to stop, is alive but not ready. etcd #13340 and #16007 show what happens to
@@ -15,6 +15,8 @@ import { socketLimits } from '../clients/limits.js';
 import type { CallsHttp } from '../drivers/calls/calls-http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { DISCARDING, endResponse, hasBody } from '../drivers/client-links/end-response.js';
+import { isPollRequest } from '../drivers/client-links/polling-http.js';
+import type { Siblings } from '../drivers/client-links/sibling-relay.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import { noteConnection } from '../drivers/process/turn-end.js';
 import { ADMIN_PATH, admit } from './admin-http.js';
@@ -56,6 +58,10 @@ export interface HttpOptions {
   admin(request: IncomingMessage, response: ServerResponse): void;
   /** Answers requests below `/sync/files/`, and ends those that take too long. */
   files(request: IncomingMessage, response: ServerResponse): void;
+  /** Answers the requests of links over HTTP. */
+  readonly poll?: (request: IncomingMessage, response: ServerResponse) => void;
+  /** Called for a WebSocket handshake that has lost its `Upgrade` header on the way. */
+  readonly upgradeRemoved?: (request: IncomingMessage) => void;
   /** The routes for calls. They end requests that take too long. Undefined: calls are off. */
   readonly calls?: Pick<CallsHttp, 'has' | 'answer'> | undefined;
 }
@@ -65,6 +71,7 @@ export interface SharedPort {
   readonly address: AddressInfo;
   /** Calls `accept` with each client that the other process hands over. */
   clients(accept: (socket: Socket) => void): void;
+  readonly siblings?: Siblings;
 }
 
 export interface HttpServer {
@@ -171,7 +178,36 @@ function started(
   };
 }
 
+/** Connections that have carried a request of a link over HTTP. */
+const polling = new WeakSet<object>();
+
+/**
+ * Takes a request for the path of the WebSocket if it comes from one of our clients. Returns false
+ * for any other, which may be meant for the app's own server.
+ */
+export function answerLink(
+  request: IncomingMessage, response: ServerResponse,
+  { poll, upgradeRemoved }: Pick<HttpOptions, 'poll' | 'upgradeRemoved'>,
+): boolean {
+  // No client of ours pipelines requests, and any number of them could pile up behind a poll.
+  if (response.socket === null && polling.has(request.socket)) {
+    request.socket.destroy();
+    return true;
+  }
+  if (pathOf(request) !== SYNC_PATH) return false;
+  if (poll !== undefined && isPollRequest(request)) {
+    polling.add(request.socket);
+    poll(request, response);
+    return true;
+  }
+  if (!('sec-websocket-key' in request.headers)) return false;
+  upgradeRemoved?.(request);
+  reply(response, 426, 'text/plain', 'upgrade-required: a proxy has removed the header Upgrade\n');
+  return true;
+}
+
 function answer(request: IncomingMessage, response: ServerResponse, options: HttpOptions): void {
+  if (answerLink(request, response, options)) return;
   const path = pathOf(request);
   if (path.startsWith(FILES_PATH)) return options.files(request, response);
   if (options.calls?.has(path) === true) return options.calls.answer(path, request, response);

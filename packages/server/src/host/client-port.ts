@@ -7,8 +7,11 @@ import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
 import { listenHttp, type HttpOptions, type HttpServer } from '../admin/http.js';
 import { socketLimits } from '../clients/limits.js';
 import { clientAddress } from '../drivers/client-links/client-address.js';
-import { clientLinks } from '../drivers/client-links/client-links.js';
+import { socketLinks } from '../drivers/client-links/client-links.js';
+import { LinkTable } from '../drivers/client-links/link-table.js';
+import { PollingHttp } from '../drivers/client-links/polling-http.js';
 import type { Accept } from '../drivers/client-links/server-link.js';
+import { SiblingRelay } from '../drivers/client-links/sibling-relay.js';
 import { FilesHttp, type FilesHttpOptions } from '../drivers/files/files-http.js';
 import type { Problem } from '../drivers/node-links/greeting.js';
 import { RefusalLog } from '../drivers/node-links/refusal-log.js';
@@ -20,6 +23,7 @@ export interface PortOptions extends
   /** `near`: only pages from this machine. Undefined: any page. */
   readonly origins: readonly string[] | 'near' | undefined;
   readonly behindProxy: boolean;
+  readonly websocketOnly: boolean;
   readonly privateMetrics: boolean;
   readonly accept: Accept;
   readonly admin: AdminOptions;
@@ -27,7 +31,7 @@ export interface PortOptions extends
   readonly logger: Logger;
 }
 
-export type ClientRoutes = Pick<HttpOptions, 'upgrade' | 'files'>;
+export type ClientRoutes = Pick<HttpOptions, 'upgrade' | 'files' | 'poll' | 'upgradeRemoved'>;
 
 export interface OpenPort {
   readonly http: HttpServer;
@@ -35,6 +39,8 @@ export interface OpenPort {
   readonly routes: ClientRoutes;
   /** Closes the connections of all clients with this code. */
   readonly endLinks: (code: string) => void;
+  /** How many clients are connected over HTTP. */
+  readonly httpLinks: () => number;
 }
 
 /** Errors: `port-in-use`, `listen-failed`. */
@@ -47,7 +53,9 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const refusals = new RefusalLog(logger, 'origin-refused');
   const fullness = new RefusalLog(logger, 'too-many-links');
   const strangers = new RefusalLog(logger, 'operator-refused');
-  const links = clientLinks({
+  const removals = new RefusalLog(logger, 'upgrade-removed');
+  const strays = new RefusalLog(logger, 'sticky-routing-missing');
+  const links = new LinkTable({
     accept, origins,
     greetingBytesMax: socketLimits.greetingBytesMax,
     frameBytesMax: limits.frameBytesMax,
@@ -60,15 +68,26 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
     full: (address) => fullness.refused(tooManyLinks(bounds), performance.now(), address),
   });
   const files = new FilesHttp({ origins, logger, routes: options.fileRoutes });
+  const failedToAccept = (error: Error): void => logger.log('error', 'http-accept-failed', { error });
+  const relay = options.shared?.siblings && new SiblingRelay(options.shared.siblings);
+  const polling = new PollingHttp(links, {
+    isOff: options.websocketOnly,
+    relay: (place, request, response) => relay?.pass(place, request, response) ?? false,
+    misrouted: (address) => strays.refused(NOT_STICKY, performance.now(), address),
+  });
+  const poll: ClientRoutes['poll'] = (request, response) => polling.answer(request, response);
+  await relay?.listen(polling.place, poll, failedToAccept);
+  const removed = upgradeRemoved(options.websocketOnly);
   const routes: ClientRoutes = {
-    upgrade: (request, socket, head) => links.upgrade(request, socket, head),
+    upgrade: socketLinks(links), poll,
+    upgradeRemoved: (request) =>
+      removals.refused(removed, performance.now(), clientAddress(request, behindProxy)),
     files: (request, response) => files.answer(request, response),
   };
   const http = await listenHttp({
-    ...options, ...routes,
+    ...options, ...routes, failedToAccept,
     connectionsMax: bounds.connectionsMax,
     metricsTokens: options.privateMetrics ? () => options.admin.tokens() : undefined,
-    failedToAccept: (error) => logger.log('error', 'http-accept-failed', { error }),
     admin: (request, response) => {
       const address = clientAddress(request, behindProxy);
       response.on('finish', () => {
@@ -82,7 +101,11 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
       answerAdmin(request, response, options.admin);
     },
   });
-  return { http, routes, endLinks: (code) => links.closeAll(code) };
+  const endLinks = (code: string): void => {
+    links.closeAll(code);
+    relay?.close();
+  };
+  return { http, routes, endLinks, httpLinks: () => polling.served };
 }
 
 /**
@@ -101,6 +124,21 @@ const FEW_FILES = 'This process may open few files, and each client takes one. R
 const NO_OPERATOR: Problem = {
   code: 'admin-unauthorized', message: 'Somebody asked for an operator\'s page without the admin token.',
 };
+
+const NOT_STICKY: Problem = {
+  code: 'link-elsewhere',
+  message: 'A client without WebSockets cannot sync, because its requests reach different nodes. ' +
+    'Let your load balancer route by the query parameter `poll` (docs/networks.md).',
+};
+
+function upgradeRemoved(isWebsocketOnly: boolean): Problem {
+  const result = isWebsocketOnly ? 'The client cannot sync' : 'The client falls back to HTTP, which is slower';
+  return {
+    code: 'upgrade-required',
+    message: `A proxy has removed the upgrade to WebSocket. ${result}. If this happens to all ` +
+      'clients, let your own proxy pass the headers Upgrade and Connection.',
+  };
+}
 
 function tooManyLinks({ linksMax, openFilesMax }: SocketBounds): Problem {
   const cure = openFilesMax === undefined ? 'Start more servers.' : FEW_FILES;

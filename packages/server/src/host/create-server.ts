@@ -215,6 +215,7 @@ export class NodeServer implements OxbowServer {
   #resolveReady: (() => void) | undefined;
   #endListening: ((error: OxbowError) => void) | undefined;
   #endLinks: (code: string) => void = () => undefined;
+  #httpLinks = (): number => 0;
 
   constructor(options: NodeOptions, verifier: Verifier, audit?: AuditLog) {
     this.#options = options;
@@ -238,7 +239,7 @@ export class NodeServer implements OxbowServer {
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
         ...this.#prepared?.figures(), node: this.#gauges(), appVersion: options.app.version,
-        answersBytes: this.#calls?.answers.bytes,
+        answersBytes: this.#calls?.answers.bytes, httpLinks: this.#httpLinks(),
         files: this.#node?.files?.replicator?.status(), kept: this.#node?.keep?.figures,
         damage: this.#node?.damage,
       }),
@@ -475,9 +476,10 @@ export class NodeServer implements OxbowServer {
 
   async #listenHttp(): Promise<HttpServer> {
     const { behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
-    const { http, routes, endLinks } = await openPort({
+    const { http, routes, endLinks, httpLinks } = await openPort({
       host, port, behindProxy, shared: shared?.port, logger: this.#logger,
       origins: this.#origins, calls: this.#calls?.http,
+      websocketOnly: this.#options.websocketOnly ?? false,
       accept: (link) => this.#node?.accept(link) ?? notYet(link),
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),
@@ -485,6 +487,7 @@ export class NodeServer implements OxbowServer {
       fileRoutes: () => this.#node?.files?.routes ?? (this.#node ? FILES_OFF : FILES_STARTING),
     });
     this.#endLinks = endLinks;
+    this.#httpLinks = httpLinks;
     this.#routes = routes;
     return http;
   }

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Server } from 'node:net';
-import { pathOf, type HttpOptions } from '../admin/http.js';
+import { answerLink, pathOf, type HttpOptions } from '../admin/http.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
 import { endResponse } from '../drivers/client-links/end-response.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
@@ -24,6 +24,8 @@ export function mountedRequest(
 ): boolean {
   // reason: the routes use only what the objects of HTTP/1 and HTTP/2 have in common.
   const [request, response] = given as [IncomingMessage, ServerResponse];
+  const away = (): void => endResponse(response.writeHead(503, AWAY_HEADERS), AWAY);
+  if (answerLink(request, response, routes ?? { poll: away })) return true;
   const path = pathOf(request);
   if (calls?.has(path) === true) {
     calls.answer(path, request, response);
@@ -31,7 +33,7 @@ export function mountedRequest(
   }
   if (!path.startsWith(FILES_PATH)) return false;
   if (routes !== undefined) routes.files(request, response);
-  else endResponse(response.writeHead(503, AWAY_HEADERS), AWAY);
+  else away();
   return true;
 }
 

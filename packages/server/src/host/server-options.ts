@@ -135,6 +135,11 @@ export interface ServerOptions {
    */
   readonly behindProxy?: boolean;
   /**
+   * Set this to true to refuse clients that fall back to HTTP because their network blocks
+   * WebSockets. Those clients then can't sync.
+   */
+  readonly websocketOnly?: boolean;
+  /**
    * Lets replicas sync with each other while the server is unreachable. By default, they sync only
    * through the server.
    */
@@ -180,9 +185,9 @@ export interface OxbowServer {
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
    * Use this together with `handleUpgrade` to mount Oxbow in your own HTTP server. If the request
-   * is for a file or a call, it answers and returns true. Otherwise, it leaves the request alone
-   * and returns false. Call it before anything reads the request's body. The routes for operators
-   * are never served this way.
+   * is for a file, a call or a client without WebSockets, it answers and returns true. Otherwise,
+   * it leaves the request alone and returns false. Call it before anything reads the request's
+   * body. The routes for operators are never served this way.
    */
   handleRequest(
     request: IncomingMessage | Http2ServerRequest, response: ServerResponse | Http2ServerResponse,

@@ -2,17 +2,19 @@
  * Links over WebSocket, in browsers and in Node (where node.ts passes in `ws`). The driver decides
  * nothing. A state machine (replica/links/session.ts) decides where to connect, how long an attempt
  * may take, when to try again, and what to send. It also limits how much unsent data can wait in
- * the socket's buffer.
+ * the socket's buffer. Where no socket gets through, fallback.ts turns to HTTP.
  */
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
 import { isReactNative } from '../react-native.js';
+import { systemClock } from '../system-clock.js';
+import { withFallback, type Connect, type ConnectOverHttp } from './fallback.js';
 import type { ReadBinary } from './inflate.js';
-import type { LinkEvents, Transport } from './transport.js';
+import type { Link, LinkEvents, Transport } from './transport.js';
 
 /** The used part of a WebSocket. The browser's class and that of `ws` both have it. */
-interface Socket {
+export interface Socket {
   binaryType: string;
   onopen: ((event: never) => void) | null;
   onmessage: ((event: { readonly data: string | ArrayBuffer }) => void) | null;
@@ -58,6 +60,19 @@ export interface ServerOptions {
    * random one is tried first, which spreads clients over the nodes.
    */
   readonly preferFirst?: boolean;
+  /**
+   * If true, the client never falls back to HTTP, and so stays offline on networks that block
+   * WebSockets.
+   */
+  readonly websocketOnly?: boolean | undefined;
+}
+
+/** See transport-http.ts. */
+type HttpLinks = (over: (open: OpenSocket) => Connect, socket: Connect) => ConnectOverHttp;
+
+interface TransportOptions extends ServerOptions {
+  /** Without it, there is no fallback. */
+  readonly loadHttp?: () => Promise<HttpLinks>;
 }
 
 /**
@@ -65,27 +80,49 @@ export interface ServerOptions {
  * frames. Errors: `bad-server-url`.
  */
 export function socketTransport(
-  urls: string | readonly string[], options: ServerOptions, open: OpenSocket,
+  urls: string | readonly string[], options: TransportOptions, open: OpenSocket,
   newReader?: () => ReadBinary,
 ): Transport {
   // `String` turns an environment variable that is not set into the text 'undefined', which is then
   // refused as an address.
   const addresses = mustBeSome([urls].flat().map(String));
   const [first] = addresses;
+  // reason: each kind of socket declares its handlers with its own event classes. The parts used
+  // here agree.
+  const over = (openSocket: OpenSocket): Connect => (events, address) =>
+    connect(() => openSocket(asSocketUrl(address), SUBPROTOCOL) as Socket, events, newReader?.());
+  const socket = over(open);
+  const { loadHttp, websocketOnly } = options;
+  const best = loadHttp === undefined || websocketOnly === true ? socket
+    : withFallback(socket, onDemand(async () => (await loadHttp())(over, socket)), systemClock);
   const transport: Transport = {
     name: options.name ?? withoutQuery(first),
     addresses, preferFirst: options.preferFirst,
     features: newReader ? [QUIET, SLICES, DEFLATE, DEFLATE_PAST] : [QUIET, SLICES],
     // This can't be checked earlier, because a page's modules also run on its web server.
     check: () => mustResolve(addresses),
-    // reason: each kind of socket declares its handlers with its own event classes. The parts used
-    // here agree.
-    connect: (events, address = first) =>
-      connect(() => open(asSocketUrl(address), SUBPROTOCOL) as Socket, events, newReader?.()),
+    connect: (events, address = first) => best(events, address),
   };
   const { token } = options;
   if (token === undefined) return transport;
   return { ...transport, token: (done) => askToken(token, done) };
+}
+
+/** If the code can't be loaded, the attempt fails, and the next one asks for it again. */
+function onDemand(load: () => Promise<ConnectOverHttp>): ConnectOverHttp {
+  let http: ConnectOverHttp | undefined;
+  return (events, ...rest) => {
+    let isAbandoned = false;
+    let abandon: (() => void) | undefined;
+    load().then(
+      (loaded) => { if (!isAbandoned) abandon = (http ??= loaded)(events, ...rest); },
+      (error: unknown) => { if (!isAbandoned) events.closed(errorMessage(error)); },
+    );
+    return () => {
+      isAbandoned = true;
+      abandon?.();
+    };
+  };
 }
 
 function mustBeSome(urls: readonly string[]): readonly [string, ...string[]] {
@@ -131,7 +168,8 @@ function connect(open: () => Socket, events: LinkEvents, readBinary?: ReadBinary
     queueMicrotask(() => closed(errorMessage(error)));
     return () => { listener = undefined; };
   }
-  const link = {
+  const link: Link = {
+    via: 'websocket',
     send: (frame: string) => quietly(() => { if (listener !== undefined) socket.send(frame); }),
     close: () => quietly(() => socket.close(CLOSE_NORMAL)),
   };

@@ -7,6 +7,8 @@ import type { OxbowError } from '../../protocol/index.js';
 
 /** An open connection of a {@link Transport}. */
 export interface Link {
+  /** What carries the link, for `health.links`. */
+  readonly via?: 'websocket' | 'http';
   /** Sends one frame. It never throws, and does nothing once the link has ended. */
   send(frame: string): void;
   /** Ends the link. */

@@ -222,6 +222,10 @@ export const connectTimeoutMs = 15_000;
  * addresses.
  */
 export const connectNextMs = 2_000;
+/** If a WebSocket takes longer to open, HTTP is tried beside it. */
+export const socketPatienceMs = 3_000;
+/** The longest pause between two tests of whether a link over HTTP can be replaced by a socket. */
+export const socketProbeMsMax = 60_000;
 export const reconnectMsMin = 100;
 export const reconnectMsMax = 30_000;
 /**

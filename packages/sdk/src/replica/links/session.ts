@@ -64,6 +64,11 @@ export interface LinkHealth {
   readonly state: 'offline' | 'waiting' | 'connecting' | 'resuming' | 'live' | 'refused';
   /** The address in use, if the transport has several. */
   readonly address?: string;
+  /**
+   * What carries a live connection to a server. `http` means that no WebSocket gets through, so the
+   * client uses long polling for now.
+   */
+  readonly via?: 'websocket' | 'http';
   /** Why the connection is not live, if that is known. */
   readonly reason?: string;
   /** The error code, if the server refused the connection. */
@@ -200,6 +205,7 @@ export class Session {
   #isRenewing = false;
   /** What the hello announces. It changes if the network turns out not to carry some frames. */
   #features: readonly string[] | undefined;
+  #via: LinkHealth['via'];
   #nowMs = 0;
 
   constructor(config: SessionConfig) {
@@ -274,7 +280,7 @@ export class Session {
       case 'offline': return { transport, state: 'offline' };
       case 'live': {
         const { appVersion } = state.welcome;
-        return { transport, state: 'live', ...this.#address, appVersion };
+        return { transport, state: 'live', ...this.#address, appVersion, ...(this.#via && { via: this.#via }) };
       }
       case 'waiting':
         if (this.#isResuming) return { transport, state: 'resuming' };
@@ -431,6 +437,11 @@ export class Session {
     this.#roundToken = { token };
     this.#addresses.follow(now);
     this.#connect(token, now);
+  }
+
+  /** Says what carries the link that is about to open. */
+  carriedBy(via: LinkHealth['via']): void {
+    this.#via = via;
   }
 
   linkOpened(now: number): void {

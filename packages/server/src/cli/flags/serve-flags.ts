@@ -80,6 +80,7 @@ const PRODUCTION = {
     help: 'the proxy in front adds the client\'s address to X-Forwarded-For',
     option: 'behindProxy',
   },
+  websocketOnly: { help: 'refuse clients that fall back to HTTP because their network blocks WebSockets', option: 'websocketOnly' },
   calls: { help: 'offer the mutations and queries that have a description over HTTP and MCP', option: 'calls' },
   callsIssuer: { takes: '<url>', help: 'with --calls: the OAuth server at which the users of MCP clients sign in' },
   callsScope: { takes: '<names>', help: 'with --calls-issuer: the OAuth scopes that MCP clients ask for, separated by blanks' },

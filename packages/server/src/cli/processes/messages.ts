@@ -39,6 +39,12 @@ export interface MetricsText {
   readonly text: string;
 }
 
+/** See sibling-relay.ts. */
+export interface Relay {
+  readonly place: string;
+  readonly port: number;
+}
+
 export type ToProcess =
   /** Always the first message. */
   | { readonly kind: 'begin'; readonly task: Task }
@@ -52,6 +58,8 @@ export type ToProcess =
   | { readonly kind: 'all-metrics'; readonly metrics: MetricsText }
   /** What users have written in another process. */
   | { readonly kind: 'spent'; readonly spent: readonly Spent[] }
+  /** Where all processes take requests for their links over HTTP. */
+  | { readonly kind: 'relays'; readonly relays: readonly Relay[] }
   | { readonly kind: 'secrets'; readonly secrets: Secrets }
   | { readonly kind: 'reopen-audit-log' }
   | { readonly kind: 'stop' };
@@ -59,6 +67,8 @@ export type ToProcess =
 export type FromProcess =
   /** Whether the process can serve clients. Sent when that changes. */
   | { readonly kind: 'ready'; readonly isReady: boolean }
+  /** Sent once, before the process takes clients. */
+  | { readonly kind: 'relay'; readonly relay: Relay }
   /** Sent once by the first process, when all spaces are in partitions. */
   | { readonly kind: 'divided' }
   /** What users have written in this process since the last message. */

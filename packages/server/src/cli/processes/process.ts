@@ -14,7 +14,7 @@ import { createNode, type NodeServer } from '../../host/create-server.js';
 import { surviveApp } from '../program/left-behind.js';
 import { loadApp } from '../program/load-app.js';
 import { complain } from '../program/terminal.js';
-import type { MetricsText, FromProcess, Task, ToProcess } from './messages.js';
+import type { MetricsText, FromProcess, Relay, Task, ToProcess } from './messages.js';
 
 /** How often the process looks whether it can serve clients. */
 const LOOK_MS = 100;
@@ -45,6 +45,7 @@ async function run(task: Task): Promise<void> {
   let { secrets } = task;
   let isStopping = false;
   let accept = (socket: Socket): void => void socket.destroy();
+  let relays: readonly Relay[] = [];
   let wanted: ((metrics: MetricsText) => void)[] = [];
   process.on('message', (message: ToProcess, handle: unknown) => {
     switch (message.kind) {
@@ -64,6 +65,9 @@ async function run(task: Task): Promise<void> {
         wanted = [];
         return;
       case 'spent': return server?.quotas?.reported(message.spent, systemClock.now());
+      case 'relays':
+        relays = message.relays;
+        return;
       case 'secrets':
         secrets = message.secrets;
         return server?.replaceSecrets(secrets);
@@ -80,7 +84,14 @@ async function run(task: Task): Promise<void> {
     }, {
       processes: task.processes,
       isFirst: task.isFirst,
-      port: { address: task.address, clients: (taken) => (accept = taken) },
+      port: {
+        address: task.address,
+        clients: (taken) => (accept = taken),
+        siblings: {
+          announce: (place, port) => tell({ kind: 'relay', relay: { place, port } }),
+          portOf: (place) => relays.find((relay) => relay.place === place)?.port,
+        },
+      },
       metrics: () => new Promise((resolve) => {
         wanted.push(resolve);
         tell({ kind: 'metrics-wanted' });

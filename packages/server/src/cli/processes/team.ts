@@ -32,7 +32,7 @@ import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../en
 import { checkSecrets, type Secrets } from '../../host/secrets.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { MetricsRound } from './joined-metrics.js';
-import type { CommonOptions, FromProcess, Task, ToProcess } from './messages.js';
+import type { CommonOptions, FromProcess, Relay, Task, ToProcess } from './messages.js';
 import { PRIVATE_HOST, privatePorts } from './private-ports.js';
 
 export interface TeamOptions {
@@ -55,6 +55,7 @@ class Member {
   /** Whether it can serve clients. */
   isReady = false;
   clients = 0;
+  relay: Relay | undefined;
   /** Clients that are on their way to the process, in turn. */
   readonly coming: Socket[] = [];
   startedMs = 0;
@@ -284,6 +285,7 @@ export class ProcessTeam implements
         this.#started?.();
         this.#started = undefined;
         return;
+      case 'relay': return this.#setRelay(member, message.relay);
       case 'divided': return this.#arrange();
       case 'client-taken': return void member.coming.shift()?.destroy();
       case 'client-left':
@@ -298,6 +300,12 @@ export class ProcessTeam implements
       case 'failed':
         member.failure = new OxbowError(message.code, message.message);
     }
+  }
+
+  #setRelay(member: Member, relay: Relay | undefined): void {
+    member.relay = relay;
+    const relays = this.#members.flatMap((each) => each.relay ?? []);
+    for (const each of this.#members) if (each.relay !== undefined) each.tell({ kind: 'relays', relays });
   }
 
   /**
@@ -324,6 +332,7 @@ export class ProcessTeam implements
   #ended(member: Member, how: string): void {
     member.child = undefined;
     member.isReady = false;
+    this.#setRelay(member, undefined);
     for (const client of member.coming.splice(0)) this.#handOver(client);
     this.#round?.answered(member.name, undefined);
     if (this.#isClosing) return this.#maybeClosed();

@@ -6,11 +6,12 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listenHttp, type HttpServer, type Readiness } from '../../admin/http.js';
 import { createMetrics } from '../process/metrics.js';
 import { failAccept } from '../testing/accept-failure.js';
-import { clientLinks, type ClientLinks, type ClientLinksOptions } from './client-links.js';
+import { socketLinks } from './client-links.js';
+import { LinkTable, type LinkTableOptions } from './link-table.js';
 import { mayConnect, mustBeOrigin } from './origins.js';
 import type { ServerLink } from './server-link.js';
 
-let links: ClientLinks;
+let links: LinkTable;
 let http: HttpServer;
 let readiness: Readiness;
 let accepted: ServerLink[];
@@ -40,7 +41,7 @@ test('the address of a client is the one that the proxy added last, or the socke
 });
 
 async function start(
-  options: Partial<ClientLinksOptions>, connectionsMax = 100,
+  options: Partial<LinkTableOptions>, connectionsMax = 100,
 ): Promise<void> {
   [accepted, received, closed] = [[], [], []];
   unaccepted.length = 0;
@@ -60,7 +61,7 @@ async function start(
   metrics.barrier(0.1);
   metrics.linkClosed('slow-reader');
   metrics.linkClosed('a text from outside\n');
-  links = clientLinks({
+  links = new LinkTable({
     greetingBytesMax: 2_000_000, frameBytesMax: 1_000_000, bufferedBytesMax: 4_000_000,
     bufferedBytesInAllMax: 100_000_000, linksMax: 3, originRefused: () => undefined,
     full: () => undefined, isProxied: false, ...options,
@@ -75,7 +76,7 @@ async function start(
     metrics: () => metrics.render(),
     admin: (_request, response) => void response.writeHead(404).end(),
     files: (_request, response) => void response.writeHead(404).end(),
-    upgrade: (request, socket, head) => links.upgrade(request, socket, head),
+    upgrade: socketLinks(links),
     failedToAccept: (error) => unaccepted.push(error),
   });
 }

@@ -1,7 +1,7 @@
 /**
  * How the server sees its clients: as links that arrive, deliver text messages (frames) in order,
- * and end. The WebSocket driver (client-links.ts) and the simulated network both pass each new link
- * to `Accept`.
+ * and end. The drivers for WebSocket (client-links.ts) and HTTP (polling-http.ts) and the simulated
+ * network all pass each new link to `Accept`.
  */
 
 export interface ServerLink {

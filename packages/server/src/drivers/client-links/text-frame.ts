@@ -24,6 +24,12 @@ export function textFrame(text: string): string {
 /** The same for a binary frame, whose payload has one character per byte already. */
 export const binaryFrame = (bytes: string): string => FIN_BINARY + sizeOf(bytes.length) + bytes;
 
+/** Returns a frame without its header. */
+export function payloadOf(frame: string): string {
+  const size = frame.charCodeAt(1);
+  return frame.slice(size <= SHORT_MAX ? 2 : size === WIDE ? 4 : 10);
+}
+
 function sizeOf(bytes: number): string {
   if (bytes <= SHORT_MAX) return String.fromCharCode(bytes);
   const [low, high] = [bytes & 0xff, (bytes >>> 8) & 0xff];

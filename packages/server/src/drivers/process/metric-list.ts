@@ -66,6 +66,7 @@ export interface EngineFigures {
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
   readonly appVersion?: number | undefined;
+  readonly httpLinks?: number | undefined;
   readonly answersBytes?: number | undefined;
   readonly files?: CopiesStatus | undefined;
   readonly kept?: KeptFigures | undefined;
@@ -123,6 +124,7 @@ const SERVER = {
 
 const CLIENTS = {
   links: gauge('Clients that are connected', ({ node }) => node.links),
+  links_over_http: gauge('Clients that are connected over HTTP, because no WebSocket gets through', ({ httpLinks }) => httpLinks),
   links_waiting: gauge('Clients whose updates wait for a space or the log', ({ node }) => node.linksWaiting),
   links_opened_total: counter('Connections that were accepted'),
   links_refused_total: counter('Connections that were refused in or before their hello'),

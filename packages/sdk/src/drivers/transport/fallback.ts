@@ -1,0 +1,79 @@
+/**
+ * Chooses between a WebSocket and HTTP for each link. A browser doesn't tell why a socket has
+ * failed, so no rule can tell a proxy from a missing network. Instead, HTTP is tried whenever the
+ * socket fails or is late, and the first to open carries the link. If the server is out of reach,
+ * both fail. A link over HTTP ends as soon as a socket works (until-socket-works.ts).
+ *
+ * This code has no I/O of its own, so tests run it in virtual time.
+ */
+import * as limits from '../../protocol/data/limits.js';
+import type { Clock } from '../clock.js';
+import type { LinkEvents } from './transport.js';
+
+/** Like `Transport.connect`. */
+export type Connect = (events: LinkEvents, address: string) => () => void;
+
+/** Also calls `socketWorks` just before it ends a link in favour of a socket. */
+export type ConnectOverHttp =
+  (events: LinkEvents, address: string, socketWorks: () => void) => () => void;
+
+export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Clock): Connect {
+  /** How many sockets in a row were used and have delivered nothing, as behind some firewalls. */
+  let muteSockets = 0;
+  /** On a slow network HTTP opens sooner, and would win against a working socket for ever. */
+  let isSocketProven = false;
+
+  return (events, address) => {
+    /** The attempts that are under way, or the one that has opened. */
+    const attempts = new Map<ConnectOverHttp, () => void>();
+    const untried = muteSockets > 1 ? [http, socket] : [socket, http];
+    muteSockets = Math.min(muteSockets, 1);
+    let failure: string | undefined;
+
+    const abandon = (except?: ConnectOverHttp): void => {
+      untried.length = 0;
+      stopTimer?.();
+      for (const [way, stop] of attempts) if (way !== except && attempts.delete(way)) stop();
+    };
+    const tryNext = (): void => {
+      const way = untried.shift();
+      if (way === undefined) return;
+      let isUnused = way === socket;
+      attempts.set(way, way({
+        opened(link) {
+          abandon(way);
+          failure = undefined;
+          events.opened({
+            ...link,
+            send(frame) {
+              if (isUnused) muteSockets++;
+              isUnused = false;
+              link.send(frame);
+            },
+          });
+        },
+        received(frame) {
+          if (way === socket) muteSockets = 0;
+          events.received(frame);
+        },
+        closed(reason) {
+          attempts.delete(way);
+          // The first reason says most, unless the server itself has given one.
+          if (failure === undefined || reason.startsWith('code 4')) failure = reason;
+          tryNext();
+          if (attempts.size > 0) return;
+          abandon();
+          events.closed(failure);
+        },
+      }, address, () => {
+        muteSockets = 0;
+        isSocketProven = true;
+      }));
+    };
+
+    const stopTimer = isSocketProven ? undefined : clock.after(limits.socketPatienceMs, tryNext);
+    isSocketProven = false;
+    tryNext();
+    return () => abandon();
+  };
+}
