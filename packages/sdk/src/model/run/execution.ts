@@ -81,6 +81,8 @@ export interface Invocation {
   readonly isBehind?: boolean | undefined;
   /** Without a `guard`, this is called if the mutation makes a rejection but doesn't return it. */
   readonly onUnusedRejection?: ((code: string) => void) | undefined;
+  /** Without a `guard`, this gets the error that makes the update fail with `mutation-failed`. */
+  readonly onThrown?: ((error: unknown) => void) | undefined;
   /**
    * Set if the update must be rejected because another update was rejected that it needs
    * (needs.ts). The mutation does not run then.

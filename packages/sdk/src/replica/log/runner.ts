@@ -10,7 +10,7 @@ import type {
   TxCore,
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
-import { OxbowError } from '../../protocol/index.js';
+import { errorMessage, OxbowError } from '../../protocol/index.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';
 import type { RowMigrations } from './row-migrations.js';
@@ -21,6 +21,8 @@ import type { LogEntry } from './log.js';
  * same code.
  */
 const TOO_LARGE: Outcome = Object.freeze({ kind: 'rejected', code: 'limit-exceeded' });
+
+const REPORT_PAUSE_MS = 60_000;
 
 /**
  * True while a mutation or a query runs. All spaces share this variable: a live query must not read
@@ -36,6 +38,8 @@ export interface RunnerConfig<A extends AppDefinition> {
   readonly dev: boolean;
   readonly guard?: Guard | undefined;
   readonly migrations: Pick<RowMigrations, 'isBehind'>;
+  /** Without a guard, this is told of mutations that throw. */
+  readonly report?: (error: OxbowError) => void;
 }
 
 export class Runner<A extends AppDefinition = AppDefinition> {
@@ -44,8 +48,12 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   readonly #space: string | undefined;
   readonly #guard: Guard | undefined;
   readonly #migrations: Pick<RowMigrations, 'isBehind'>;
+  readonly #report: RunnerConfig<A>['report'];
+  /** For each mutation, the time of the last update whose error was reported. */
+  readonly #reportedAt = new Map<string, number>();
 
-  constructor({ app, space, dev, guard, migrations }: RunnerConfig<A>) {
+  constructor({ app, space, dev, guard, migrations, report }: RunnerConfig<A>) {
+    this.#report = report;
     this.app = app;
     this.#space = space;
     this.dev = dev;
@@ -98,13 +106,21 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     try {
       const execution = execute(this.app, reader, {
         update, user, side: 'client', dev, parsed, refusal, guard, isBehind, others,
-        space: this.#space,
+        space: this.#space, onThrown: (cause) => this.#threw(update, cause),
       });
       if (fitsEntry(update, user, execution)) return execution;
       return { ...execution, outcome: TOO_LARGE, effects: NO_EFFECTS };
     } finally {
       isRunning = was;
     }
+  }
+
+  /** The rate follows the times of the updates, so a rebase never reports one of them again. */
+  #threw({ name, at }: Update, cause: unknown): void {
+    if (at < (this.#reportedAt.get(name) ?? -Infinity) + REPORT_PAUSE_MS) return;
+    this.#reportedAt.set(name, at);
+    const message = `Mutation '${name}' threw, and had no effect: ${errorMessage(cause)}`;
+    this.#report?.(new OxbowError('mutation-failed', message, { cause }));
   }
 
   /** Undefined if the update has nothing to undo. Errors: `bad-inverse`, `undo-unknown`. */

@@ -155,7 +155,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.identity = config.identity;
     this.user = user;
     this.migrations = new RowMigrations(app, report);
-    this.runner = new Runner({ app, space: this.space, dev, guard, migrations: this.migrations });
+    this.runner = new Runner({ app, space, dev, guard, report, migrations: this.migrations });
     const head = stored?.head;
     this.ids = new OwnIds(head ?? { replica }, 'tabNumber' in config ? config.tabNumber : 0);
     this.isLeaderTab = config.isLeaderTab ?? true;

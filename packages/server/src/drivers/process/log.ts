@@ -3,6 +3,7 @@
  * tokens or secrets to the logger. If one does by mistake, the list below hides them.
  */
 import { fstatSync } from 'node:fs';
+import { errorMessage } from '@oxbow/sdk/protocol';
 import { pino, type DestinationStream } from 'pino';
 import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';
@@ -41,7 +42,7 @@ export function createLogger(options: LoggerOptions): Logger {
   };
   const output = write === undefined ? standardOutput() : { write };
   const sink = pino(settings, { write: (line) => output.write(printable(line)) });
-  return { log: (level, event, fields) => sink[level]({ event, ...described(fields) }) };
+  return { log: (level, event, fields) => sink[level]({ event, ...described(event, fields) }) };
 }
 
 /** How many characters wait for a slow reader of the log. Further lines are dropped. */
@@ -96,11 +97,28 @@ export function logWritten(waitMs: number): Promise<void> {
 }
 
 /** Errors have no enumerable fields, so JSON would lose their message and cause. */
-function described(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [
-      name,
-      value instanceof Error ? pino.stdSerializers.errWithCause(value) : value,
-    ]),
-  );
+function described(
+  event: string, fields: Readonly<Record<string, unknown>>,
+): Record<string, unknown> {
+  const describe = event === 'app-code-failed' ? traceOf : pino.stdSerializers.errWithCause;
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) =>
+    [name, value instanceof Error ? describe(value) : value]));
+}
+
+const CAUSES_MAX = 3;
+
+/**
+ * Leaves out the error's own fields, in which schema libraries and assertions keep the values that
+ * they have refused.
+ */
+function traceOf(error: Error, causesLeft = CAUSES_MAX): object {
+  const message = errorMessage(error);
+  try {
+    const { name: type, stack, cause } = error;
+    const hasCause = cause instanceof Error && causesLeft > 0;
+    return { type, message, stack, cause: hasCause ? traceOf(cause, causesLeft - 1) : undefined };
+  } catch {
+    // The app's error has a getter that throws, which must not end the server.
+    return { message };
+  }
 }

@@ -14,6 +14,8 @@ const LINES_MAX = 30;
 
 export class FailureLog {
   readonly #logged = new Set<string>();
+  /** Counted apart, so that a client who calls many unknown mutations cannot crowd them out. */
+  readonly #stacks = new Set<string>();
   #sinceMs = -Infinity;
   #unlogged = 0;
 
@@ -35,12 +37,22 @@ export class FailureLog {
 
   /** Returns true, and counts the line, if one of this kind may be logged now. */
   mayLog(kind: string, now: number): boolean {
+    return this.#admits(this.#logged, kind, now);
+  }
+
+  /** The same for the lines that have the stack of an error. */
+  mayLogStack(kind: string, now: number): boolean {
+    return this.#admits(this.#stacks, kind, now);
+  }
+
+  #admits(logged: Set<string>, kind: string, now: number): boolean {
     if (Math.abs(now - this.#sinceMs) >= PERIOD_MS) {
       this.#sinceMs = now;
       this.#logged.clear();
+      this.#stacks.clear();
     }
-    if (this.#logged.has(kind) || this.#logged.size >= LINES_MAX) return false;
-    this.#logged.add(kind);
+    if (logged.has(kind) || logged.size >= LINES_MAX) return false;
+    logged.add(kind);
     return true;
   }
 }

@@ -276,8 +276,10 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
     if (code === 'forbidden') return this.#forbidden;
     if (code !== 'query-failed') return { code, message, ends: FINAL.has(code) };
     this.#client.failed(this, { code, message });
+    const { space, user, question: { name } } = this;
+    this.#queries.parts.code.threw({ what: 'query', space, user, name }, Object(error).cause);
     // The text of an error may quote rows.
-    const plain = `The query '${this.question.name}' has failed. The server's log says why.`;
+    const plain = `The query '${name}' has failed. The server's log says why.`;
     return { code, message: isOutsider ? plain : message };
   }
 

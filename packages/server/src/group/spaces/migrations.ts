@@ -8,6 +8,7 @@ import { failedRowsOf, failedVersion } from '@oxbow/sdk/internal';
 import { keyValue } from '@oxbow/sdk/model';
 import type { KeyText, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { Executed, SpaceActor } from '../../space/actor.js';
+import type { AppCode } from '../../space/running/app-code.js';
 import { isBehind } from '../../space/running/migrate.js';
 import { uptimeMs, type GroupContext } from '../parts/config.js';
 import { noteReleaseProblem } from '../parts/release-problems.js';
@@ -15,6 +16,7 @@ import { UNDER_WAY, type Prepared, type SpaceDirectory, type Unserved } from './
 
 /** See `Group`. */
 export interface MigratingGroup {
+  readonly code: AppCode;
   readonly spaces: SpaceDirectory;
   readonly isFull: boolean;
   isHeld(space: SpaceId): boolean;
@@ -69,8 +71,11 @@ export class Migrations {
 
     if (!this.#isSliceOver()) {
       this.#sliceEndMs ??= uptimeMs(config) + config.limits.migrationMsPerTurn;
-      const failed = ({ code, message: reason }: OxbowError, table: string, key: KeyText): void =>
+      const failed = (error: OxbowError, table: string, key: KeyText): void => {
+        const { code, message: reason, cause } = error;
         outputs.log('error', 'row-not-migrated', { space, table, rowKey: keyValue(key), code, reason });
+        this.#group.code.threw({ what: 'migration', space, name: table }, cause ?? error);
+      };
       const made = actor.migrate(turn.now, failed, () => this.#isSliceOver());
       this.#group.add(actor, made);
       commits += made.length;

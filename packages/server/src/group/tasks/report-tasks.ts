@@ -283,6 +283,10 @@ export class Task implements PastReader, QueuedTask {
       return run();
     } catch (error) {
       if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+      const { space, job: { what, name } } = this.#call;
+      if (error.code === `${what}-failed`) {
+        this.#tasks.parts.code.threw({ what, space, user: this.user, name }, error.cause);
+      }
       this.fail(error.code, error.message.slice(0, protocolLimits.textCharsMax));
       return undefined;
     }

@@ -50,12 +50,14 @@ export class AccessRule {
     const known = this.#ruleSpaces.get(space);
     if (known !== undefined) return known;
     const { app, code, areAlwaysInOneGroup } = this.#config;
+    const call = { what: 'access', space } as const;
     let named: unknown;
     try {
-      const ran = code.run({ what: 'access', space }, () => app.access?.from(space));
+      const ran = code.run(call, () => app.access?.from(space));
       if (ran.kind === 'stopped') return { space, reason: `access.from ${wasStopped(ran)}` };
       named = ran.result;
     } catch (error) {
+      code.threw(call, error);
       return { space, reason: `access.from has thrown: ${errorMessage(error)}` };
     }
     if (!isSpaceId(named)) return { space, reason: 'access.from must return the name of a space.' };
@@ -71,7 +73,8 @@ export class AccessRule {
   /** `rows`: those of the rule space. */
   answer(rows: Reader, user: string, space: SpaceId, mutation?: string): Answer {
     const { app, code } = this.#config;
-    const ran = code.run({ what: 'access', space, user }, (dev) =>
+    const call = { what: 'access', space, user } as const;
+    const ran = code.run(call, (dev) =>
       observe(app, rows, (tx): unknown => app.access?.right(tx, user, space, mutation), dev));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
@@ -79,7 +82,10 @@ export class AccessRule {
     const run = ran.result;
     const { reads } = run;
     const failed = (reason: string): Answer => ({ right: { space, reason }, reads });
-    if (!run.ok) return failed(`access.right has thrown: ${errorMessage(run.error)}`);
+    if (!run.ok) {
+      code.threw(call, run.error);
+      return failed(`access.right has thrown: ${errorMessage(run.error)}`);
+    }
     const { result } = run;
     if (result === undefined || result === null) return { right: 'none', reads };
     if (result === 'r' || result === 'w' || result === 'rw') return { right: result, reads };

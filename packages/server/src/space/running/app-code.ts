@@ -52,6 +52,7 @@ export interface AppCodeParts {
   readonly elapsedMs: () => number;
   readonly stopped: (call: AppCall, stopped: Stopped) => void;
   readonly rejectionUnused?: (call: AppCall, code: string) => void;
+  readonly threw?: (call: AppCall, error: unknown) => void;
 }
 
 export const plainly: AsApp = (_call, _limitMs, run) => ({ kind: 'done', result: run() });
@@ -82,6 +83,11 @@ export class AppCode {
   /** Reports that a mutation has called `reject(code)`, but was not rejected. */
   rejectionUnused(call: AppCall, code: string): void {
     if (!this.isVoid) this.#parts.rejectionUnused?.(call, code);
+  }
+
+  /** Reports what the app's code has thrown. */
+  threw(call: AppCall, error: unknown): void {
+    if (!this.isVoid) this.#parts.threw?.(call, error);
   }
 
   /** Builds at once every index that the code needs. Errors: those of `run`. */
