@@ -121,6 +121,15 @@ const bugs: readonly CombinedBug[] = [
     put: '[...step.updates]',
   },
   {
+    name: 'stale-undo-untold',
+    what: 'a replica compares only the name of a pending undo with the inverse at the commit',
+    breaks: "an undo that erases a teammate's edit is a conflict, which has the erased row",
+    features: ['undo stack'],
+    file: `${sdk}/replica/space/stale-undos.ts`,
+    find: 'sameValue([found.name, found.args], [name, args])',
+    put: 'found.name === name',
+  },
+  {
     name: 'invitation-admits-many',
     what: 'an invitation to a workspace is not used up',
     breaks: 'a stranger joins a workspace only by a valid invitation, which is then used up',

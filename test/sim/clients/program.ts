@@ -34,7 +34,8 @@ import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, shownIn, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
 import { withPresence } from './presences.js';
-import { Undoer } from './undoer.js';
+import { Slips } from './slips.js';
+import { Undoer, type UndoingClient } from './undoer.js';
 import { CANNOT_UNDO, drawMutation, drawPlain, type Drawn } from './workload.js';
 
 /**
@@ -106,6 +107,7 @@ export class SimProgram implements Viewer, Customer {
   #host: ReplicaHost<typeof app> | undefined;
   #across: AcrossView | undefined;
   #undoer: Undoer | undefined;
+  #slips: Slips | undefined;
   #isStarted = false;
   #spaces = new Map<string, ProgramSpace>();
   /** The spaces that the program has closed since its start. They must not go back in time. */
@@ -210,12 +212,16 @@ export class SimProgram implements Viewer, Customer {
       },
     });
     this.#host = host;
-    this.#undoer = !hasFeature(swarm, 'undo stack') ? undefined : new Undoer({
-      name: this.name,
-      spaces: () => [...this.#spaces.values()].map(({ open }) => open).filter(({ name }) => this.#rightTo(name) !== 'w'),
-      write: (open, call) => this.#mutate(open, call),
-      undo: (open, id) => this.#takeBack(open, id),
-    }, swarm, random.fork(`undoer-${world.now}`));
+    if (hasFeature(swarm, 'undo stack')) {
+      const client: UndoingClient = {
+        name: this.name,
+        spaces: () => [...this.#spaces.values()].map(({ open }) => open).filter(({ name }) => this.#rightTo(name) !== 'w'),
+        write: (open, call) => this.#mutate(open, call),
+        undo: (open, id) => this.#takeBack(open, id),
+      };
+      this.#undoer = new Undoer(client, swarm, random.fork(`undoer-${world.now}`));
+      this.#slips = new Slips(client, swarm, random.fork(`slips-${world.now}`));
+    }
     this.#isStarted = false;
     host.start(this.process.bound((result) => {
       if (!result.ok) throw result.error;
@@ -383,6 +389,7 @@ export class SimProgram implements Viewer, Customer {
     for (let i = random.int(1, swarm.burst + 1); i > 0; i--) this.writeIn(space.open.name, false);
     if (swarm.app.pins > 0) this.#lookBack(space);
     this.#undoer?.act();
+    this.#slips?.act();
     this.look();
   }
 
