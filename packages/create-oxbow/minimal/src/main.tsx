@@ -1,6 +1,7 @@
 import { defineClient } from '@oxbow/sdk';
 import { useConflicts, useLive, useReplica, useSpace } from '@oxbow/sdk/react';
 import { createRoot } from 'react-dom/client';
+import { v4 as uuid } from 'uuid';
 import app from './app.ts';
 
 const client = defineClient({
@@ -16,7 +17,7 @@ function Rooms({ user }: { user: string }) {
   const conflicts = useConflicts(team);
 
   function book(hour: number) {
-    const id = crypto.randomUUID();
+    const id = uuid();
     team?.mutate.book({ id, room: 'blue', hour, title: user, orElse: ['red'] });
   }
 

@@ -111,15 +111,17 @@ export const inspections = defineApp({
       },
     }),
 
-    // In the space of a site and month.
+    // In the space of a site and month. The page chooses the IDs of new rows, so that they stay the
+    // same in a retry. Only pages of earlier releases leave them out.
     plan: mutation({
       args: z.object({
+        id: id.optional(),
         site: id, checklist: id, title: name, due: z.iso.date(), questions: z.int().min(1).max(100),
       }),
       check: (_tx, { site, due }, { space }) =>
         space === monthSpace(site, monthOf(due)) || reject('wrong-month'),
-      apply: (tx, planned) =>
-        tx.inspection.put({ ...planned, id: tx.id(), state: 'open', approval: null }),
+      apply: (tx, { id = tx.id(), ...planned }) => (tx.inspection.has(id)
+        ? reject('exists') : tx.inspection.put({ ...planned, id, state: 'open', approval: null })),
     }),
     answer: mutation({
       version: 2,
@@ -136,9 +138,12 @@ export const inspections = defineApp({
     indexNotes,
     // A photo also counts if a colleague has finished the inspection meanwhile.
     addPhoto: mutation({
-      args: z.object({ inspection: id, file: z.string().max(100), type: photoType }),
+      args: z.object({
+        id: id.optional(), inspection: id, file: z.string().max(100), type: photoType,
+      }),
       check: (tx, { inspection }) => tx.inspection.has(inspection) || reject('no-such-inspection'),
-      apply: (tx, photo) => tx.photo.put({ ...photo, id: tx.id() }),
+      apply: (tx, { id = tx.id(), ...photo }) =>
+        (tx.photo.has(id) ? reject('exists') : tx.photo.put({ ...photo, id })),
     }),
     removePhoto: mutation({
       args: z.object({ id }),

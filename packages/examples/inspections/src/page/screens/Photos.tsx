@@ -6,6 +6,7 @@ import { OxbowError, type Space } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { useFile, useLive, useSpace } from '@oxbow/sdk/react';
 import { Suspense, useEffect, useState } from 'react';
+import { v4 as uuid } from 'uuid';
 import { PHOTO_BYTES_MAX, type Inspections } from '../../model/app.js';
 import { monthSpace } from '../../model/spaces.js';
 import { photoType, type Photo } from '../../model/tables.js';
@@ -31,7 +32,7 @@ export function Photos({ space, inspection, isEditable }: Props) {
   async function add(chosen: File): Promise<void> {
     const type = photoType.safeParse(chosen.type).data;
     if (type === undefined) throw new Error('It is not a JPEG, PNG or WebP picture.');
-    space.mutate.addPhoto({ inspection, type, file: await files(space).add(chosen) });
+    space.mutate.addPhoto({ id: uuid(), inspection, type, file: await files(space).add(chosen) });
   }
 
   async function addEach(chosen: readonly File[]): Promise<void> {

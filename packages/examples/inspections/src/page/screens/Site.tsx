@@ -2,6 +2,7 @@
 import type { Space } from '@oxbow/sdk';
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
 import type { SubmitEvent } from 'react';
+import { v4 as uuid } from 'uuid';
 import type { Inspections } from '../../model/app.js';
 import { addMonths, dayIn, lastDayOf, monthOf, today } from '../../model/days.js';
 import { siteLink } from '../../model/links.js';
@@ -54,7 +55,7 @@ function Plan({ site, month, space }: { site: MySite; month: string; space: Spac
     const checklist = checklists.find(({ id }) => id === form.get('checklist'));
     if (checklist === undefined) return;
     space.mutate.plan({
-      site: site.id, checklist: checklist.id, title: checklist.title,
+      id: uuid(), site: site.id, checklist: checklist.id, title: checklist.title,
       questions: checklist.questions.length, due: String(form.get('due')),
     });
     event.currentTarget.closest('details')?.removeAttribute('open');
