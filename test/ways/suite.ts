@@ -33,13 +33,14 @@ import { reports } from './topics/reports.js';
 import { rewind } from './topics/rewind.js';
 import { rules } from './topics/rules.js';
 import { runaway } from './topics/runaway.js';
+import { spaceLog } from './topics/space-log.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  queries, offline, calls, bytes, compaction, damage, backups,
+  queries, offline, calls, bytes, compaction, damage, backups, spaceLog,
 };
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.

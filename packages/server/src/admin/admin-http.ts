@@ -94,7 +94,12 @@ const SPACE_ORDERS: Readonly<Record<string, SpaceOrder['kind']>> = {
   '/cluster/space/forget-history': 'forget-history',
 };
 const FILE_PATHS = new Set(['piece', 'collect', 'sweep', 'adopt'].map((word) => `/cluster/files/${word}`));
-const SPACE_PATHS = new Set(['/cluster/space', '/cluster/space/rows', ...Object.keys(SPACE_ORDERS)]);
+const SPACE_PARTS: Readonly<Record<string, SpacePart>> = {
+  '/cluster/space': 'details',
+  '/cluster/space/rows': 'rows',
+  '/cluster/space/log': 'log',
+};
+const SPACE_PATHS = new Set([...Object.keys(SPACE_PARTS), ...Object.keys(SPACE_ORDERS)]);
 
 /** Derives the admin token from the cluster's secret, so that the secret itself is never sent. */
 export function adminTokenOf(secret: string): string {
@@ -219,10 +224,10 @@ function answerSpace(
   } else if (kind !== undefined) {
     options.order({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   } else {
-    const part = pathname === '/cluster/space' ? 'details' : 'rows';
+    const part = SPACE_PARTS[pathname] ?? 'details';
     options.readSpace(space, part).then(async (lines) => {
       if (lines === undefined) return json(response, 404, spaceUnknown(space));
-      if (part === 'rows') return sendLines(response, lines);
+      if (part !== 'details') return sendLines(response, lines);
       // reason: these lines are `SpaceDetails`, perhaps from another node.
       const details = await readJson(Readable.from(lines)) as SpaceDetails;
       return json(response, 200, { ...details, leader: options.leaderOf(space) ?? null });

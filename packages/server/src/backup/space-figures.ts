@@ -6,6 +6,7 @@ import { SERVER_REPLICA } from '../space/running/migrate.js';
 import type { RowBatch, StateStore, StoredSpace } from '../space/store/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { readChunk } from './backup-file.js';
+import { commitLines } from './commit-lines.js';
 import { decodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
 import {
   isEntryKey, isLedgerKey, isRowKey, isSpaceKey, isTransactionKey, ledgerKey, spaceNumberOf,
@@ -98,8 +99,8 @@ export function readSpace(
   });
 }
 
-/** A part of a space: `SpaceDetails` as JSON, or each row as a line of JSON. */
-export type SpacePart = 'details' | 'rows';
+/** A part of a space: `SpaceDetails` as JSON, or each row or kept commit as a line of JSON. */
+export type SpacePart = 'details' | 'rows' | 'log';
 
 /** Text that another node may still be sending. */
 export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
@@ -113,6 +114,7 @@ export async function readPart(
   // Only a load can tell an empty space from an unknown or deleted one.
   const stored = await readSpace(store, space);
   if (stored === undefined) return undefined;
+  if (part === 'log') return commitLines(space, stored.entries);
   return part === 'rows' ? rowLines(stored) : [`${JSON.stringify(detailsOf(space, stored))}\n`];
 }
 

@@ -12,6 +12,7 @@ import { Command, Option } from 'commander';
 import { errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
+import { commitLines } from '../backup/commit-lines.js';
 import { throughPartialFile } from '../backup/partial-backup.js';
 import {
   detailsOf, listSpaces, readSpace, rowLines, spaceUnknown, type SpaceDetails, type SpaceFigures,
@@ -34,11 +35,12 @@ import { giveThrough, importFile, type ImportFlags } from './import/import-file.
 import { withDatabaseOptions } from './asking/database-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { rewind } from './rewind.js';
+import { findCommits, logText, reachOf, type LogFilter, type ReadLog } from './space-log.js';
 import { nodeIn, placeOf, type Place, type PlaceFlags } from './space-place.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
 
-interface SpaceFlags extends StoreFlags, PlaceFlags {
+interface SpaceFlags extends StoreFlags, PlaceFlags, LogFilter {
   readonly files?: string;
   readonly json?: boolean;
   readonly to?: string;
@@ -70,6 +72,12 @@ export function spaceCommand(): Command {
     .argument('<space>', 'its name')
     .option('--json', 'prints it as JSON')
     .action((name: string, flags: SpaceFlags) => show(mustName(name), flags)));
+  command.addCommand(part('log', 'Prints the recent commits of a space: who has changed which rows, and when.')
+    .argument('<space>', 'its name')
+    .option('--row <table/key>', 'only the commits that wrote this row, or any row of a table')
+    .option('--user <user>', 'only the commits of this user')
+    .option('--json', 'prints one line of JSON for each')
+    .action((name: string, flags: SpaceFlags) => log(mustName(name), flags)));
   command.addCommand(withStoreOptions(part('export', 'Writes all rows of a space, one line of JSON for each.'))
     .argument('<space>', 'its name')
     .option('--to <file>', 'file to write; nothing is overwritten (default: standard output)')
@@ -154,6 +162,42 @@ async function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
   });
 }
 
+async function log(space: SpaceId, flags: SpaceFlags): Promise<void> {
+  const found = await withLogs(placeOf(flags), (read) => findCommits(read, space, flags));
+  if (found === undefined) throw unknown(space);
+  await print(flags.json === true ? linesOf(found.commits) : [`${logText(found, flags)}\n`]);
+  complain(reachOf(found));
+}
+
+async function withLogs<T>(place: Place, use: (read: ReadLog) => Promise<T>): Promise<T> {
+  if ('database' in place) {
+    return use((space) => new DatabaseData(place.database).readSpace(space, 'log'));
+  }
+  if ('node' in place) return use((space) => logFrom(place.node, space));
+  return withStoppedStore(place.data, ({ store, isWhole }) => {
+    if (!isWhole) warnOfKill('run the command again');
+    return use(async (space) => {
+      const stored = await readSpace(store, space);
+      return stored && commitLines(space, stored.entries);
+    });
+  });
+}
+
+async function logFrom(node: NodeFlags, space: SpaceId): ReturnType<ReadLog> {
+  try {
+    return await readNode(node, { path: pathOf('/log', space), waitMs: Infinity });
+  } catch (error) {
+    if (error instanceof OxbowError && error.code === 'space-unknown') return undefined;
+    throw error;
+  }
+}
+
+function warnOfKill(cure: string): void {
+  process.exitCode = EXIT_CAREFUL;
+  complain('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
+    `start the server, and ${cure} with --url.`);
+}
+
 async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
   const { at, files, to } = flags;
   const place = placeOf(flags);
@@ -178,10 +222,7 @@ async function exportRows(
     const stored = await readSpace(store, space);
     if (stored === undefined) throw unknown(space);
     await take(rowLines(stored));
-    if (isWhole) return;
-    process.exitCode = EXIT_CAREFUL;
-    complain('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
-      'start the server, and export again with --url.');
+    if (!isWhole) warnOfKill('export again');
   });
 }
 

@@ -3,6 +3,7 @@
  * spaces. Each request has a snapshot of its own, and needs no owner of a space.
  */
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { commitLines } from '../../../backup/commit-lines.js';
 import { mergeRecords, type Merged } from '../../../backup/merged-state.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
@@ -10,6 +11,8 @@ import {
 } from '../../../backup/space-figures.js';
 import { SpaceLines } from '../../../space/import/row-line.js';
 import { SERVER_REPLICA } from '../../../space/running/migrate.js';
+import type { KeptCommit } from '../../../space/store/state-store.js';
+import { StoredCommits } from '../../../space/store/stored-commits.js';
 import { headOf } from '../batch.js';
 import type { DatabaseUrl } from '../sql/url.js';
 import { DatabaseRecords } from './database-records.js';
@@ -68,6 +71,7 @@ export class DatabaseData {
         const details: SpaceDetails = { ...figures, tables: await tablesIn(snapshot, space) };
         return [`${JSON.stringify(details)}\n`];
       }
+      if (part === 'log') return commitLines(space, await commitsIn(snapshot, space, figures));
       // A space fits into the memory of a node. So a slow reader need not hold the snapshot.
       const lines: string[] = [];
       const records = await DatabaseRecords.open(snapshot, space);
@@ -132,6 +136,16 @@ async function figuresIn(snapshot: Snapshot, only: SpaceId | null): Promise<read
     }
   }
   return all;
+}
+
+async function commitsIn(
+  snapshot: Snapshot, space: SpaceId, { commits: newestCsn }: Figures,
+): Promise<readonly KeptCommit[]> {
+  const commits = new StoredCommits(newestCsn);
+  const pages = snapshot.pages<{ csn: number; entry: string }>(
+    `select csn, entry from ${snapshot.schema}.commit where space = $1 order by csn`, [space], 'entry');
+  for await (const page of pages) for (const { csn, entry } of page) commits.add(csn, entry);
+  return commits.finish().entries;
 }
 
 async function tablesIn(snapshot: Snapshot, space: SpaceId): Promise<SpaceDetails['tables']> {
