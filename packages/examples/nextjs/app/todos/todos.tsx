@@ -2,6 +2,7 @@
 import { useQuery } from '@oxbow/sdk/queries/react';
 import { useReplica, useSpace } from '@oxbow/sdk/react';
 import Link from 'next/link';
+import { v4 as uuid } from 'uuid';
 import type { Todo } from '@/lib/app';
 import { client } from '@/lib/client';
 
@@ -9,9 +10,14 @@ export function Todos({ user, server }: { user: string; server?: Todo[] }) {
   const replica = useReplica(client, user);
   const mutate = useSpace(replica, `todos/${user}`)?.mutate;
   const list = useQuery(replica, 'list', { spaces: [`todos/${user}`], server });
+
+  function add(form: FormData) {
+    mutate?.add({ id: uuid(), title: String(form.get('title')) });
+  }
+
   return (
     <fieldset disabled={!mutate}>
-      <form action={(form) => void mutate?.add(String(form.get('title')))}>
+      <form action={add}>
         <input name="title" placeholder="New todo" required maxLength={200} />
         <button>Add</button>
       </form>

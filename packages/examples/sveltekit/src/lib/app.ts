@@ -10,9 +10,9 @@ export default defineApp({
   tables: { todo: table<Todo>()({ key: 'id', indexes: { byTime: ['at'] } }) },
   mutations: {
     add: mutation({
-      args: z.string().max(200),
-      apply: (tx, title) =>
-        tx.todo.put({ id: tx.id(), title, done: false, at: tx.now }),
+      args: z.object({ id: z.uuid(), title: z.string().max(200) }),
+      check: (tx, { id }) => !tx.todo.has(id),
+      apply: (tx, todo) => tx.todo.put({ ...todo, done: false, at: tx.now }),
     }),
     tick: mutation({
       args: z.object({ id: z.string(), done: z.boolean() }),

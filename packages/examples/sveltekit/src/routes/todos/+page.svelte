@@ -1,5 +1,6 @@
 <script lang="ts">
   import { useQuery, useReplica, useSpace } from '@oxbow/sdk/svelte';
+  import { v4 as uuid } from 'uuid';
   import { client } from '#lib/client.ts';
 
   const { data } = $props();
@@ -14,7 +15,7 @@
 
   function add(event: SubmitEvent) {
     event.preventDefault();
-    mutate?.add(draft);
+    mutate?.add({ id: uuid(), title: draft });
     draft = '';
   }
 </script>
