@@ -14,6 +14,7 @@ import { systemEntropy } from './drivers/system-entropy.js';
 import type { Storage } from './drivers/storage/storage.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
+import { explain } from './protocol/data/explain.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { withdrawOnDeletion } from './host/withdrawal.js';
 import { loaded, loadedPart, whenLoaded } from './host/on-demand.js';
@@ -110,10 +111,10 @@ export async function openReplica<A extends AppDefinition>(
   mustBeList(sync, usage);
   // Programs in plain JavaScript may forget this option.
   if (!storage) {
-    throw new OxbowError('storage-missing', 'The storage option is missing. Use indexedDb(name) or memory().');
+    throw new OxbowError('storage-missing', explain('The storage option is missing. Use indexedDb(name) or memory().'));
   }
   if (typeof storage.open !== 'function') {
-    throw new OxbowError('bad-argument', 'Pass a storage, such as sqlite(db). If you have a promise of one, await it.');
+    throw new OxbowError('bad-argument', explain('Pass a storage, such as sqlite(db). If you have a promise of one, await it.'));
   }
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   for (const transport of transports) transport.check?.();

@@ -4,6 +4,7 @@ import { socketTransport, type ServerOptions } from './drivers/transport/transpo
 import type { Transport } from './drivers/transport/transport.js';
 import { loadedPart } from './host/on-demand.js';
 import { OxbowError } from './protocol/index.js';
+import { explain } from './protocol/data/explain.js';
 
 /**
  * Syncs with a server over WebSocket, or over HTTP while the network blocks WebSockets. `urls` is
@@ -39,7 +40,7 @@ export function server(
 ): Transport {
   return socketTransport(urls, { ...options, loadHttp }, (to, protocol) => {
     if (typeof WebSocket === 'undefined') {
-      throw new OxbowError('no-websocket', "There is no WebSocket here: import server from '@oxbow/sdk/node'.");
+      throw new OxbowError('no-websocket', explain("There is no WebSocket here: import server from '@oxbow/sdk/node'."));
     }
     return new WebSocket(to, protocol);
   }, typeof DecompressionStream === 'function' ? readerOnDemand : undefined);

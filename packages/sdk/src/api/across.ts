@@ -9,6 +9,7 @@ import type {
   AcrossTx, AppDefinition, KeyOf, Observed, Reader, TableName,
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import type { Waiting } from '../host/closing.js';
 import { Withdrawal } from '../host/withdrawal.js';
 import { Runner } from '../replica/log/runner.js';
@@ -175,7 +176,7 @@ export class Across<A extends AppDefinition> {
    * Errors: `query-in-query`, `part-unavailable`, `live-closed`.
    */
   query<R>(fn: (tx: AcrossTx<A>) => R, { view, isShared = false }: QueryOptions = {}): R {
-    mustBeFunction(fn, 'across.query((tx) => …)');
+    mustBeFunction(fn, explain('across.query((tx) => …)'));
     this.#parts.runner.mustBeIdle('query');
     const run = this.#observe(fn, view, isShared);
     if (!run.ok) throw run.error;
@@ -195,7 +196,7 @@ export class Across<A extends AppDefinition> {
    * Errors: `too-many-queries`.
    */
   live<R>(fn: (tx: AcrossTx<A>) => R, { view = 'tentative' }: ViewOptions = {}): LiveQuery<R> {
-    mustBeFunction(fn, 'across.live((tx) => …)');
+    mustBeFunction(fn, explain('across.live((tx) => …)'));
     return this.#parts.lives.open(() => this.#observe(fn, view, true), view);
   }
 
@@ -214,7 +215,7 @@ export class Across<A extends AppDefinition> {
     const space = this.#spaces?.spaceOf(table, key, options?.view);
     if (space !== undefined) return space;
     throw new OxbowError(
-      'row-missing', `None of these spaces has '${String(key)}' in '${table}'. Check first.`,
+      'row-missing', explain(() => `None of these spaces has '${String(key)}' in '${table}'. Check first.`),
     );
   }
 
@@ -228,7 +229,7 @@ export class Across<A extends AppDefinition> {
     const space = this.#spaces?.space(name);
     if (space !== undefined) return space;
     throw new OxbowError(
-      'space-not-open', `Space '${name}' is not in the list, or not open yet. Use replica.open.`,
+      'space-not-open', explain(() => `Space '${name}' is not in the list, or not open yet. Use replica.open.`),
     );
   }
 
@@ -247,7 +248,7 @@ export class Across<A extends AppDefinition> {
    * Returns a function that unsubscribes.
    */
   subscribe(fn: () => void): () => void {
-    mustBeFunction(fn, 'across.subscribe(() => …)');
+    mustBeFunction(fn, explain('across.subscribe(() => …)'));
     return this.#parts.listeners.add(fn);
   }
 
@@ -256,7 +257,7 @@ export class Across<A extends AppDefinition> {
    * query stays open.
    */
   close(): void {
-    this.#error = new OxbowError('live-closed', 'These spaces were closed. Call across() again.');
+    this.#error = new OxbowError('live-closed', explain('These spaces were closed. Call across() again.'));
     this.#parts.lives.closeAll();
     this.#spaces?.close();
   }

@@ -2,6 +2,7 @@
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
 import type { Clock } from '../drivers/clock.js';
 import { isSpaceId, OxbowError, type ReplicaId, type SpaceId } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import * as limits from '../protocol/data/limits.js';
 import type { SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
@@ -124,7 +125,7 @@ export class Replica<A extends AppDefinition> {
   get peers(): ConnectedPeers {
     const { peers } = this.#parts;
     if (peers !== undefined) return peers.connected;
-    throw new OxbowError('peers-missing', '`sync` has no peers(). Add it from @oxbow/sdk/peers.');
+    throw new OxbowError('peers-missing', explain('`sync` has no peers(). Add it from @oxbow/sdk/peers.'));
   }
 
   /**

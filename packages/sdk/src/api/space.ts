@@ -4,6 +4,7 @@ import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../model/i
 import type {
   BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
 } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
 import type { SpaceRight } from '../replica/space/known-right.js';
@@ -158,7 +159,7 @@ export class Space<A extends AppDefinition> {
    * Errors: `query-in-query`, and whatever `fn` throws.
    */
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
-    mustBeFunction(fn, 'space.query((tx) => …)');
+    mustBeFunction(fn, explain('space.query((tx) => …)'));
     return this.#parts.replica.query(fn, options);
   }
 
@@ -227,7 +228,7 @@ export class Space<A extends AppDefinition> {
    * Errors: `too-many-queries`.
    */
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
-    mustBeFunction(fn, 'space.live((tx) => …)');
+    mustBeFunction(fn, explain('space.live((tx) => …)'));
     return this.#parts.replica.live(fn, options);
   }
 
@@ -315,7 +316,7 @@ export class Space<A extends AppDefinition> {
    * that unsubscribes.
    */
   subscribe(fn: () => void): () => void {
-    mustBeFunction(fn, 'space.subscribe(() => …)');
+    mustBeFunction(fn, explain('space.subscribe(() => …)'));
     return this.#untilClosed(this.#parts.replica.subscribe(fn));
   }
 

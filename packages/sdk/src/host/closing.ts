@@ -4,6 +4,7 @@
  * for the save still succeeds.
  */
 import { OxbowError } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import { Withdrawal } from './withdrawal.js';
 
 /** Lets you stop waiting for an asynchronous call. */
@@ -113,7 +114,7 @@ const reasonOf = (signal: AbortSignal | undefined): unknown => (signal?.reason =
   : signal.reason);
 
 export const replicaClosed = (): OxbowError =>
-  new OxbowError('replica-closed', 'This replica is closed. Open it again.');
+  new OxbowError('replica-closed', explain('This replica is closed. Open it again.'));
 
 export const closeUnsaved = (cause: { readonly message: string } | undefined): OxbowError =>
   new OxbowError(

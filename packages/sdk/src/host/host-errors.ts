@@ -1,15 +1,16 @@
 /** The errors that a host returns or reports. */
 import { OxbowError } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import * as limits from '../protocol/data/limits.js';
 
 export const badSpace = (space: string): OxbowError =>
-  new OxbowError('bad-space', `'${space}' is not a valid space name: use 1 to 128 printable ASCII characters without blanks.`);
+  new OxbowError('bad-space', explain(() => `'${space}' is not a valid space name: use 1 to 128 printable ASCII characters without blanks.`));
 
 export const tooManySpaces = (): OxbowError =>
-  new OxbowError('too-many-spaces', `${limits.spacesOpenMax} spaces are open already. Call close() on those that are no longer used.`);
+  new OxbowError('too-many-spaces', explain(() => `${limits.spacesOpenMax} spaces are open already. Call close() on those that are no longer used.`));
 
 export const spaceClosed = (space: string): OxbowError =>
-  new OxbowError('space-not-open', `Space '${space}' was closed. Open it again.`);
+  new OxbowError('space-not-open', explain(() => `Space '${space}' was closed. Open it again.`));
 
 /**
  * A store notes which spaces have unsynced updates. With this before its name, a space has unsynced
@@ -25,4 +26,4 @@ export function evicted(unsynced: readonly string[]): OxbowError {
 }
 
 export const presenceMissing = (): OxbowError =>
-  new OxbowError('presence-missing', 'The app has no `presence`. Give defineApp a schema for it.');
+  new OxbowError('presence-missing', explain('The app has no `presence`. Give defineApp a schema for it.'));

@@ -4,6 +4,7 @@
  */
 import type { Link, Transport } from '../drivers/transport/transport.js';
 import { invariant } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import type { LinkId } from '../replica/primitives/outputs.js';
 
 interface Attempt {
@@ -29,7 +30,7 @@ export class HostLinks {
 
   connect(index: number, id: LinkId, address: string | undefined): void {
     const transport = this.#transports[index];
-    invariant(transport, 'there is such a transport');
+    invariant(transport, explain('there is such a transport'));
     const attempt: Attempt = {
       link: undefined,
       abandon: transport.connect({

@@ -8,6 +8,7 @@ import { MemoryStore } from '../drivers/storage/memory-store.js';
 import { failed, succeeded } from '../drivers/storage/store-queue.js';
 import type { Done, Store, StoreCondition } from '../drivers/storage/storage.js';
 import type { OxbowError} from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import { invariant, isSpaceId, ROWS_FIRST, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../replica/primitives/outputs.js';
@@ -124,7 +125,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * itself what to do after a call.
    */
   get machine(): ReplicaMachine<A> {
-    invariant(this.#machine, 'the replica has started');
+    invariant(this.#machine, explain('the replica has started'));
     return this.#machine;
   }
 
@@ -192,7 +193,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * `store-in-use`, `store-newer`, `store-unavailable`, `store-damaged`.
    */
   start(done: Done<void>): void {
-    invariant(this.phase === 'new', 'a host starts once');
+    invariant(this.phase === 'new', explain('a host starts once'));
     this.phase = 'starting';
     this.config.storage.open((opened) => {
       if (opened.ok) return this.useStore(opened.value, done);
@@ -801,7 +802,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   protected mustStore(): Store {
-    invariant(this.store, 'a running host has a store');
+    invariant(this.store, explain('a running host has a store'));
     return this.store;
   }
 

@@ -4,6 +4,7 @@
  * connection would come after a later one. The stored log could then have a hole.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Done, StoreOp } from './storage.js';
 
@@ -23,8 +24,8 @@ export function refusal(ops: readonly StoreOp[]): OxbowError | undefined {
   if (op === undefined) return undefined;
   return new OxbowError(
     'store-key-too-long',
-    `Cannot write to '${op.collection}': the key has ${op.key.length} code units ` +
-      `of at most ${limits.storeKeyUnitsMax}. Shorten the names in it.`,
+    explain(() => `Cannot write to '${op.collection}': the key has ${op.key.length} code units ` +
+      `of at most ${limits.storeKeyUnitsMax}. Shorten the names in it.`),
   );
 }
 
@@ -142,7 +143,7 @@ export class StoreQueue {
   #closed(): OxbowError {
     return new OxbowError(
       'store-closed',
-      `The store '${this.#name}' is closed. Open it again.`,
+      explain(() => `The store '${this.#name}' is closed. Open it again.`),
     );
   }
 

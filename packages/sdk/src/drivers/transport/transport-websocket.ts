@@ -5,6 +5,7 @@
  * the socket's buffer. Where no socket gets through, fallback.ts turns to HTTP.
  */
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
 import { isReactNative } from '../react-native.js';
@@ -135,7 +136,7 @@ function mustBeSome(urls: readonly string[]): readonly [string, ...string[]] {
   const problem = bad === undefined
     ? `A server has 1 to ${limits.addressesMax} addresses, not ${urls.length}.`
     : `'${withoutQuery(bad)}' is not the address of a server.`;
-  throw new OxbowError('bad-server-url', `${problem} Use a ws: or wss: URL.`);
+  throw new OxbowError('bad-server-url', explain(() => `${problem} Use a ws: or wss: URL.`));
 }
 
 /** Expo has a `location` during development, but its sockets don't use it. */
@@ -144,7 +145,7 @@ function mustResolve(urls: readonly string[]): void {
   if (path === undefined || (!isReactNative() && /^http/.test(globalThis.location?.href))) return;
   throw new OxbowError(
     'bad-server-url',
-    `'${withoutQuery(path)}' is a path, which works only in a web page. Use a ws: or wss: URL.`,
+    explain(() => `'${withoutQuery(path)}' is a path, which works only in a web page. Use a ws: or wss: URL.`),
   );
 }
 

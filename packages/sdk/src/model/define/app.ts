@@ -4,6 +4,7 @@
  * when the first update fails.
  */
 import { isReserved, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
 import type { AnyTable, App, MutationOf, QueryOf, ReadTx, ReportOf } from './inference.js';
 import * as modelLimits from '../values/limits.js';
@@ -79,16 +80,16 @@ export function defineApp<
 }): App<T, M> & {
   readonly presence: P; readonly reports: Reports<T, R>; readonly queries: Queries<T, Q>;
 } {
-  must(typeof options === 'object' && options !== null, 'defineApp takes an object');
+  must(typeof options === 'object' && options !== null, explain('defineApp takes an object'));
   const { name, version, tables, mutations } = options;
-  mustBeName(name, 'the app');
-  mustBeVersion(version, 'the app');
+  mustBeName(name, explain('the app'));
+  mustBeVersion(version, explain('the app'));
   const { files, minVersion } = options;
   const isInRange = minVersion === undefined
     || (Number.isInteger(minVersion) && minVersion >= 1 && minVersion <= version);
-  must(isInRange, "minVersion must be a whole number from 1 to the app's version");
+  must(isInRange, explain("minVersion must be a whole number from 1 to the app's version"));
   const isFiles = files === undefined || (typeof files === 'object' && (files?.bytesMax ?? 1) > 0);
-  must(isFiles, 'files must be {} or { bytesMax } with a number above 0');
+  must(isFiles, explain('files must be {} or { bytesMax } with a number above 0'));
   mustBeRecord(tables, 'tables', modelLimits.tablesMax);
   mustBeRecord(mutations, 'mutations', modelLimits.mutationsMax);
   const shapes = new Map<string, TableShape>();
@@ -104,7 +105,7 @@ export function defineApp<
   const access = options.access as AccessRule | undefined;
   if (access !== undefined) {
     const isRule = typeof access?.from === 'function' && typeof access.right === 'function';
-    must(isRule, 'access needs the functions from and right');
+    must(isRule, explain('access needs the functions from and right'));
   }
   // reason: without the option, P is undefined.
   const presence = options.presence as P;
@@ -127,27 +128,27 @@ export function defineApp<
 
 function mustBeMadeBy(maker: string, byName: object): void {
   for (const [name, given] of Object.entries(byName)) {
-    mustBeName(name, `${maker} '${name}'`);
-    must(typeof given === 'function', `${maker} '${name}' must be created with ${maker}({…})`);
+    mustBeName(name, explain(() => `${maker} '${name}'`));
+    must(typeof given === 'function', explain(() => `${maker} '${name}' must be created with ${maker}({…})`));
   }
 }
 
 function shapeOf(name: string, definition: unknown, version: number): TableShape {
-  const where = `table '${name}'`;
+  const where = explain(() => `table '${name}'`);
   mustBeName(name, where);
-  must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} already exists`);
+  must(!RESERVED.has(name), explain(() => `${where} has a reserved name: tx.${name} already exists`));
   must(
     definition instanceof TableDefinition,
-    `${where} must be created with table({…}). If it was, @oxbow/sdk is loaded twice: keep one copy`,
+    explain(() => `${where} must be created with table({…}). If it was, @oxbow/sdk is loaded twice: keep one copy`),
   );
   const { key, indexes, schema, migrate, writer, rewind } = definition;
-  mustBeField(key, `the key of ${where}`);
-  mustBeRecord(indexes, `the indexes of ${where}`, modelLimits.indexesPerTableMax);
-  if (schema !== undefined) mustBeSchema(schema, `the schema of ${where}`);
+  mustBeField(key, explain(() => `the key of ${where}`));
+  mustBeRecord(indexes, explain(() => `the indexes of ${where}`), modelLimits.indexesPerTableMax);
+  if (schema !== undefined) mustBeSchema(schema, explain(() => `the schema of ${where}`));
   const steps = Object.entries(migrate).map(([to, step]) => {
     const isFitting = Number(to) > 1 && Number(to) <= version;
-    must(isFitting, `${where} migrates to version ${to}, but steps go from 2 to the app's version`);
-    must(typeof step === 'function', `the step of ${where} to version ${to} must be a function`);
+    must(isFitting, explain(() => `${where} migrates to version ${to}, but steps go from 2 to the app's version`));
+    must(typeof step === 'function', explain(() => `the step of ${where} to version ${to} must be a function`));
     return [Number(to), step] as const;
   });
   return {
@@ -159,15 +160,15 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
 function indexesOf(
   name: string, parts: readonly (string | ListPart)[], where: string,
 ): IndexShape[] {
-  const what = `index '${name}' of ${where}`;
+  const what = explain(() => `index '${name}' of ${where}`);
   mustBeName(name, what);
-  must(Array.isArray(parts) && parts.length > 0, `${what} must be a list of fields`);
-  must(parts.length <= modelLimits.indexFieldsMax, `${what} has too many fields`);
-  must(new Set(parts).size === parts.length, `${what} names a field twice`);
+  must(Array.isArray(parts) && parts.length > 0, explain(() => `${what} must be a list of fields`));
+  must(parts.length <= modelLimits.indexFieldsMax, explain(() => `${what} has too many fields`));
+  must(new Set(parts).size === parts.length, explain(() => `${what} names a field twice`));
   const [list, second] = parts.filter(isListPart);
-  must(second === undefined, `${what} has more than one each() or words()`);
+  must(second === undefined, explain(() => `${what} has more than one each() or words()`));
   const fields = parts.filter((part): part is string => !isListPart(part));
-  for (const field of [...fields, ...list?.fields ?? []]) mustBeField(field, `a field of ${what}`);
+  for (const field of [...fields, ...list?.fields ?? []]) mustBeField(field, explain(() => `a field of ${what}`));
   if (list === undefined) return [{ name, fields }];
   const at = parts.indexOf(list);
   const index = { name, fields, list: { ...list, at } };
@@ -179,22 +180,22 @@ const isListPart = (part: unknown): part is ListPart =>
   typeof part === 'object' && part !== null && 'fields' in part;
 
 function definitionOf(name: string, given: unknown): MutationDefinition {
-  const where = `mutation '${name}'`;
+  const where = explain(() => `mutation '${name}'`);
   mustBeName(name, where);
-  must(typeof given === 'function', `${where} must be created with mutation({…})`);
+  must(typeof given === 'function', explain(() => `${where} must be created with mutation({…})`));
   const options: unknown = given();
-  must(typeof options === 'object' && options !== null, `${where} must be created with mutation({…})`);
+  must(typeof options === 'object' && options !== null, explain(() => `${where} must be created with mutation({…})`));
   // reason: the compiler checked the types where the mutation was written. The lines below check
   // what is visible at run time.
   const definition = options as MutationDefinition;
-  must(typeof definition.apply === 'function', `${where} has no apply function`);
+  must(typeof definition.apply === 'function', explain(() => `${where} has no apply function`));
   mustBeFunctions(definition, ['spaces', 'check', 'alternatives', 'merge', 'inverse'], where);
   const { ifNeededIsRefused: policy = 'keep' } = definition;
-  must(POLICIES.has(policy), `ifNeededIsRefused of ${where} must be keep, reject or review`);
+  must(POLICIES.has(policy), explain(() => `ifNeededIsRefused of ${where} must be keep, reject or review`));
   if (definition.server !== undefined) {
-    mustBeFunctions(definition.server, ['authorize', 'check', 'after'], `the server part of ${where}`);
+    mustBeFunctions(definition.server, ['authorize', 'check', 'after'], explain(() => `the server part of ${where}`));
   }
-  if (definition.args !== undefined) mustBeSchema(definition.args, `args of ${where}`);
+  if (definition.args !== undefined) mustBeSchema(definition.args, explain(() => `args of ${where}`));
   mustBeVersion(definition.version ?? 1, where);
   mustHaveValidUpgrades(definition, where);
   return definition;
@@ -210,11 +211,11 @@ function mustHaveValidUpgrades(
   const steps = Object.entries(upgrade);
   for (const [from, step] of steps) {
     const below = Number(from) >= 1 && Number(from) < version;
-    must(below, `${where} has an upgrade of version ${from}, which is not below its own`);
-    must(typeof step === 'function', `the upgrade of version ${from} of ${where} must be a function`);
+    must(below, explain(() => `${where} has an upgrade of version ${from}, which is not below its own`));
+    must(typeof step === 'function', explain(() => `the upgrade of version ${from} of ${where} must be a function`));
     const next = Number(from) + 1;
     const isLed = next === version || next in upgrade;
-    must(isLed, `${where} has an upgrade of version ${from}, but none of version ${next}`);
+    must(isLed, explain(() => `${where} has an upgrade of version ${from}, but none of version ${next}`));
   }
 }
 
@@ -226,7 +227,7 @@ function mustBeFunctions(
   const found = new Map<string, unknown>(Object.entries(rules));
   for (const name of names) {
     const rule = found.get(name);
-    must(rule === undefined || typeof rule === 'function', `${name} of ${where} must be a function`);
+    must(rule === undefined || typeof rule === 'function', explain(() => `${name} of ${where} must be a function`));
   }
 }
 
@@ -239,29 +240,29 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 const mustBeName = (name: string, where: string): void => {
   must(
     typeof name === 'string' && name.length <= modelLimits.nameCharsMax && NAME.test(name),
-    `the name of ${where} must be 1 to ${modelLimits.nameCharsMax} letters, digits, _ or -`,
+    explain(() => `the name of ${where} must be 1 to ${modelLimits.nameCharsMax} letters, digits, _ or -`),
   );
-  must(!isReserved(name) && name !== 'then', `the name of ${where} is reserved in JavaScript`);
+  must(!isReserved(name) && name !== 'then', explain(() => `the name of ${where} is reserved in JavaScript`));
 };
 
 const mustBeField = (field: string, where: string): void =>
-  must(typeof field === 'string' && field !== '' && !isReserved(field), `${where} must be a field name`);
+  must(typeof field === 'string' && field !== '' && !isReserved(field), explain(() => `${where} must be a field name`));
 
 const mustBeVersion = (version: number, where: string): void =>
-  must(Number.isSafeInteger(version) && version >= 1, `the version of ${where} must be a positive integer`);
+  must(Number.isSafeInteger(version) && version >= 1, explain(() => `the version of ${where} must be a positive integer`));
 
 function mustBeSchema(schema: AnySchema, where: string): void {
   // reason: a schema may be an object or a function with properties, so its property is read as
   // unknown.
   const found = schema as { readonly '~standard'?: { readonly validate?: unknown } } | null;
-  must(typeof found?.['~standard']?.validate === 'function', `${where} must be a Standard Schema`);
+  must(typeof found?.['~standard']?.validate === 'function', explain(() => `${where} must be a Standard Schema`));
 }
 
 function mustBeRecord(value: object, where: string, max: number): void {
-  must(typeof value === 'object' && value !== null && !Array.isArray(value), `${where} must be an object`);
-  must(Object.keys(value).length <= max, `${where} has more than ${max} entries`);
+  must(typeof value === 'object' && value !== null && !Array.isArray(value), explain(() => `${where} must be an object`));
+  must(Object.keys(value).length <= max, explain(() => `${where} has more than ${max} entries`));
 }
 
 function must(condition: boolean, sentence: string): asserts condition {
-  if (!condition) throw new OxbowError('bad-app', `Cannot define the app: ${sentence}.`);
+  if (!condition) throw new OxbowError('bad-app', explain(() => `Cannot define the app: ${sentence}.`));
 }

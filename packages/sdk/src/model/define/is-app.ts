@@ -3,6 +3,7 @@
  * app, which looks much like the app.
  */
 import { isMap } from '../../protocol/data/any-realm.js';
+import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { AppDefinition } from './definition.js';
 
@@ -16,5 +17,5 @@ export function isApp(value: unknown): value is AppDefinition {
 /** Errors: `bad-app`. */
 export function mustBeApp(value: unknown): asserts value is AppDefinition {
   if (isApp(value)) return;
-  throw new OxbowError('bad-app', 'This is not an app. Pass what defineApp returned, not its module.');
+  throw new OxbowError('bad-app', explain('This is not an app. Pass what defineApp returned, not its module.'));
 }

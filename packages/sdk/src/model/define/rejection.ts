@@ -3,6 +3,7 @@
  * Throwing that value has the same effect.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Value } from '../../protocol/index.js';
 
@@ -59,7 +60,7 @@ export function reject(code: string, detail?: Value): Rejection {
   if (typeof code !== 'string' || code === '' || code.length > limits.codeCharsMax) {
     throw new OxbowError(
       'bad-rejection',
-      `A rejection needs a code of 1 to ${limits.codeCharsMax} chars, such as 'room-full'.`,
+      explain(() => `A rejection needs a code of 1 to ${limits.codeCharsMax} chars, such as 'room-full'.`),
     );
   }
   ear[MARK]?.(code);

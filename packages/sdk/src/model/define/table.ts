@@ -5,6 +5,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
 import type { Steps, StepsTo } from './step-types.js';
 import type { ListPart } from '../rows/table-shape.js';
@@ -149,5 +150,5 @@ export function table<
 export function table(options?: LooseOptions): unknown {
   if (options === undefined) return (later: LooseOptions) => new TableDefinition(later);
   if (typeof options === 'object' && options !== null) return new TableDefinition(options);
-  throw new OxbowError('bad-app', "table() takes an object: { key, indexes, schema }.");
+  throw new OxbowError('bad-app', explain("table() takes an object: { key, indexes, schema }."));
 }

@@ -3,6 +3,7 @@
  * index keys to rows.
  */
 import { invariant, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, PageRow, Row } from '../../protocol/index.js';
 import { OrderedMap, pairsOf } from './ordered-map.js';
 import type { MapCursor, Sleeper } from './ordered-map.js';
@@ -79,7 +80,7 @@ export class TableData {
     const keys: KeyText[] = [];
     const rows: Row[] = [];
     for (const [key, row] of entries) {
-      invariant(keys.length === 0 || key > (keys.at(-1) ?? ''), 'rows are loaded in key order');
+      invariant(keys.length === 0 || key > (keys.at(-1) ?? ''), explain('rows are loaded in key order'));
       keys.push(key);
       rows.push(row);
     }
@@ -122,7 +123,7 @@ export class TableData {
     const { from, to } = range;
     if (index === PRIMARY) return new RowHits(this.#rows.cursor(from, to, reverse));
     const tree = this.#indexes.find(({ shape }) => shape.name === index);
-    if (tree === undefined) throw new OxbowError('bad-query', `There is no index '${index}'.`);
+    if (tree === undefined) throw new OxbowError('bad-query', explain(() => `There is no index '${index}'.`));
     if (tree.words) return tree.words.scan(range, reverse, this.#rows);
     const part = tree.parts.find((one) => covers(one.range, range)) ?? this.#look(tree, range);
     return new PartHits(part.hits.cursor(from, to, reverse));

@@ -3,6 +3,7 @@
  * So `tx.booking` needs no proxy, and a transaction allocates only the tables that it uses.
  */
 import { calledAt, invariant, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import { TableAccess } from './table-access.js';
 import type { TableShape } from './table-shape.js';
 import type { Transaction } from './transaction.js';
@@ -51,7 +52,7 @@ export class TxCore {
     const transaction = this.#transaction.in(space);
     if (transaction === undefined) {
       throw new OxbowError(
-        'space-not-named', `Cannot use tx.in('${space}'): \`spaces\` does not return that space.`,
+        'space-not-named', explain(() => `Cannot use tx.in('${space}'): \`spaces\` does not return that space.`),
       );
     }
     if (transaction === home.#transaction) return home;
@@ -87,7 +88,7 @@ export function txClass(shapes: Iterable<TableShape>): TxClass {
     }
   }
   for (const shape of shapes) {
-    invariant(!RESERVED.has(shape.name), 'no table has the name of a property of tx');
+    invariant(!RESERVED.has(shape.name), explain('no table has the name of a property of tx'));
     const at = slot++;
     Object.defineProperty(AppTx.prototype, shape.name, {
       get(this: TxCore): TableAccess {

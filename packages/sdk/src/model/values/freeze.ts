@@ -5,6 +5,7 @@
  * read, not when a space is opened.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 
 /**
  * Freezes plain objects, arrays, `Date`, `Map` and `Set`, with all that is inside them.
@@ -50,7 +51,7 @@ function locksOf(
   { name, prototype }: DateConstructor | MapConstructor | SetConstructor,
 ): PropertyDescriptorMap {
   const value = (): never => {
-    throw new OxbowError('value-shared', `Cannot change a ${name} of a row in place. Change a copy of it.`);
+    throw new OxbowError('value-shared', explain(() => `Cannot change a ${name} of a row in place. Change a copy of it.`));
   };
   const methods = Object.getOwnPropertyNames(prototype).filter((method) => CHANGES.test(method));
   return Object.fromEntries(methods.map((method) => [method, { value }]));

@@ -16,6 +16,7 @@
  * of the 64 bits of its double, changed so that they sort like the numbers, in digits of 6 bits.
  */
 import { isDate } from '../../protocol/data/any-realm.js';
+import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import * as modelLimits from './limits.js';
@@ -298,15 +299,15 @@ function bigintOf(digits: string, text: KeyText): bigint {
 const badKey = (what: string): OxbowError =>
   new OxbowError(
     'bad-key',
-    `Cannot use ${what} as a key or in an indexed field. ` +
-      'Use a string, number, boolean, null, date or bigint.',
+    explain(() => `Cannot use ${what} as a key or in an indexed field. ` +
+      'Use a string, number, boolean, null, date or bigint.'),
   );
 
 const tooLong = (chars: number): OxbowError =>
   new OxbowError(
     'bad-key',
-    `A key is too long: ${chars} chars as key text, at most ${modelLimits.keyCharsMax}.`,
+    explain(() => `A key is too long: ${chars} chars as key text, at most ${modelLimits.keyCharsMax}.`),
   );
 
 const badText = (text: KeyText): OxbowError =>
-  new OxbowError('bad-key', `Not the text of a key: ${JSON.stringify(text.slice(0, 40))}.`);
+  new OxbowError('bad-key', explain(() => `Not the text of a key: ${JSON.stringify(text.slice(0, 40))}.`));

@@ -4,6 +4,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { Value } from '../../protocol/index.js';
 import * as modelLimits from './limits.js';
 import { isPromise } from './synchronous.js';
@@ -28,7 +29,7 @@ export function resultOf<T>(
   if (isPromise(result)) {
     throw new OxbowError(
       'schema-async',
-      'A schema returned a promise. Use one without async checks.',
+      explain('A schema returned a promise. Use one without async checks.'),
     );
   }
   return result;

@@ -7,6 +7,7 @@
  * again. So the failure is handled here.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 
 /**
  * Tells whether the value is a promise. If so, its failure is handled from now on and does no harm.
@@ -22,7 +23,7 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
 /** Errors: `bad-mutation` for a promise. */
 export function mustBeDone<T>(value: T): T {
   if (!isPromise(value)) return value;
-  throw new OxbowError('bad-mutation', 'A mutation must be synchronous, but this one returned a promise.');
+  throw new OxbowError('bad-mutation', explain('A mutation must be synchronous, but this one returned a promise.'));
 }
 
 const ignore = (): void => undefined;

@@ -5,12 +5,14 @@
  */
 import * as limits from './limits.js';
 import type { ReplicaId, SpaceId } from './ids.js';
+import { explain } from './explain.js';
 
 /** Thrown inside decoders. The decoder's exported function turns it into an `OxbowError`. */
 export class BadField extends Error {
   readonly path: string;
   readonly problem: string;
-  constructor(path: string, problem: string) {
+  /** The default serves a page that was built for production (explain.ts). */
+  constructor(path: string, problem = 'is not valid') {
     super(`${path} ${problem}`);
     this.path = path;
     this.problem = problem;
@@ -28,7 +30,7 @@ export function within(error: unknown, outer: string): unknown {
 
 export function fieldsOf(value: unknown, path: string): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new BadField(path, 'is not an object');
+    throw new BadField(path, explain('is not an object'));
   }
   // reason: an object from JSON.parse, whose fields are all unknown.
   return value as Fields;
@@ -38,15 +40,15 @@ export function integer(
   value: unknown, path: string, min = 0, max = Number.MAX_SAFE_INTEGER,
 ): number {
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < min || value > max) {
-    throw new BadField(path, `is not an integer from ${min} to ${max}`);
+    throw new BadField(path, explain(() => `is not an integer from ${min} to ${max}`));
   }
   return value;
 }
 
 /** Any text up to a maximum length. */
 export function text(value: unknown, path: string, charsMax: number): string {
-  if (typeof value !== 'string') throw new BadField(path, 'is not a string');
-  if (value.length > charsMax) throw new BadField(path, `is longer than ${charsMax} chars`);
+  if (typeof value !== 'string') throw new BadField(path, explain('is not a string'));
+  if (value.length > charsMax) throw new BadField(path, explain(() => `is longer than ${charsMax} chars`));
   return value;
 }
 
@@ -56,7 +58,7 @@ export function text(value: unknown, path: string, charsMax: number): string {
  */
 export function keyString(value: unknown, path: string, charsMax: number): string {
   const string = text(value, path, charsMax);
-  if (!isWellFormed(string)) throw new BadField(path, 'is not well-formed Unicode');
+  if (!isWellFormed(string)) throw new BadField(path, explain('is not well-formed Unicode'));
   return string;
 }
 
@@ -79,12 +81,12 @@ export const isSpaceId = (value: unknown): value is SpaceId =>
   PRINTABLE.test(value) && !isReserved(value);
 
 export function replicaId(value: unknown, path: string): ReplicaId {
-  if (!isReplicaId(value)) throw new BadField(path, 'is not a replica id');
+  if (!isReplicaId(value)) throw new BadField(path, explain('is not a replica id'));
   return value;
 }
 
 export function spaceId(value: unknown, path: string): SpaceId {
-  if (!isSpaceId(value)) throw new BadField(path, 'is not a space id');
+  if (!isSpaceId(value)) throw new BadField(path, explain('is not a space id'));
   return value;
 }
 
@@ -100,7 +102,7 @@ export const isLinkUrl = (value: unknown): value is string =>
   PRINTABLE.test(value) && LINK_URL.test(value);
 
 export function linkUrl(value: unknown, path: string): string {
-  if (!isLinkUrl(value)) throw new BadField(path, 'is not an address of a link');
+  if (!isLinkUrl(value)) throw new BadField(path, explain('is not an address of a link'));
   return value;
 }
 
@@ -115,17 +117,17 @@ export function history(value: unknown, path: string): string {
 /** The name of a table, a mutation or an app. */
 export function name(value: unknown, path: string, charsMax: number): string {
   const string = keyString(value, path, charsMax);
-  if (string === '') throw new BadField(path, 'is empty');
-  if (isReserved(string)) throw new BadField(path, 'is a reserved name');
-  if (string.includes('\u0000')) throw new BadField(path, 'contains a zero char');
+  if (string === '') throw new BadField(path, explain('is empty'));
+  if (isReserved(string)) throw new BadField(path, explain('is a reserved name'));
+  if (string.includes('\u0000')) throw new BadField(path, explain('contains a zero char'));
   return string;
 }
 
 export function list<T>(
   value: unknown, path: string, lengthMax: number, one: (item: unknown) => T,
 ): T[] {
-  if (!Array.isArray(value)) throw new BadField(path, 'is not a list');
-  if (value.length > lengthMax) throw new BadField(path, `has more than ${lengthMax} items`);
+  if (!Array.isArray(value)) throw new BadField(path, explain('is not a list'));
+  if (value.length > lengthMax) throw new BadField(path, explain(() => `has more than ${lengthMax} items`));
   const items: T[] = [];
   let i = 0;
   try {
@@ -149,7 +151,7 @@ export function vector<Id extends string = ReplicaId>(
   let count = 0;
   for (const id in fields) {
     if (!Object.hasOwn(fields, id)) continue;
-    if (++count > limits.vectorReplicasMax) throw new BadField(path, 'names too many');
+    if (++count > limits.vectorReplicasMax) throw new BadField(path, explain('names too many'));
     numbers[readId(id, path)] = integer(fields[id], path, least);
   }
   return numbers;

@@ -15,7 +15,8 @@ export class OxbowError extends Error {
   /** Identifies the kind of error, and stays the same in later versions. See docs/errors.md. */
   readonly code: string;
   constructor(code: string, message: string, options?: { cause?: unknown }) {
-    super(message, options);
+    // A page that was built for production lacks some messages (explain.ts).
+    super(message || `See '${code}' in @oxbow/sdk/docs/errors.md. A development build says more.`, options);
     this.name = 'OxbowError';
     this.code = code;
   }
@@ -45,7 +46,7 @@ const isError = (error: unknown): error is Error =>
  * A failed invariant is a bug in this package. It throws, so that the stack trace shows the place.
  */
 export function invariant(condition: unknown, sentence: string): asserts condition {
-  if (!condition) throw new OxbowError('invariant', `Invariant broken: ${sentence}`);
+  if (!condition) throw new OxbowError('invariant', sentence && `Invariant broken: ${sentence}`);
 }
 
 export function unreachable(value: never): never {

@@ -17,6 +17,7 @@ import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import { pageHash } from '../wire/page.js';
 import { parsed } from '../wire/record-codec.js';
+import { explain } from '../data/explain.js';
 
 export const SLICED = '{"kind":"sliced"}';
 /** A slice that no frame has used for this long is dropped. */
@@ -134,9 +135,9 @@ export class SliceReceiver {
       if (isLost || index !== this.#begun.length) return { kind: 'gap' };
       const part = known?.text ?? text(fields['text'], 'text', SLICE_CHARS_MAX);
       const isLast = fields['isLast'] === true;
-      if (!isLast && part.length < SLICE_CHARS_MIN) throw new BadField('text', 'is too short');
+      if (!isLast && part.length < SLICE_CHARS_MIN) throw new BadField('text', explain('is too short'));
       const chars = this.#begun.reduce((sum, slice) => sum + slice.text.length, part.length);
-      if (chars > limits.frameCharsMax) throw new BadField('text', 'makes the frame too long');
+      if (chars > limits.frameCharsMax) throw new BadField('text', explain('makes the frame too long'));
       const hash = known?.hash ?? pageHash(space, part);
       const same = this.#held.get(hash)?.text;
       const shared = same === part ? same : part;
@@ -161,7 +162,7 @@ export class SliceReceiver {
     const slices = this.#begun.splice(0);
     const frame = slices.map((slice) => slice.text).join('');
     const kind = HEAD.exec(frame)?.[1];
-    if (kind === undefined) throw new BadField('text', 'is not a frame that can be sliced');
+    if (kind === undefined) throw new BadField('text', explain('is not a frame that can be sliced'));
     for (const slice of slices) {
       // Each link gets the results of all live queries again, and could carry little else.
       if (kind === 'answer') slice.isPromised = false;

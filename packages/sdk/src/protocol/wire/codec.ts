@@ -17,6 +17,7 @@ import {
   encodeEntry, encodeRows, encodeUpdate, parsed, readEntry, readMark, readRows, readUpdate,
   readUser,
 } from './record-codec.js';
+import { explain } from '../data/explain.js';
 
 /** Errors: `bad-value`, `message-too-large`. */
 export function encodeMessage(message: Message): string {
@@ -178,15 +179,15 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
 
 /** The compiler makes sure that no kind was forgotten. A peer can still send an unknown one. */
 function refuseKind(kind: never): never {
-  if (typeof kind !== 'string') throw new BadField('kind', 'is not a string');
-  throw new BadField('kind', 'is not known');
+  if (typeof kind !== 'string') throw new BadField('kind', explain('is not a string'));
+  throw new BadField('kind', explain('is not known'));
 }
 
 function readHello(fields: Fields): Hello {
   const versions = list(fields.versions, 'versions', 2, (item) => integer(item, '', 1));
   const [oldest, newest] = versions;
   if (oldest === undefined || newest === undefined || oldest > newest) {
-    throw new BadField('versions', 'is not a range');
+    throw new BadField('versions', explain('is not a range'));
   }
   const hello: Hello = {
     kind: 'hello',
@@ -220,7 +221,7 @@ function readRecovery(value: unknown): NonNullable<Open['recovery']> {
 function readOpen(fields: Fields): Open {
   const wants = fields.wants;
   if (wants !== 'all' && wants !== 'updates') {
-    throw new BadField('wants', 'is neither all nor updates');
+    throw new BadField('wants', explain('is neither all nor updates'));
   }
   return {
     kind: 'open',
@@ -318,14 +319,14 @@ export function readSummary(value: unknown): Summary {
     vector: vector(fields.vector, 'summary.vector'),
   };
   if (summary.history === '' && summary.csn > 0) {
-    throw new BadField('summary.history', 'is empty although something is committed');
+    throw new BadField('summary.history', explain('is empty although something is committed'));
   }
   return summary;
 }
 
 function hash(value: unknown, path: string): string {
   const string = keyString(value, path, limits.hashCharsMax);
-  if (string === '') throw new BadField(path, 'is empty');
+  if (string === '') throw new BadField(path, explain('is empty'));
   return string;
 }
 

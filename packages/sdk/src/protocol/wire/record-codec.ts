@@ -17,6 +17,7 @@ import type {
 } from '../data/update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
 import { exactJson } from '../data/exact-json.js';
+import { explain } from '../data/explain.js';
 
 const texts = new WeakMap<object, string>();
 /**
@@ -372,7 +373,7 @@ function readFormerPlace(fields: Fields): FormerPlace {
 
 function readNeeds(value: unknown, path: string): Needs {
   const { policy, seqs: given, undoes } = fieldsOf(value, path);
-  if (policy !== 'reject' && policy !== 'review') throw new BadField(path, 'has no policy');
+  if (policy !== 'reject' && policy !== 'review') throw new BadField(path, explain('has no policy'));
   const found = fieldsOf(given, path);
   const seqs: Record<ReplicaId, number[]> = {};
   let room: number = limits.needsMax;
@@ -380,7 +381,7 @@ function readNeeds(value: unknown, path: string): Needs {
     if (!Object.hasOwn(found, replica)) continue;
     const of = list(found[replica], path, room, (seq) => integer(seq, '', 1));
     room -= Math.max(1, of.length);
-    if (room < 0) throw new BadField(path, 'names too many updates');
+    if (room < 0) throw new BadField(path, explain('names too many updates'));
     seqs[replicaId(replica, path)] = of;
   }
   const needs: Needs = { policy, seqs };
@@ -402,7 +403,7 @@ export function readOutcome(value: unknown): Outcome {
       return detail === undefined ? { kind: 'rejected', code } : { kind: 'rejected', code, detail };
     }
     default:
-      throw new BadField('outcome.kind', 'is not an outcome');
+      throw new BadField('outcome.kind', explain('is not an outcome'));
   }
 }
 
@@ -423,7 +424,7 @@ function readRow(json: unknown, meta: unknown, path: string): Row {
 export function readRows(value: unknown, path: string): PageRow[] {
   return list(value, path, limits.rowsPerPageMax, (item): PageRow => {
     if (!Array.isArray(item) || item.length < 2 || item.length > 3) {
-      throw new BadField('', 'is not a row');
+      throw new BadField('', explain('is not a row'));
     }
     const key = keyString(item[0], '[0]', limits.keyCharsMax);
     return [key, readRow(item[1], item[2], '[1]')];

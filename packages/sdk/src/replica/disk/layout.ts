@@ -20,6 +20,7 @@ import {
   type BaseSnapshot, type CommitEntry, type LedgerLine, type PageRow, type ReplicaId, type Row,
   type SnapshotPage, type Update, type UpdateId,
 } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { PAGE_BOUNDS } from '../../protocol/wire/page.js';
 import type { PageBounds } from '../../protocol/wire/page.js';
@@ -327,7 +328,7 @@ export class SpaceLayout implements ReplicaChanges {
 
   entriesCommitted(entries: readonly CommitEntry[]): void {
     for (const entry of entries) {
-      invariant(entry.csn === this.#csn + 1, 'entries are committed without gaps');
+      invariant(entry.csn === this.#csn + 1, explain('entries are committed without gaps'));
       this.#csn = entry.csn;
       this.#entries.add(entry);
     }
@@ -458,7 +459,7 @@ export class SpaceLayout implements ReplicaChanges {
    */
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): PersistOp[] {
     if (this.hasChanges || !this.needsCheckpoint) return [];
-    invariant(source.head.csn === this.#csn, 'no commit is missing');
+    invariant(source.head.csn === this.#csn, explain('no commit is missing'));
     let chars = 0;
     while (chars < budgetChars && !this.#postponed.isWaiting) {
       const [slot = this.#pages.oldestDirty()] = this.#unsorted;
@@ -496,7 +497,7 @@ export class SpaceLayout implements ReplicaChanges {
   /** Cuts the present rows of neighbouring pages into new pages. */
   #cut(slots: readonly PageSlot[], source: CheckpointSource): SnapshotPage[] {
     const [first, last] = [slots[0], slots.at(-1)];
-    invariant(first && last, 'there is a page to cut');
+    invariant(first && last, explain('there is a page to cut'));
     const from = this.#pages.isFirst(first) ? '' : first.from;
     const range = { from, to: this.#pages.after(last)?.from };
     const rows = first.table === LEDGER_TABLE

@@ -5,6 +5,7 @@
  */
 import { neededBy } from '../../model/index.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
+import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, isTabOf, updateKey } from '../../protocol/index.js';
 import type {
   CommitEntry, Context, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
@@ -92,7 +93,7 @@ export function reissue(space: Space, replica: ReplicaId): void {
   });
   const areAllMoved = layers.log.entries.every(({ own, update }) =>
     !own || ids.isOurs(update.id.replica));
-  invariant(areAllMoved, 'a reissue leaves no own update under a former id');
+  invariant(areAllMoved, explain('a reissue leaves no own update under a former id'));
 }
 
 /** The update of a lost commit. It is as old as that commit, whatever its author's clock said. */
@@ -165,7 +166,7 @@ export function reissued(
     state.lamport = update.lamport;
     state.nextSeq += 1;
     const entry = new LogEntry(update, true, state.user);
-    invariant(isUnheard(old) || entry.firstId === old.firstId, 'a reissue keeps the first id');
+    invariant(isUnheard(old) || entry.firstId === old.firstId, explain('a reissue keeps the first id'));
     entry.receipt = old.receipt;
     entry.receipt?.follow(entry);
     state.ids.noteReissued(entry, old.update.id);

@@ -10,6 +10,7 @@ import {
   BARRIERS_SINCE, OxbowError,
   type BarrierAt, type BarrierFailed, type SpaceId,
 } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { LinkId } from '../primitives/outputs.js';
 import type { OpenSpace } from '../space/open-space.js';
@@ -195,5 +196,5 @@ function hasCome({ space: { replica } }: Read, { history, csn }: Goal): boolean 
 
 const tooManyReads = (): OxbowError => new OxbowError(
   'too-many-reads',
-  `${limits.readsWaitingMax} linearizable reads wait for the server. Wait for some of them.`,
+  explain(() => `${limits.readsWaitingMax} linearizable reads wait for the server. Wait for some of them.`),
 );

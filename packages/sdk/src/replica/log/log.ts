@@ -21,6 +21,7 @@
 import { sameValue } from '../../model/index.js';
 import type { Execution, ParsedArgs } from '../../model/index.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
+import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, updateKey } from '../../protocol/index.js';
 import type {
   Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
@@ -217,7 +218,7 @@ class Held {
 
   add(entry: LogEntry): void {
     const { seq } = entry.update.id;
-    invariant(seq > this.last, 'updates of a replica come in sequence');
+    invariant(seq > this.last, explain('updates of a replica come in sequence'));
     this.entries.set(seq, entry);
     if (!entry.own) this.firstIds.set(entry.firstId.replica, entry.firstId.seq);
     this.last = seq;
@@ -466,7 +467,7 @@ export class TentativeLog {
   /** Adds a new update of this replica. It must have the highest stamp, and `ran` must follow. */
   push(entry: LogEntry): void {
     const top = this.#entries.array.at(-1);
-    invariant(top === undefined || isBelow(top, entry), 'an own update has the highest stamp');
+    invariant(top === undefined || isBelow(top, entry), explain('an own update has the highest stamp'));
     entry.rank = top === undefined ? 0 : top.rank + 1;
     this.#entries.array.push(entry);
     this.#hold(entry);
@@ -563,9 +564,9 @@ export class TentativeLog {
    * `entries` until `compact`.
    */
   remove(entry: LogEntry): void {
-    invariant(!entry.removed, 'an entry leaves the log once');
+    invariant(!entry.removed, explain('an entry leaves the log once'));
     const wasWatched = this.watched.delete(entry);
-    invariant(wasWatched || !entry.update.needs, 'needs are known when an update enters the log');
+    invariant(wasWatched || !entry.update.needs, explain('needs are known when an update enters the log'));
     entry.watchedIn = undefined;
     entry.removed = true;
     this.#revision += 1;

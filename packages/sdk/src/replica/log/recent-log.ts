@@ -9,6 +9,7 @@
  */
 import type { Written } from '../../model/index.js';
 import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import { invariant } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 
@@ -86,7 +87,7 @@ export class RecentLog {
 
   add(kept: RecentEntry): void {
     const last = this.#kept.at(-1);
-    invariant(last === undefined || last.entry.csn + 1 === kept.entry.csn, 'the kept log is dense');
+    invariant(last === undefined || last.entry.csn + 1 === kept.entry.csn, explain('the kept log is dense'));
     this.#kept.push(kept);
   }
 

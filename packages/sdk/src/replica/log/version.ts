@@ -5,6 +5,7 @@
  */
 import { sameValue } from '../../model/index.js';
 import { invariant } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { LogEntry } from './log.js';
 
@@ -71,7 +72,7 @@ export class TentativeRow {
     const older = (this.#older ??= new Versions()).writable;
     const at = firstAtOrAbove(older, entry.rank);
     const there = older[at]?.entry ?? newest;
-    invariant(there === entry || there.rank > entry.rank, 'a rank belongs to one update');
+    invariant(there === entry || there.rank > entry.rank, explain('a rank belongs to one update'));
     older.splice(at, there === entry ? 1 : 0, { entry, row });
   }
 

@@ -7,6 +7,7 @@
 import { NO_READS, sameResult } from '../../model/index.js';
 import type { Observed, ReadSet, Shapes } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { newListeners } from '../primitives/listeners.js';
 import type { Report } from '../primitives/listeners.js';
@@ -111,7 +112,7 @@ export class LiveQueries {
     if (watched.size >= limits.liveQueriesMax) {
       throw new OxbowError(
         'too-many-queries',
-        `Cannot open more than ${limits.liveQueriesMax} live queries. Close those no longer shown.`,
+        explain(() => `Cannot open more than ${limits.liveQueriesMax} live queries. Close those no longer shown.`),
       );
     }
     const live: Live<R> = new Live(run, this.#runner, () => {
@@ -208,7 +209,7 @@ class Live<R> implements LiveQuery<R>, Watched {
 
   get(): R {
     if (this.#closed) {
-      throw new OxbowError('live-closed', 'This live query was closed. Open another one.');
+      throw new OxbowError('live-closed', explain('This live query was closed. Open another one.'));
     }
     this.#runner().mustBeIdle('query');
     const result = this.#current();
