@@ -212,8 +212,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'tentative outcomes are those of a replay',
     faults: DEPENDENT,
     file: `${sdk}/replica/log/layers.ts`,
-    find: 'return entry.update.needs !== undefined && !sameValue(refusalOf(layers, entry), entry.refusal);',
-    put: 'return sameValue === undefined && entry.refusal !== refusalOf(layers, entry);',
+    find: '(entry.update.needs !== undefined && !sameValue(refusalOf(layers, entry), entry.refusal));',
+    put: '(sameValue === undefined && entry.refusal !== refusalOf(layers, entry));',
   },
   {
     name: 'upgrader-skipped',

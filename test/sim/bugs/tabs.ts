@@ -60,8 +60,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a tab reports its update as saved when the tab that writes the store has it, but the disk does not',
     breaks: 'an update that is reported as saved is on disk',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
-    find: "if (!own || stage === 'local') continue;",
-    put: 'if (!own) continue;',
+    find: "saved: log.through('saved'),",
+    put: 'saved: Object.fromEntries(log.entries.filter(({ own }) => own).map(({ update: { id } }) => [id.replica, id.seq])),',
   },
   {
     name: 'tabs-deleted-not-rewritten',
