@@ -33,6 +33,7 @@ export default defineConfig(async ({ command, mode, isSsrBuild }) => {
     build: {
       outDir: 'dist/page',
       copyPublicDir: !isSsrBuild,
+      sourcemap: isSsrBuild === true,
       chunkSizeWarningLimit: 1000,
       rolldownOptions: { output: { codeSplitting: { groups: chunks } } },
     },
