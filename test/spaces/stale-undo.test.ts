@@ -1,8 +1,10 @@
 /** A change that is undone offline, while a teammate edits the same rows. */
+import { tabs } from '@oxbow/sdk';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
-import { file, type Space } from '@oxbow/sdk/node';
+import { file, memory, type Space } from '@oxbow/sdk/node';
 import { restoreOverwritten, undoStack } from '@oxbow/sdk/undo';
 import { describe, expect, test } from 'vitest';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 interface Customer {
@@ -94,7 +96,7 @@ async function office() {
   const flood = async () => {
     for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
   };
-  return { link, open, ann, anns, bens, apart, restored, onServer, flood };
+  return { stage, link, open, ann, anns, bens, apart, restored, onServer, flood };
 }
 
 describe("an offline undo that erases a teammate's edit", () => {
@@ -153,15 +155,60 @@ describe("an offline undo that erases a teammate's edit", () => {
     expect(await restored()).toEqual([{ ...ACME, ...NOTE }]);
   });
 
+  test.for(['together', 'one after the other'])('is found again if the restore meets a new edit, and both can be restored %s', async (how) => {
+    const { anns, bens, apart, onServer } = await office();
+    await apart(() => anns.mutate.remove('a').undo(), () => bens.mutate.edit(NOTE));
+    await apart(() => restoreOverwritten(anns, only(anns)), () => bens.mutate.rename({ id: 'a', name: 'Acme Ltd' }));
+    expect(anns.conflicts).toHaveLength(2);
+    for (const conflict of anns.conflicts) {
+      restoreOverwritten(anns, conflict);
+      if (how !== 'together') await synced(anns);
+    }
+    await synced(anns);
+    expect([await onServer(), anns.conflicts]).toEqual([[{ ...NOTE, name: 'Acme Ltd' }], []]);
+  });
+
   test('stays a conflict while the rules refuse the restore', async () => {
     const { anns, bens, apart, restored } = await office();
     await apart(() => anns.mutate.remove('a').undo(), () => bens.mutate.edit(NOTE));
     await apart(() => restoreOverwritten(anns, only(anns)), () => bens.mutate.set('keep'));
     expect(() => restoreOverwritten(anns, only(anns))).toThrow("'remove' is now rejected with 'kept'");
     expect(anns.pending()).toEqual([]);
-    await apart(() => undefined, () => bens.mutate.unset('keep'));
+    await apart(() => undefined, () => [bens.mutate.unset('keep'), bens.mutate.set('lock')]);
+    await anns.read(() => 0);
+    expect(() => restoreOverwritten(anns, only(anns))).toThrow("'add' is now rejected with 'locked'");
+    await apart(() => undefined, () => bens.mutate.unset('lock'));
     await anns.read(() => 0);
     expect(await restored()).toEqual([{ ...ACME, ...NOTE }]);
+  });
+
+  test.for(['before', 'after'])('is found if a second tab makes it %s the leader tab hears of the commit', async (when) => {
+    const { stage, bens, restored } = await office();
+    const browser = new MemoryTabs();
+    const storage = memory();
+    let held: (() => void)[] | undefined;
+    const newTab = (later: (task: () => void) => void) => stage.device('cem', { storage, sync: [tabs({ driver: browser.tab(later) })] });
+    const leader = await newTab((task) => void setTimeout(task));
+    const first = await leader.open('team');
+    await first.read(() => 0);
+    const second = await (await newTab((task) => void setTimeout(() => (held ? held.push(task) : task())))).open('team');
+    await second.read(() => 0);
+
+    leader.goOffline();
+    const removed = second.mutate.remove('a');
+    if (when === 'before') await removed.undo().until('saved');
+    await removed.until('saved');
+    held = [];
+    await bens.mutate.edit(NOTE).until('committed');
+    leader.goOnline();
+    await synced(first);
+    expect(removed.stage).toBe('saved');
+    const undone = removed.undo();
+    for (const task of held.splice(0)) task();
+    held = undefined;
+    await undone.until('committed');
+    await expect.poll(() => second.conflicts, PATIENT).toHaveLength(1);
+    expect(await restored(second)).toEqual([{ ...ACME, ...NOTE }]);
   });
 
   test("is restored if a snapshot has skipped the teammate's commit", async () => {

@@ -13,7 +13,7 @@ import { restore } from './machine/restoring.js';
  * The conflict leaves the list once the server has applied both, and calling this twice is harmless.
  *
  * Errors: `conflict-unknown`, `undo-unknown` (`overwritten` is undefined or comes from another
- * version of the app, or the mutation is now rejected), `bad-inverse`, and the errors of `mutate`.
+ * version of the app, or a call is now rejected), `bad-inverse`, and the errors of `mutate`.
  *
  * @example
  * ```ts

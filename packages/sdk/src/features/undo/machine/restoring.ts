@@ -16,7 +16,7 @@ import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { byRow } from '../../../replica/space/stale-undos.js';
 import type { SpaceState } from '../../../replica/space/state.js';
-import { checkedEntry, mustAccept, mustHaveRoom } from '../../../replica/space/writing.js';
+import { checkedEntry, mustHaveRoom, type Call } from '../../../replica/space/writing.js';
 
 /**
  * Returns the receipt of the last update that it has made. The conflict stays until the server has
@@ -34,55 +34,83 @@ export function restore<A extends AppDefinition>(
   const { name, overwritten, appVersion } = record;
   if (overwritten === undefined) throw impossible('this device does not know them');
 
-  let first: Receipt;
+  let restored = [record];
   let last: Receipt;
   if (state.undos.get(id) !== undefined && state.undoOf(id) === undefined) {
     // The stale undo was rejected, so the update still stands, and has the right inverse by now.
-    first = space.undo(id, now);
-    last = first;
+    last = space.undo(id, now);
   } else {
     if (appVersion !== state.runner.app.version) {
       throw impossible('they were saved by another version of the app');
     }
     const args = state.runner.migrate(record);
-    mustWork(state, checkedEntry(state, { name, args, now }), record);
-    first = space.mutate(name, args, now);
+    const records = withOlder(state, record);
+    // An older conflict over further rows is only restored in part, so it stays in the list.
+    const own = new Set(rowsOf(record));
+    restored = records.filter((one) => rowsOf(one).every((row) => own.has(row)));
+    mustWork(state, { name, args, now }, records);
+    const first = space.mutate(name, args, now);
     // The trial's inverse will not do, because `tx.id()` differs from call to call.
     const entry = state.layers.log.get(first.id);
     invariant(entry !== undefined, 'a new update is in the log');
     const rows = state.layers.overlay.readerAt(entry.rank);
-    const inverse = restoringInverse(state, { entry, execution: entry.execution, rows }, record);
+    const inverse = restoringInverse(state, { entry, execution: entry.execution, rows }, records);
     const undoes = { id: first.id, entry };
     last = inverse ? space.mutate(inverse.name, inverse.args, now, { undoes }) : first;
   }
   const stop = last.onChange(() => {
     if (last.stage !== 'committed') return;
     stop();
-    // If somebody has edited the rows meanwhile, the repeat has become a conflict in its turn.
-    const isDone = last.outcome.kind === 'applied' && state.conflicts.get(first.id) === undefined;
-    if (isDone) space.accept(id);
+    // A newer conflict over these rows still needs this one (`withOlder`).
+    const isNeeded = state.conflicts.list.some((one) => one.csn > record.csn && shareRows(one, record));
+    if (last.outcome.kind !== 'applied' || isNeeded) return;
+    for (const done of restored) space.accept(done.id);
   });
   return last;
 }
 
-/** An update cannot be withdrawn, so this tries both calls before the first is made. */
-function mustWork<A extends AppDefinition>(
-  state: SpaceState<A>, entry: LogEntry, record: ConflictRecord,
-): void {
-  const { runner, layers } = state;
-  const rows = layers.overlay.top;
-  const execution = layers.neighbours?.run(layers, entry) ?? runner.run(entry, rows);
-  const { outcome, parts } = execution;
-  const { name } = entry.update;
-  if (outcome.kind === 'rejected') throw impossible(`'${name}' is now rejected with '${outcome.code}'`);
-  if (parts?.size) throw impossible(`'${name}' now writes to several spaces`);
-  const inverse = restoringInverse(state, { entry, execution, rows }, record);
-  if (inverse !== undefined) mustAccept(state, inverse);
-  mustHaveRoom(state, 2);
+/**
+ * The conflict, and the older ones over the same rows, newest first. They are restored together,
+ * because the newer one has found the stale values of the older ones, and would bring them back.
+ * That also happens if a restore has itself met somebody's edit.
+ */
+function withOlder(
+  { conflicts }: SpaceState<AppDefinition>, record: ConflictRecord,
+): ConflictRecord[] {
+  const older = conflicts.list.filter((one) =>
+    one.csn < record.csn && one.appVersion === record.appVersion && shareRows(one, record));
+  return [record, ...older.reverse()];
 }
 
-/** A run of the repeated update, and the rows that it has found. */
-interface Repeat {
+const rowsOf = ({ left = [] }: ConflictRecord): string[] => [...byRow(left).keys()];
+
+function shareRows(one: ConflictRecord, other: ConflictRecord): boolean {
+  const rows = byRow(other.left ?? []);
+  return rowsOf(one).some((row) => rows.has(row));
+}
+
+/** An update cannot be withdrawn, so this tries both calls before the first is made. */
+function mustWork<A extends AppDefinition>(
+  state: SpaceState<A>, call: Call, records: readonly ConflictRecord[],
+): void {
+  mustHaveRoom(state, 2);
+  const repeat = trial(state, call, state.layers.overlay.top);
+  const inverse = restoringInverse(state, repeat, records);
+  if (inverse === undefined) return;
+  const after = rowsAt(state.runner.app, repeat.entry, repeat.rows)(repeat.execution.effects);
+  trial(state, { ...call, name: inverse.name, args: inverse.args }, after);
+}
+
+function trial<A extends AppDefinition>(state: SpaceState<A>, call: Call, rows: Reader): Run {
+  const entry = checkedEntry(state, call);
+  const execution = state.runner.run(entry, rows);
+  const { outcome } = execution;
+  if (outcome.kind === 'rejected') throw impossible(`'${call.name}' is now rejected with '${outcome.code}'`);
+  return { entry, execution, rows };
+}
+
+/** A run of an update, and the rows that it has found. */
+interface Run {
   readonly entry: LogEntry;
   readonly execution: Execution;
   readonly rows: Reader;
@@ -90,18 +118,22 @@ interface Repeat {
 
 /** The call that leads from the result of the repeat to the restored rows. */
 function restoringInverse<A extends AppDefinition>(
-  { runner }: SpaceState<A>, { entry, execution, rows }: Repeat,
-  { overwritten = [], left = [] }: ConflictRecord,
+  { runner }: SpaceState<A>, { entry, execution, rows }: Run,
+  records: readonly ConflictRecord[],
 ): Inverse | undefined {
   // An erased row is not there for the repeat to write, but the inverse must learn of it.
-  const untouched = left.map((one) => ({ ...one, row: rows.row(one.table, one.key) ?? null }));
+  const untouched = (records[0]?.left ?? [])
+    .map((one) => ({ ...one, row: rows.row(one.table, one.key) ?? null }));
   const effects = byRow([...untouched, ...execution.effects]);
-  const theirs = byRow(overwritten);
-  const stale = byRow(left);
+  const merges = records.map(({ left = [], overwritten = [] }) =>
+    ({ stale: byRow(left), theirs: byRow(overwritten) }));
   const before = [...effects].map(([name, { table, key }]) => {
-    const present = rows.row(table, key);
-    if (!theirs.has(name)) return present;
-    return merged(present, stale.get(name)?.row ?? undefined, theirs.get(name)?.row ?? undefined);
+    let row = rows.row(table, key);
+    for (const { stale, theirs } of merges) {
+      if (!theirs.has(name)) continue;
+      row = merged(row, stale.get(name)?.row ?? undefined, theirs.get(name)?.row ?? undefined);
+    }
+    return row;
   });
   const { outcome } = execution;
   const rowsWith = rowsAt(runner.app, entry, rows);
