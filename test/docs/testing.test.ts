@@ -21,6 +21,7 @@ function written(name: string, code = files.get(name) ?? ''): string {
 written('jobs.ts');
 await import(/* @vite-ignore */ written('unit.test.ts'));
 await import(/* @vite-ignore */ written('devices.test.ts'));
+await import(/* @vite-ignore */ written('deadline.test.ts'));
 await import(/* @vite-ignore */ written('fuzz.test.ts'));
 
 test('without the check, the fuzzer prints a history like the one on the page', async () => {

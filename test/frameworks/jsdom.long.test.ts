@@ -6,28 +6,32 @@ import { expect, test } from 'vitest';
 import { projectOf } from '../docs/framework-recipes.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
 
-test('a component can be tested, and a test with a server says which environment it needs', () => {
+test('Vue and React components can be tested, and a test with a server says which environment it needs', () => {
   const folder = resolve('.tmp/jsdom-project');
-  const versions = { vitest: '^4', jsdom: '^26', vue: '^3', '@vitejs/plugin-vue': '^6', '@testing-library/vue': '^8' };
+  const versions = {
+    vitest: '^4', jsdom: '^26', vue: '^3', '@vitejs/plugin-vue': '^6', '@testing-library/vue': '^8',
+    react: '^19', 'react-dom': '^19', '@testing-library/react': '^16', '@testing-library/dom': '^10',
+  };
   const modules = fetchedPackages(folder, versions, ['--include=optional']);
   // Vitest treats linked packages as source, unlike those of a user.
   for (const part of ['sdk/package.json', 'sdk/dist', 'server/package.json', 'server/dist']) {
     cpSync(join('packages', part), join(modules, '@oxbow', part), { recursive: true });
   }
-  cpSync(projectOf('Vue'), folder, { recursive: true });
+  for (const recipe of ['Vue', 'React'] as const) cpSync(projectOf(recipe), folder, { recursive: true });
   const save = (name: string, text: string): void => writeFileSync(join(folder, name), text);
-  for (const [, name = '', code = ''] of readFileSync('docs/testing.md', 'utf8').matchAll(/```ts\n\/\/ ([\w.]+)\n(.*?)```/gs)) {
-    save(name, code);
+  for (const [, name = '', code = ''] of readFileSync('docs/testing.md', 'utf8').matchAll(/```tsx?\n\/\/ ([\w.]+)\n(.*?)```/gs)) {
     // Vitest would take the whole comment in this file for its own.
-    if (name === 'devices.test.ts') save('in-node.test.ts', `// @vitest-${'environment'} node\n${code}`);
+    const inNode = `// @vitest-${'environment'} node\n${code}`;
+    save(name, name === 'deadline.test.ts' ? inNode : code);
+    if (name === 'devices.test.ts') save('in-node.test.ts', inNode);
   }
-  save('tsconfig.json', '{}');
+  save('tsconfig.json', '{ "compilerOptions": { "jsx": "react-jsx" } }');
   save('vitest.config.mjs', `import vue from '@vitejs/plugin-vue';
     export default { plugins: [vue()], test: { environment: 'jsdom', maxWorkers: 1, testTimeout: 120_000 } };`);
 
   const { stdout, stderr } = spawnSync(process.execPath, [join(modules, 'vitest/vitest.mjs'), 'run'], {
     cwd: folder, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1' },
   });
-  expect(stdout, stderr).toMatch(/Tests +1 failed \| 4 passed/);
+  expect(stdout, stderr).toMatch(/Tests +1 failed \| 6 passed/);
   expect(stderr).toMatch(/devices\.test\.ts.*\n.*test environment such as jsdom/);
 }, 900_000);

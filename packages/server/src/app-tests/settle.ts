@@ -10,10 +10,13 @@ import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } fr
 import type { AppDefinition } from '@oxbow/sdk/model';
 
 const POLL_MS = 2;
+const WAKE_MS = 20;
 /** Only the time limit of `settle` shall end the wait for a list of spaces. */
 const LISTING_MS = 3_600_000;
 /** Closed spaces with waiting updates are in memory, too, and may be more than an app can open. */
 const SPACES_AT_ONCE = 32;
+const FROZEN_DATE = 'Date.now() stands still, so a device may wait for ever to retry something. ' +
+  "Let the clock run, in Vitest with vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true }).";
 
 /** The part of the SDK's `Inspection` that tells which spaces are in memory. */
 interface Host {
@@ -51,6 +54,12 @@ export async function settle<A extends AppDefinition>(
 ): Promise<void> {
   const signal = AbortSignal.timeout(timeoutMs);
   setMaxListeners(0, signal);
+  const startedAt = Date.now();
+  const isDateFrozen = (): boolean => Date.now() === startedAt;
+  // A jump of the date ends a link, and if the date then stands still, no backoff ever ends.
+  const waking = setInterval(() => {
+    if (isDateFrozen()) for (const replica of replicas.filter(isReconnecting)) replica.wake();
+  }, WAKE_MS);
   let before: string | undefined;
   try {
     for (;;) {
@@ -64,13 +73,19 @@ export async function settle<A extends AppDefinition>(
     }
   } catch (cause) {
     if (!signal.aborted) throw cause;
-    const lines = replicas.filter(isOnline).flatMap(describe).join('\n');
-    throw new OxbowError('not-settled', `The devices do not agree with the server after ${timeoutMs} ms:\n${lines}`, { cause });
+    const lines = replicas.filter(isOnline).flatMap(describe);
+    if (isDateFrozen()) lines.push(FROZEN_DATE);
+    throw new OxbowError('not-settled', `The devices do not agree with the server after ${timeoutMs} ms:\n${lines.join('\n')}`, { cause });
+  } finally {
+    clearInterval(waking);
   }
 }
 
 const isOnline = <A extends AppDefinition>(replica: Replica<A>): boolean =>
   !replica.offline && replica.health.links.some(({ state }) => state !== 'offline');
+
+const isReconnecting = <A extends AppDefinition>(replica: Replica<A>): boolean =>
+  isOnline(replica) && replica.health.links.some(({ state }) => state !== 'live');
 
 const namesIn = <A extends AppDefinition>(replica: Replica<A>): string[] =>
   [...hostOf(replica).machine.spaces.keys()];

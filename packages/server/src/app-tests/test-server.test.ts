@@ -1,6 +1,6 @@
 import { defineApp, mutation, reject, table, unchecked, withServerRules } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from './index.js';
 
 const app = withServerRules(defineApp({
@@ -101,4 +101,43 @@ test('a server without rights is refused, and a closed one opens no device', asy
   const { server } = await start();
   await server.close();
   await expect(server.device('ann')).rejects.toMatchObject({ code: 'server-stopping' });
+});
+
+describe('in a test that has fixed the date', () => {
+  const stamping = defineApp({
+    name: 'stamps', version: 1,
+    tables: { stamp: table<{ id: number; device: number; server: number }>()({ key: 'id' }) },
+    mutations: {
+      stamp: mutation({
+        args: unchecked<number>(), apply: () => undefined,
+        server: { after: (tx, id, { serverNow }) => tx.stamp.put({ id, device: tx.now, server: serverNow }) },
+      }),
+    },
+  });
+
+  async function startAt(date: string) {
+    vi.setSystemTime(date);
+    onTestFinished(() => void vi.useRealTimers());
+    const server = await testServer({ app: stamping, rights: () => ['team'] });
+    onTestFinished(server.close);
+    return server;
+  }
+
+  test('devices settle after each jump, and both clocks show the new date', async () => {
+    const server = await startAt('2030-03-01');
+    const team = await (await server.device('ann')).open('team');
+    const reader = await (await server.device('bob')).open('team');
+    for (const id of ['2030-03-01', '2030-03-01T00:01Z', '2030-04-01', '2040-01-01'].map(Date.parse)) {
+      vi.setSystemTime(id);
+      team.mutate.stamp(id);
+      await server.settle();
+      expect(reader.query((tx) => tx.stamp.get(id))).toEqual({ id, device: id, server: id });
+    }
+  });
+
+  test('settle names the clock if it fails', async () => {
+    const server = await startAt('2030-03-01');
+    await (await server.device('ann', { app: { ...stamping, name: 'another' }, onReport: () => undefined })).open('team');
+    await expect(server.settle({ timeoutMs: 300 })).rejects.toThrow('Date.now() stands still');
+  });
 });

@@ -14,6 +14,9 @@ import {
   authorized, BACKEND, tokenOf, type DeviceOptions, type Devices, type Users,
 } from './users.js';
 
+/** A test may move the date far ahead, which must not end its users' connections. */
+const NEVER_MS = Date.UTC(9999, 0);
+
 /** Options of `testServer`. By default, the server logs only errors. */
 export interface TestServerOptions<A extends AppDefinition>
   extends Users, Pick<ServerOptions, 'limits' | 'logger'> {
@@ -65,7 +68,12 @@ export async function testServer<A extends AppDefinition>(
   const backendToken = randomUUID();
   const { node, url, data } = await listen({
     app, limits, logger, adminToken: backendToken,
-    auth: { authorize: (token) => authorized(options, token === backendToken ? BACKEND : token) },
+    auth: {
+      authorize: (token) => {
+        const user = authorized(options, token === backendToken ? BACKEND : token);
+        return user && { ...user, expiresAtMs: NEVER_MS };
+      },
+    },
   });
   const replicas: Replica<A>[] = [];
   let closed: Promise<void> | undefined;
@@ -102,7 +110,7 @@ export async function testServer<A extends AppDefinition>(
 async function listen(options: ServerOptions) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-test-'));
   try {
-    const node = createServer({ ...options, data, port: 0, dev: true });
+    const node = createServer({ ...options, data, port: 0, dev: true, followsDate: true });
     return { node, data, ...await node.listen() };
   } catch (error) {
     removePath(data);

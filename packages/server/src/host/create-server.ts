@@ -462,7 +462,8 @@ export class NodeServer implements OxbowServer {
       saveRecoveryEnd: ends && ((end, done) => void ends.write(end).then(() => done(), done)),
       olderApps: this.#options.migrateAtOnce === true ? undefined : () =>
         olderApps(this.#engine.status(this.#figures()), app.version, performance.now() - startedMs),
-      app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
+      app, dev, limits, logger, asApp, name: prepared.node, meter: metrics,
+      clock: { ...datedClock(), ...(this.#options.followsDate && { date: systemClock.now }) },
       resetsDevices: this.#options.resetsDevices ?? dev,
       verifier: this.#verifier,
       certifier: this.#certifier,

@@ -111,6 +111,11 @@ export interface ServerOptions {
    */
   readonly resetTime?: boolean;
   /**
+   * Only for `testServer`. `serverNow` follows a jump of the date at once, instead of doubting it.
+   * @hidden
+   */
+  readonly followsDate?: boolean;
+  /**
    * The cluster that this server belongs to. By default, the server forms a cluster of one, which
    * others can join later.
    */
