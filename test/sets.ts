@@ -64,7 +64,7 @@ export const FUZZERS: readonly string[] = [
 /** The long tests that spend their time in other people's tools. */
 export const TOOLS: readonly string[] = [
   'test/{calls,check,deploy,dev,frameworks,monitoring,phones,platforms}/*.long.test.ts',
-  'test/install/{creating,installing}.long.test.ts',
+  'test/install/{creating,installing,monorepo}.long.test.ts',
   'test/e2e/{dev-loop,site}.long.test.ts',
 ];
 

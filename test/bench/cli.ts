@@ -32,6 +32,7 @@ import { measureStorm } from './storm.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
 import { measureTransfers } from './transfers.js';
+import { measureTypes } from './type-checking.js';
 import { measureVisits } from './visits.js';
 
 interface Flags extends ClientFlags {
@@ -75,6 +76,7 @@ const benches: Readonly<Record<string, Bench>> = {
   transactions: documented('transactions', measureTransactions),
   storm: (flags) => documented('storm', (options) => measureStorm({ ...flags, ...options }))(flags),
   transfers: measureTransfers,
+  types: documented('types', measureTypes),
   visits: measureVisits,
   search: inTurn(partsOfSearch),
   ...partsOfSearch,
@@ -111,7 +113,7 @@ const bench = benches[name];
 if (bench === undefined || values.help) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
-commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes and transactions also take:
+commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works

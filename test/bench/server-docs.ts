@@ -387,6 +387,21 @@ export const TABLES = {
     ['1,000 spaces', 'changed', 'mapped'],
     ['a round of a live report', 'oxbow.live_changed', 'oxbow.live_mapped'],
   ]],
+  types: [[
+    ['a full build', 'Oxbow'],
+    ['instantiations in the package that defines the app', 'app.instantiations'],
+    ['instantiations in the package that calls every mutation', 'web.instantiations'],
+    ['declarations of both, kB', 'declarations_kb'],
+  ], [
+    ['completion', 'processor time, ms', 'instantiations'],
+    ...([
+      ['`space.mutate.`, from declarations', 'web.mutation'],
+      ['`tx.` in a query, from declarations', 'web.table'],
+      ['`space.mutate.`, from source', 'app.mutation'],
+      ['`tx.` in a query, from source', 'app.table'],
+      ['`tx.` in a mutation, from source', 'app.apply'],
+    ] as const).map(([title, name]): [string, ...Cell[]] => [title, `${name}_ms`, `${name}_instantiations`]),
+  ]],
 } satisfies Readonly<Record<string, readonly Table[]>>;
 
 export type Documented = keyof typeof TABLES;
