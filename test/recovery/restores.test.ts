@@ -40,6 +40,32 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
   expect(await stage.oxbow('recovery', 'status', ...stage.accessFlags)).toContain('1 came back, 0 wait, 1 rejected');
 });
 
+test('a recovery leaves undone what a plain restore has undone, and brings newer work back', async () => {
+  const stage = await Stage.start(app);
+  const [asleep, awake] = [memory(), memory()];
+  const countOn = async (user: string, storage: typeof asleep) => {
+    const device = await stage.device(user, { storage });
+    await (await device.open('team')).mutate.count(user).until('committed');
+    await device.close();
+  };
+  await countOn('ann', asleep);
+  const night = await stage.backUp();
+  await countOn('ann', asleep);
+  await stage.restore(night);
+
+  const snapshot = await stage.copyData();
+  await countOn('bob', awake);
+  await stage.restartOn(snapshot);
+  await stage.accept('--recover');
+  // A recovery passes the knowledge on to the next one.
+  await stage.restore(await stage.backUp(), '--recover');
+
+  const hers = await (await stage.device('ann', { storage: asleep })).open('team');
+  await (await stage.device('bob', { storage: awake })).open('team');
+  await expect.poll(() => hers.conflicts, PATIENT).toMatchObject([{ outcome: { code: 'undone-by-restore' } }]);
+  await expect.poll(() => hers.query((tx) => tx.count.all()), PATIENT).toEqual([{ id: 'ann', times: 1 }, { id: 'bob', times: 1 }]);
+});
+
 test.for([0, 5])('a device is told of a deletion that follows a restore which has lost %i commits', async (lost) => {
   const stage = await Stage.start(app);
   const ann = await stage.device('ann');

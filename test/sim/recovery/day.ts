@@ -27,6 +27,8 @@ const OPEN = ['open/a', 'open/b'];
 const WITH_WORDS = [TEAM, ...OPEN];
 /** Nobody writes here before the couriers come. */
 const FRESH = 'open/fresh';
+/** A mistake in this space was undone on purpose. */
+const DOOR = 'open/door';
 const WATCHED = [...WITH_WORDS, PRICES, MEMBERS, FRESH];
 const SETTLE_MS = 180_000;
 
@@ -75,6 +77,7 @@ export class LostDay {
 
   play(coverage: Coverage): void {
     const { straggler, again, keptEntries, isDeaf, erasure, hasPeers, isEager, hasJobs, holds, hasCouriers, worksOn } = this.#disaster;
+    const sleeper = this.#disaster.hasSleeper ? this.#undoMistake() : undefined;
     const backups = this.#work();
     if (hasCouriers) this.#sendCouriers();
     const before = this.#rows();
@@ -124,6 +127,7 @@ export class LostDay {
     this.#checkWords(rejected);
     this.#checkDevices([...applied, ...offline]);
     this.#checkShown(coverage, hasGaps);
+    if (sleeper) this.#checkStaysUndone(sleeper);
     if (hasJobs) {
       this.#pass(60_000);
       checkJobs(this.#server, OPEN);
@@ -136,6 +140,25 @@ export class LostDay {
     }
     const failed = offline.find((one) => !this.#rowOf(one));
     if (failed) throw new Violation('offline work waits for the lost commits that it builds on', failed.word);
+  }
+
+  // The day before.
+
+  /** Returns the device that has made the mistake, and has some more work pending. */
+  #undoMistake(): Device {
+    const sleeper = new Device('eve', this.#scenery);
+    sleeper.switchOn();
+    this.#commit(sleeper, DOOR, 'say', { word: 'guest' });
+    const backup = this.#server.backUp();
+    this.#commit(sleeper, DOOR, 'clear', null);
+    this.#pass(1_000);
+    this.#server.crash();
+    this.#mutate(this.#open(sleeper, DOOR), 'count', 'days');
+    this.#pass(1_000);
+    sleeper.switchOff();
+    this.#server.restore(backup, datedHistory(EPOCH_MS + this.#world.now, 'undone'));
+    this.#server.listen();
+    return sleeper;
   }
 
   // The day.
@@ -356,7 +379,8 @@ export class LostDay {
   #restore(backup: Backup): void {
     const { erasure, missesErasure } = this.#disaster;
     this.#world.trace('the server is restored');
-    this.#server.restore(backup, withRecovery(datedHistory(EPOCH_MS + this.#world.now, `after${++this.#restores}`), this.#disaster.holds ? 'hold' : 'recover'));
+    const id = datedHistory(EPOCH_MS + this.#world.now, `after${++this.#restores}`);
+    this.#server.restore(backup, withRecovery(id, this.#disaster.holds ? 'hold' : 'recover', this.#server.history));
     if (erasure !== 'none' && missesErasure) this.#server.erase(erasure, DIARY);
     this.#server.listen();
   }
@@ -416,6 +440,15 @@ export class LostDay {
       this.#pass(1_000);
       if (receipt.stage !== 'committed') throw new Violation('a hold that has ended stays ended', this.#state);
     }
+  }
+
+  #checkStaysUndone(sleeper: Device): void {
+    sleeper.switchOn();
+    const door = this.#open(sleeper, DOOR);
+    this.#pass(30_000);
+    const isTold = door.conflicts().some(({ name }) => name === 'clear');
+    if (this.#words(DOOR).length === 0 || !isTold) throw new Violation('what a plain restore has undone stays undone', this.#server.text(DOOR));
+    if (door.pending().length > 0) throw new Violation('nobody waits for what a plain restore has undone', DOOR);
   }
 
   #words(space: string): WordRow[] {

@@ -34,6 +34,8 @@ export interface Disaster {
   readonly hasCouriers: boolean;
   /** True if people who are back overwrite rows, while others may still be away. */
   readonly worksOn: boolean;
+  /** True if a plain restore undid a device's work before the day, and it has slept since. */
+  readonly hasSleeper: boolean;
 }
 
 export const STEPS = 36;
@@ -41,7 +43,7 @@ export const STEPS = 36;
 export const CALM: Disaster = {
   groups: 1, tabs: 1, keptEntries: 1_000, backupAt: 0, straggler: 'none', crashes: false, again: 'no',
   erasure: 'none', missesErasure: false, isDeaf: false, hasPeers: false, isEager: false, hasJobs: false, holds: false,
-  hasBooks: false, hasCouriers: false, worksOn: false,
+  hasBooks: false, hasCouriers: false, worksOn: false, hasSleeper: false,
 };
 
 export const drawDisaster = (random: Random): Disaster => ({
@@ -51,5 +53,5 @@ export const drawDisaster = (random: Random): Disaster => ({
   erasure: random.pick(['none', 'delete-space', 'forget-history'] as const), missesErasure: random.chance(0.5),
   isDeaf: random.chance(0.2), hasPeers: random.chance(0.5), isEager: random.chance(0.5), hasJobs: random.chance(0.3),
   holds: random.chance(0.4), hasBooks: random.chance(0.5), hasCouriers: random.chance(0.3), worksOn: random.chance(0.5),
-  ...random.chance(0.25) && { keptMs: 1_000 },
+  ...random.chance(0.25) && { keptMs: 1_000 }, hasSleeper: random.chance(0.3),
 });

@@ -7,15 +7,16 @@
  * and the server that starts with it founds a new one. Clients notice the new cluster id. They load
  * all committed rows again, and send again every update that the backup lacks.
  */
-import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
+import { v7 as datedId } from 'uuid';
 import { removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { isMap, MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { slotCount } from '../cluster/placement/partition-map.js';
+import { withRecovery, type RecoveryMode } from '../space/history-ids.js';
 import type { StateStore, StoredSpace, StorePlace } from '../space/store/state-store.js';
 import type { StateExport, StateImport } from '../snapshots/state-transfer.js';
 import { acceptedIn, switchToAccepted } from '../drivers/disk/accepted-state.js';
@@ -347,7 +348,7 @@ const newestIn = ([first, ...others]: readonly StateStore[]): Pick<StateStore, '
  * `data-in-use`, `bad-snapshot`, `backup-failed`.
  */
 export async function restoreData(
-  from: BackupInput, data: string, progress?: Progress, history: string = randomUUID(),
+  from: BackupInput, data: string, progress?: Progress, mode?: RecoveryMode,
 ): Promise<BackupReport> {
   const backup = await BackupReader.open(from, progress);
   try {
@@ -364,7 +365,7 @@ export async function restoreData(
       // Remove what a killed restore left behind.
       clear();
       mustHaveRoom(data, backup.fileBytes ?? 0);
-      const report = await fill(folder, backup, history);
+      const report = await fill(folder, backup, mode);
       // Remove the notes about the app and the cluster of the earlier data, which the operator has
       // moved away.
       belongToNobody(data);
@@ -385,7 +386,7 @@ export async function restoreData(
 }
 
 export interface Accepting {
-  readonly history: string;
+  readonly mode: RecoveryMode | undefined;
   readonly progress?: Progress;
   /** Called with the files that the rows name, before the folders of other processes go. */
   keepFiles(files: BackupReport['files']): Promise<void>;
@@ -411,7 +412,7 @@ export async function acceptData(data: string, accepting: Accepting): Promise<vo
 }
 
 async function writeAccepted(
-  data: string, stopped: StoppedStore, { history, progress, keepFiles }: Accepting,
+  data: string, stopped: StoppedStore, { mode, progress, keepFiles }: Accepting,
 ): Promise<void> {
   if (!stopped.isWhole) {
     throw notAccepted(`${UNCLEAN} Start all nodes, stop them once they are ready, and try again.`);
@@ -426,7 +427,7 @@ async function writeAccepted(
   const backup = await BackupReader.open({ name: data, bytes }, progress);
   try {
     clear();
-    await keepFiles((await fill(folder, backup, history)).files);
+    await keepFiles((await fill(folder, backup, mode)).files);
     const parts = fs.readdirSync(folder).map((name) => join(folder, name));
     give(ownerOf(data), [join(data, 'lock'), folder, ...parts]);
     renameOver(folder, acceptedIn(data));
@@ -454,13 +455,16 @@ export function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
   for (const path of paths) fs.lchownSync(path, uid, gid);
 }
 
-async function fill(folder: string, backup: BackupReader, history: string): Promise<BackupReport> {
+async function fill(
+  folder: string, backup: BackupReader, mode: RecoveryMode | undefined,
+): Promise<BackupReport> {
   const store = openLmdbStore({ path: folder });
   try {
     await opened(store);
     // The slot of a state is the number of the last log entry in it, and 0 for an empty node. If
     // the restored state had slot 0, too, empty nodes would not load it before they take part.
     const slot = Math.max(1, backup.head.slot);
+    const history = withRecovery(datedId(), mode, backup.head.cluster);
     const head = { slot, cluster: history, base: undefined, isBound: false };
     const taking = await new Promise<StateImport>((resolve, reject) => {
       store.importState(head, (found, error) =>

@@ -1,7 +1,6 @@
 /** `oxbow accept`: begins a new history with the data that a server has now. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import { v7 as datedId } from 'uuid';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { acceptData } from '../backup/backup-data.js';
 import { acceptedIn } from '../drivers/disk/accepted-state.js';
@@ -12,7 +11,6 @@ import { gatherFiles } from './files/backup-files.js';
 import { withProgress } from './program/progress.js';
 import { say } from './program/terminal.js';
 import { HOLD_HELP, HOLD_NOTE, recoveryModeIn, type RecoverFlags } from './recovery.js';
-import { withRecovery } from '../space/history-ids.js';
 
 interface AcceptFlags extends DatabaseFlags, RecoverFlags {
   readonly data?: string;
@@ -31,17 +29,17 @@ export function acceptCommand(): Command {
 async function accept(flags: AcceptFlags): Promise<void> {
   const { data, recover = false } = flags;
   const database = flags.engine === undefined ? undefined : databaseOf(flags);
-  const history = withRecovery(datedId(), recoveryModeIn(flags));
+  const mode = recoveryModeIn(flags);
   const effect = `Devices take over its rows, and ${recover ? 'send their lost updates again' : 'list their lost updates as conflicts'}.`;
   if (database !== undefined && data === undefined) {
     const url = readDatabaseUrl(database);
-    await beginNewHistory(url, history);
+    await beginNewHistory(url, mode);
     say(`A new history has begun in ${url.description}. ${effect}`);
   } else if (data !== undefined && database === undefined) {
     // Loading the server takes longer than most other commands run.
     if (!existsSync(acceptedIn(data))) await (await import('../host/lone-node.js')).applyLog(data);
     await withProgress({ waiting: 'Accepting' }, (progress) =>
-      acceptData(data, { history, progress, keepFiles: (files) => gatherFiles(files, data) }));
+      acceptData(data, { mode, progress, keepFiles: (files) => gatherFiles(files, data) }));
     say(`A new history begins in '${data}'. ${effect}\nStart one node on it; others join with empty directories.`);
   } else {
     throw new OxbowError('config-invalid', 'Nothing was accepted: give either --data (a stopped server) or --engine (a database).');

@@ -1,6 +1,5 @@
 /** The commands `oxbow backup` and `oxbow restore`. */
 import { Command } from 'commander';
-import { v7 as datedId } from 'uuid';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { backupData, restoreData, UNCLEAN, withStoppedStore } from '../backup/backup-data.js';
 import {
@@ -30,7 +29,6 @@ import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
 import { withProgress } from './program/progress.js';
 import { HOLD_HELP, HOLD_NOTE, recoveryModeIn, type RecoverFlags } from './recovery.js';
-import { withRecovery } from '../space/history-ids.js';
 
 interface BackupFlags extends DatabaseFlags, StoreFlags {
   readonly files?: string;
@@ -128,16 +126,15 @@ async function restoreState(flags: RestoreFlags): Promise<BackupReport> {
   const database = databaseIn(flags);
   const from = inputOf(flags.from);
   const mode = recoveryModeIn(flags);
-  const history = mode && withRecovery(datedId(), mode);
   if (data !== undefined && database === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
-      restoreData(from, data, progress, history));
+      restoreData(from, data, progress, mode));
     say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
     return report;
   }
   if (database !== undefined && data === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
-      restoreDatabase(from, database, progress, history));
+      restoreDatabase(from, database, progress, mode));
     say(`${sentence(report)}\nRestored into ${database.description}. Start any number of nodes on it.`);
     if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return report;
     process.exitCode = EXIT_CAREFUL;

@@ -30,8 +30,8 @@ export interface AppliedState {
    * backup.
    */
   readonly cluster: string | undefined;
-  /** Set if the state was restored with `--recover`. The cluster that it founds gets that mark. */
-  readonly recovers?: 'recover' | 'hold' | undefined;
+  /** The history of the state. A cluster that it founds takes over the marks of a recovery. */
+  readonly history?: string | undefined;
   /**
    * Set for a state that was copied from another node. It says where the log continues after this
    * state, and which nodes were members at that point. Only the log reads this text.

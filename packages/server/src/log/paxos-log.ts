@@ -60,7 +60,7 @@ export interface PaxosLogParts {
    * calls `done` with the first record for this log.
    */
   readonly form: (
-    slot: number, done: (joined: JoinedRecord) => void, recovers?: AppliedState['recovers'],
+    slot: number, done: (joined: JoinedRecord) => void, history?: string,
   ) => void;
   /** The links to other members. A group with one member has none. */
   readonly members?: MemberPort;
@@ -343,7 +343,7 @@ export class PaxosLog implements CommitLog {
       // Other nodes may learn of this member only when its record is on disk. Otherwise a crash
       // could make this node forget which member it is.
       this.#parts.wal.flushed(() => this.#guarded(() => this.#begin([...records, joined])));
-    }), this.#state.recovers);
+    }), this.#state.history);
   }
 
   #begin(records: readonly PaxosRecord[]): void {

@@ -43,6 +43,7 @@ import { startEffects } from './running/old-pages.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
 import { LoadedRows, type LoadedSpace } from './store/loaded-rows.js';
 import { PART } from './store/part-entry.js';
+import { hasUndone } from './history-ids.js';
 import { RecoveredRow } from './ledger/recovered.js';
 import { Repeats } from './ledger/repeats.js';
 import { AwaitedPeers, PEERS_MS, PEERS_RETRY_MS, TYPISTS_MS } from './shown/awaited-peers.js';
@@ -254,6 +255,7 @@ export class SpaceActor {
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
       code: config.code, isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
+      isUndone: (update, user) => this.#isUndone(update, user),
       headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
     });
     this.#decider = new Decider(config, {
@@ -420,6 +422,15 @@ export class SpaceActor {
   /** The operator has erased the commits of that time, so a device must not bring one back. */
   #isErased(lost: Made['lost']): boolean {
     return lost !== undefined && lost.at < (this.#outcomes.erased?.at ?? 0);
+  }
+
+  /** A device that slept through a plain restore takes its loss for part of a later accident. */
+  #isUndone(update: Update, user: string | null): boolean {
+    const lost = this.#lostCommitOf(update);
+    if (lost === undefined) return false;
+    const { history } = lost.later?.at(-1) ?? lost;
+    return hasUndone(this.#config.history ?? '', history)
+      && this.#repeats.find(update, user).kind === 'none';
   }
 
   #awaitsPeers(update: Update, now: number, waitMs: number): boolean {

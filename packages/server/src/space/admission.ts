@@ -42,6 +42,8 @@ export interface AdmissionParts {
   readonly deleted: Deletion | undefined;
   /** True if the update had a commit before the space's history was last erased. */
   readonly isErased: (update: Update) => boolean;
+  /** True if a restore without a recovery has taken the update's last commit back. */
+  readonly isUndone: (update: Update, user: string | null) => boolean;
   readonly knowsKey: (key: CallKey) => boolean;
   /** The numbers of the last commit that was executed, and of the last that clients may know. */
   readonly headCsn: () => number;
@@ -153,9 +155,10 @@ export class Admission {
   /**
    * Returns the code with which the update is rejected without running it. Undefined: it must run.
    */
-  rejectionOf(update: Update, { afterAt }: Author, now: number): string | undefined {
+  rejectionOf(update: Update, { afterAt, user }: Author, now: number): string | undefined {
     if (this.#isForDeleted(update, now)) return SPACE_DELETED;
     if (update.context.was && this.#parts.isErased(update)) return 'history-forgotten';
+    if (update.context.was && this.#parts.isUndone(update, user)) return 'undone-by-restore';
     const last = this.#ledger.newestOf(update.id.replica);
     const followsRival = afterAt !== undefined && last !== undefined && last.madeAt !== afterAt;
     return followsRival || this.#ledger.isRival(update) ? REPLICA_CLONED : undefined;

@@ -5,13 +5,19 @@
  *
  * - A history that began without any data ends with `-first`. It has taken the place of no other.
  * - An id that is a UUID of version 7 has the time at which its history began.
+ * - A recovery's id has the time of the last restore without a recovery that its data went through,
+ *   after `-since`. A device that slept through both cannot know that its work was undone by then.
  *
- * The ids of older versions say neither, and nor do those after a failover without a recovery.
+ * The ids of older versions say none of this. After a failover without a recovery, an id has only
+ * `-since`, with its own time.
  */
 import { isRecoveringHistory, recoveringHistory } from '@oxbow/sdk/protocol';
 
 const HELD = '-held';
 const FIRST = '-first';
+const SINCE = /-since([0-9a-z]+)/u;
+/** Leaves room for all marks within the 64 characters of an id. */
+const UNMARKED_CHARS = 28;
 const DATED = /^([0-9a-f]{8})-([0-9a-f]{4})-7/u;
 
 export const firstHistory = (id: string): string => id + FIRST;
@@ -39,8 +45,27 @@ export function datedHistory(now: number, random: string): string {
 /** `recover`: devices bring their lost work back. `hold`: new work also waits until they have. */
 export type RecoveryMode = 'recover' | 'hold';
 
-export const withRecovery = (id: string, mode: RecoveryMode | undefined): string =>
-  (mode === undefined ? id : recoveringHistory(mode === 'hold' ? id + HELD : id));
+/** `previous` is the history of the data with which the new one begins. */
+export function withRecovery(id: string, mode: RecoveryMode | undefined, previous = ''): string {
+  if (mode === undefined) return id;
+  // A date in the future comes from a wrong clock, and would rule out all later work.
+  const marked = undoingBefore(id, Math.min(undoneBeforeMs(previous), begunMs(id) ?? Infinity));
+  return recoveringHistory(mode === 'hold' ? marked + HELD : marked);
+}
+
+/** Marks an id: what was lost in the histories that began before this time stays lost. */
+export const undoingBefore = (id: string, ms: number): string =>
+  (ms > 0 ? `${id.slice(0, UNMARKED_CHARS)}-since${Math.trunc(ms).toString(36)}` : id);
+
+/** True if a restore without a recovery has come between the histories `theirs` and `ours`. */
+export const hasUndone = (ours: string, theirs: string): boolean =>
+  (begunMs(theirs) ?? undoneBeforeMs(theirs)) < undoneBeforeMs(ours);
+
+function undoneBeforeMs(history: string): number {
+  const [, since] = SINCE.exec(history) ?? [];
+  if (since !== undefined) return Number.parseInt(since, 36);
+  return isRecoveringHistory(history) || history.endsWith(FIRST) ? 0 : begunMs(history) ?? 0;
+}
 
 export const holdsNewWork = (history: string): boolean => history.endsWith(recoveringHistory(HELD));
 

@@ -4,7 +4,7 @@
  * lineage can tell.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { datedHistory, withRecovery, type RecoveryMode } from '../../space/history-ids.js';
+import { datedHistory, undoingBefore, withRecovery, type RecoveryMode } from '../../space/history-ids.js';
 import { pauseMs, type Calls } from './calls.js';
 import type { Database, Lineage, Member, Meta, Settings } from './database.js';
 
@@ -79,13 +79,15 @@ function nextMeta(meta: Meta, present: Lineage, parts: JoiningParts): Meta | und
   const mayHaveLost = isNewTimeline && lineage.timeline !== undefined && !isSynchronous;
   const isLost = isCopy || mayHaveLost || meta.history === lostHistory;
   if (!isLost && !isNewTimeline && areEqual(settings, stored)) return undefined;
-  const history = isLost ? newHistory(parts) : meta.history;
+  const history = isLost ? newHistory(parts, meta.history) : meta.history;
   return { ...meta, settings, lineage: present, history };
 }
 
 /** A recovery's id has a date, from which all nodes count its waiting period. */
-const newHistory = ({ failover, clock, randomText }: JoiningParts): string =>
-  (failover ? withRecovery(datedHistory(clock.now(), randomText()), failover) : randomText());
+function newHistory({ failover, clock, randomText }: JoiningParts, previous: string): string {
+  if (!failover) return undoingBefore(randomText(), clock.now());
+  return withRecovery(datedHistory(clock.now(), randomText()), failover, previous);
+}
 
 export const areEqual = (a: Settings, b: Settings | undefined): boolean =>
   a.historyMs === b?.historyMs &&

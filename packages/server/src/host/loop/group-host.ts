@@ -37,7 +37,6 @@ import type { StuckSpace } from '../../transactions/participant.js';
 import { ClientSockets } from './client-sockets.js';
 import { LoadQueue } from './load-queue.js';
 import { Wake } from './wake.js';
-import { recoveryModeOf } from '../../space/history-ids.js';
 
 export interface GroupHostParts {
   readonly app: AppDefinition;
@@ -337,7 +336,7 @@ export class GroupHost {
     try {
       this.#parts.log.start({
         isInDoubt, base, timestampUs, slot: appliedSlot, cluster: isBound ? history : undefined,
-        recovers: recoveryModeOf(history),
+        history,
       }, this.#logEvents(appliedSlot));
     } catch (error) {
       this.#fail(error);

@@ -5,6 +5,7 @@
  */
 import { keyText, type Reader } from '@oxbow/sdk/model';
 import type { Effect } from '@oxbow/sdk/protocol';
+import { hasUndone } from '../history-ids.js';
 
 export const RECOVERED_TABLE = '.recovered';
 const KEY = keyText('recovered');
@@ -52,9 +53,9 @@ export class RecoveredRow {
     this.#head = head;
   }
 
-  /** True if the space has come as far as this commit. */
+  /** True if the space has come as far as this commit, or if it was undone and never will. */
   has(commit: LostCommit): boolean {
-    return isReached(this.#present, commit);
+    return isReached(this.#present, commit) || hasUndone(this.#history, commit.history);
   }
 
   get restoredCsn(): number {

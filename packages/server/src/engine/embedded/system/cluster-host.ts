@@ -31,7 +31,7 @@ import {
 } from '../../../paxos/data/configuration.js';
 import type { ClusterTime } from './cluster-time.js';
 import { OpenQuestions } from '../../../cluster/open-questions.js';
-import { withRecovery, type RecoveryMode } from '../../../space/history-ids.js';
+import { recoveryModeOf, withRecovery } from '../../../space/history-ids.js';
 
 export interface ClusterHostParts {
   readonly node: string;
@@ -134,8 +134,8 @@ export class ClusterHost {
   readonly #parts: ClusterHostParts;
   #machine: ClusterMachine | undefined;
   #log: GovernedLog | undefined;
-  /** See `AppliedState.recovers`. */
-  #recovers: RecoveryMode | undefined;
+  /** See `AppliedState.history`. */
+  #history = '';
   #formed: ((joined: JoinedRecord) => void) | undefined;
   #portEvents: MemberPortEvents | undefined;
   #bulkEvents: BulkEvents | undefined;
@@ -213,9 +213,9 @@ export class ClusterHost {
    * Called when the log is empty. `done` is called when this server belongs to a cluster, and the
    * log can begin.
    */
-  form(slot: number, done: (joined: JoinedRecord) => void, recovers?: RecoveryMode): void {
+  form(slot: number, done: (joined: JoinedRecord) => void, history = ''): void {
     this.#formed = done;
-    this.#recovers = recovers;
+    this.#history = history;
     const note = this.#parts.notes.read();
     if (note?.kind === 'member' && note.isLogged) this.#parts.lost(logGone(note.cluster));
     else if (note?.kind === 'member') this.#start(memberDisk(this.#selfOf(note.id), note));
@@ -332,7 +332,8 @@ export class ClusterHost {
       newCluster: randomCluster(disk.kind === 'fresh' && disk.slot === 0),
       tellsTime: this.#parts.time !== undefined,
     };
-    config.newCluster = withRecovery(config.newCluster, this.#recovers);
+    const mode = recoveryModeOf(this.#history);
+    config.newCluster = withRecovery(config.newCluster, mode, this.#history);
     this.#machine = new ClusterMachine(config, this.#outputs());
     links?.start({
       linked: (name, channel) => this.#linked(name, channel, true),

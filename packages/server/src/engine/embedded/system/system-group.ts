@@ -79,7 +79,7 @@ export class SystemGroup {
     const memberAt = (node: string) => cluster.machine?.heard.get(node)?.id;
     this.group = parts.groups.open({
       ...parts, memberAt, id: SYSTEM_GROUP, hasOthers: parts.links !== undefined,
-      form: (slot, done, recovers) => cluster.form(slot, done, recovers),
+      form: (slot, done, history) => cluster.form(slot, done, history),
       purging: this.#purging,
       port: cluster.members,
       sendBulk: (node, frame) => {

@@ -5,6 +5,7 @@
  *
  * The schema gets a new history, for the reason that backup/backup-data.ts gives.
  */
+import { v7 as datedId } from 'uuid';
 import { ledgerLineOf, OxbowError, storedEntry } from '@oxbow/sdk/protocol';
 import {
   BackupReader, type BackupInput, type BackupReport, type Progress,
@@ -16,6 +17,7 @@ import {
   spaceOf, tableOf,
 } from '../../../store/records/store-keys.js';
 import { readSpaceRecord, sealOfBytes, textOf } from '../../../store/records/store-records.js';
+import { withRecovery, type RecoveryMode } from '../../../space/history-ids.js';
 import { Connection } from '../sql/connection.js';
 import { sqlStateOf } from '../sql/failures.js';
 import { createTables, finishSchema, mustBeReady, quoted, schemaState } from '../sql/schema.js';
@@ -35,14 +37,14 @@ const TABLES = ['space', 'commit', 'row', 'ledger', 'former', 'fence', 'partitio
 
 /** Errors: `data-not-empty`, `data-in-use`, `bad-snapshot`, `backup-failed`, `database-…`. */
 export async function restoreDatabase(
-  from: BackupInput, url: DatabaseUrl, progress?: Progress, history?: string,
+  from: BackupInput, url: DatabaseUrl, progress?: Progress, mode?: RecoveryMode,
 ): Promise<DatabaseRestore> {
   const backup = await BackupReader.open(from, progress);
   try {
     // A wrong host should not take as long as a large statement may.
     await Connection.using(url, prepare);
     return await Connection.using(
-      url, (filling) => fill(filling, backup, history), { silenceMs: LONG_SILENCE_MS });
+      url, (filling) => fill(filling, backup, mode), { silenceMs: LONG_SILENCE_MS });
   } finally {
     await backup.close();
   }
@@ -58,7 +60,7 @@ async function prepare(connection: Connection): Promise<void> {
 }
 
 function fill(
-  connection: Connection, backup: BackupReader, history: string | undefined,
+  connection: Connection, backup: BackupReader, mode: RecoveryMode | undefined,
 ): Promise<DatabaseRestore> {
   const { url } = connection;
   const s = quoted(url.schema);
@@ -80,7 +82,7 @@ function fill(
     const { highestUs } = filling;
     // Without statistics, the first statements of the nodes would scan whole tables.
     await connection.query(`analyze ${tables}`);
-    await finishSchema(connection, url.schema, history);
+    await finishSchema(connection, url.schema, withRecovery(datedId(), mode, backup.head.cluster));
     await connection.query(`update ${s}.partition set us = $1`, [highestUs]);
     return { ...backup.report(), highestUs };
   });

@@ -168,7 +168,7 @@ export async function createTables(connection: Connection, schema: string): Prom
 
 /** Makes the schema ready, with a new history. */
 export async function finishSchema(
-  connection: Connection, schema: string, history: string = datedId(),
+  connection: Connection, schema: string, history: string,
 ): Promise<void> {
   const s = quoted(schema);
   const lineage = await presentLineage(connection, schema, await probe(connection));
