@@ -14,6 +14,8 @@ import { claimAt, rightsOf } from './claims.js';
 /** Innermost braces, unless they begin the pattern, follow a backslash or hold a numbered tag. */
 const PLACEHOLDER = /(?<!^|\\)\{([^{}]+)(?<![-{]\d+)\}/u;
 const FIRST_TAG = /^\{([^{}]+)(?<![-{]\d+)\}/u;
+/** A prefix may end inside a tag, as `{*` does in the rights of workspaces. */
+const OPEN_TAG = /(^|\\)\{[^{}]*\*$/u;
 const LIKE_A_CLAIM = /^(sub|user|org|tenant)\w*$|^([otu]?id|email)$|[._:-]id$|:/iu;
 /** These characters could end a value's part of a name, or make a pattern of it. */
 const SEPARATORS = /[*/{}]/u;
@@ -101,7 +103,8 @@ function mustBeSafe({ pattern, right, claims, texts }: Template): void {
   if (/\*.|=\w*$/u.test(pattern) || !isSpaceId(pattern)) {
     throw unusable(`'${pattern}' is not valid. A * must come last, and the rights are r, w, rw and ask`);
   }
-  if (pattern.includes('{}') || pattern.split('{').length !== pattern.split('}').length) {
+  const closed = pattern.replace(OPEN_TAG, '');
+  if (pattern.includes('{}') || closed.split('{').length !== closed.split('}').length) {
     throw unusable(`'${pattern}' would be one space for all users. Write a placeholder as in org/{org_id}`);
   }
   if (right === 'all') {
