@@ -1,9 +1,10 @@
 /** `oxbow check` with the other schema libraries, and across an update of Zod. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import type { Row } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { StoredValues } from '../../packages/sdk/src/model/rows/stored-values.js';
+import { rowToStore, StoredValues } from '../../packages/sdk/src/model/rows/stored-values.js';
 import { unrecordedParts } from '../../packages/server/src/cli/check/release-file.js';
 import { describeRelease } from '../../packages/server/src/cli/check/release.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
@@ -65,10 +66,22 @@ test.each(Object.entries(FIELDS))('an update from Zod 4.2 changes nothing for %s
   expect(unrecordedParts(recorded(was), described(is))).toEqual([]);
 });
 
-test('a strict Valibot schema lets an edit keep several fields of a newer release', () => {
-  const v = load('valibot');
-  const stored = new StoredValues(v.strictObject({ title: v.string() }), { title: 'Roof', code: 7, tags: ['x'] });
-  const edited = { title: 'Wall', code: 7, tags: ['x'] };
-  expect(stored.excuse(edited)).toEqual(edited);
-  expect(stored.excuse({ ...edited, isAdmin: true })).toBeUndefined();
+test.each([
+  ['Valibot', (v = load('valibot')) => v.strictObject({
+    title: v.pipe(v.string(), v.startsWith('R')), state: v.picklist(['open', 'done']), note: v.optional(v.string()),
+  })],
+  ['ArkType', ({ type } = load('arktype')) => type({ '+': 'reject', title: /^R/, state: "'open' | 'done'", note: 'string?' })],
+  ['Zod 3', ({ z: old } = load('zod/v3')) => old.object({
+    title: old.string().startsWith('R'), state: old.enum(['open', 'done']), note: old.string().optional(),
+  }).strict()],
+])('a strict schema of %s excuses the untouched fields and enum values of a newer release, and nothing else', (_, schemaOf) => {
+  const schema = schemaOf();
+  const row = { title: 'Roof', state: 'dropped', code: 7, tags: ['x'] };
+  const written = (old: Row, patch: Row) => {
+    const stored = new StoredValues(schema, old);
+    return rowToStore(schema, { ...old, ...patch }, (...at) => (stored.hasUnknown(...at) ? stored : undefined), { stored, patch });
+  };
+  expect(written(row, { title: 'Rail' })).toEqual({ ...row, title: 'Rail' });
+  for (const patch of [{ isAdmin: true }, { state: 'nonsense' }, { title: 'Wall' }]) expect(written(row, patch)).toBeUndefined();
+  for (const odd of [{ note: null }, { title: 'Wall' }]) expect(written({ ...row, ...odd }, { state: 'done' })).toBeUndefined();
 });

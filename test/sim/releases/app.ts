@@ -35,6 +35,8 @@ export function sign(tx: JobsTx, ticket: unknown): void {
   tx.journal.put({ id: 'all', tickets: [...ticketsIn(tx), ticket] });
 }
 
+/** `countTags` computes a value from a job, and writes it to another table under this key. */
+export const countIdOf = (ticket: number): string => `count ${ticket}`;
 export const ticketsIn = (tx: JobsTx): readonly number[] => z.array(z.number()).parse(tx.journal.get('all')?.['tickets'] ?? []);
 export const partsOf = (job: Row | undefined): readonly Row[] => z.array(z.looseObject({})).parse(job?.['parts']);
 
@@ -73,6 +75,14 @@ function release(version: number): AppDefinition {
       retitle: edit({ title: z.string(), ...code }, (job, id, args) => job.put({ ...job.get(id), ...args })),
       setState: edit({ state }, patch),
       addPart: edit({ name: z.string(), ...count }, (job, id, part) => job.update(id, { parts: [part, ...partsOf(job.get(id))] })),
+      countTags: mutation({
+        args: z.object({ id: z.string(), ticket: z.number() }),
+        apply: (tx, { id, ticket }) => {
+          const { tags = [], labels = '' } = Object(tx).job.get(id);
+          Object(tx).journal.put({ id: countIdOf(ticket), count: (has('tags') ? tags : labels.split(',')).length });
+          sign(Object(tx), ticket);
+        },
+      }),
       ...(has('newMutation') && { pin: edit({ pin: z.number() }, patch) }),
     }),
   });

@@ -42,9 +42,10 @@ export function drawEdit(random: Random, version: number, shown: Row, ticket: nu
   const needs = isRich ? SINCE.optionalFields : 1;
   const setting = (name: string, args: Row, since: number): Edit =>
     ({ name, args, needs: since, meant: (job) => ({ ...job, ...args }) });
-  switch (random.pick(['form', 'form', 'title', 'state', 'part', version >= SINCE.newMutation ? 'pin' : 'title'])) {
+  switch (random.pick(['form', 'form', 'title', 'state', 'part', 'count', version >= SINCE.newMutation ? 'pin' : 'title'])) {
     case 'title': return setting('retitle', { title: text, ...(isRich && { code: text }) }, needs);
     case 'state': return setting('setState', { state: isRich ? 'dropped' : 'done' }, needs);
+    case 'count': return setting('countTags', {}, 1);
     case 'pin': return setting('pin', { pin: ticket }, SINCE.newMutation);
     case 'part': {
       const args = { name: text, ...(isRich && { count: ticket }) };

@@ -21,6 +21,7 @@ import type { Author } from './ledger/author.js';
 import { keyEffects } from './ledger/call-keys.js';
 import { SPACE_DELETED } from './store/erasure.js';
 import type { Repeats } from './ledger/repeats.js';
+import { changesConvertedField } from './running/converted-fields.js';
 import { isBelowMinVersion, mayHaveMisread } from './running/old-pages.js';
 import { includesWrite, type Ask } from './running/right.js';
 import { serverContext, type Uptime } from './running/server-context.js';
@@ -201,6 +202,9 @@ export class Decider<N extends Neighbour> {
     if (this.#isOutdated(update, decision, elsewhere)) {
       return instead(decision, { ...OUTDATED, steps: decision.steps });
     }
+    if (update.context.sawFailedRow && this.#changesConvertedField(decision, elsewhere)) {
+      return instead(decision, { ...MADE_ON_OLD_VALUES, steps: decision.steps });
+    }
     const isReadOnly = (space: SpaceId): boolean =>
       !mayWriteTo(space, author) || this.#isBarred(space, author);
     const readOnly = parts.find(({ actor }) => isReadOnly(actor.space))?.actor.space ??
@@ -229,6 +233,14 @@ export class Decider<N extends Neighbour> {
       const rows = isHome ? this.#rows : this.#rowsOf(space, elsewhere);
       return rows !== undefined && mayHaveMisread(update, { space, rows, isHome });
     });
+  }
+
+  #changesConvertedField(decision: Decision<N>, elsewhere: Elsewhere | undefined): boolean {
+    const changes = (rows: Reader | undefined, effects: readonly Effect[]): boolean =>
+      rows !== undefined && changesConvertedField(this.#config.app, rows, effects);
+    return changes(this.#rows, decision.effects)
+      || (decision.parts ?? []).some(({ actor, effects }) => changes(actor.rows, effects))
+      || [...decision.elsewhere ?? []].some(([space, { effects }]) => changes(elsewhere?.rowsOf(space), effects));
   }
 
   /** A rejected call has changed nothing, so its idempotency key stays free. */
@@ -409,6 +421,10 @@ function rejectedBy({ space, why }: Rejection): Decision {
 export const rejected = (why: { readonly code: string; readonly detail?: object }): Decision =>
   ({ outcome: { kind: 'rejected', ...why }, effects: NO_EFFECTS });
 
+const MADE_ON_OLD_VALUES = rejected({
+  code: 'row-not-migrated',
+  detail: { message: 'This change was made on a row whose migration had failed. Check its values, and make it again.' },
+});
 const OUTDATED = rejected({
   code: 'app-outdated',
   detail: { message: 'This version of the app is too old to change the data. Reload the page, and make the change again.' },

@@ -9,12 +9,16 @@ import type { KeyText, Row } from '../../protocol/index.js';
 import { hashOfRows } from '../../protocol/wire/returning.js';
 import { keyText } from '../values/key.js';
 import type { Reader } from './reader.js';
+import type { TableShape } from './table-shape.js';
 
 /** Unlike `.form`, this table differs from space to space, and is erased with the space's rows. */
 export const MIGRATION_TABLE = '.migration';
 export const FAILED_KEY: KeyText = keyText('failed');
 
 export type FailedRow = readonly [table: string, key: KeyText, version: number, hash: number];
+
+/** The rows that a device has failed to migrate before its server, with the table of its release. */
+export const hasFailedHere = new WeakMap<Row, TableShape>();
 
 export const failedRowsIn = (list: Row | null | undefined): readonly FailedRow[] =>
   (Array.isArray(list?.['rows']) ? list['rows'] : []);

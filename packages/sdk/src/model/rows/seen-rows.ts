@@ -1,57 +1,40 @@
 /**
  * The rows of one table that a mutation has read while it writes, in all its spaces. A `put` that
- * moves or copies one of them passes along values that the schema may not know (stored-values.ts),
- * or that a step has yet to convert (failed-rows.ts). Rows are examined only when a `put` needs it.
+ * moves or copies one of them passes along values that the schema may not know (stored-values.ts).
+ * The rows are indexed by path and value, so that a `put` runs the schema on none but its sources.
  */
 import type { Row, Value } from '../../protocol/index.js';
-import type { AnySchema } from '../values/schema.js';
-import { itemsOf, withStripped } from '../values/stripped.js';
-import { fillsGap, hasFailed, isCopy, isRepair, notMigrated } from './failed-writes.js';
-import type { Reader } from './reader.js';
-import { StoredValues } from './stored-values.js';
-import type { TableShape } from './table-shape.js';
+import { hasFields, itemsOf } from '../values/stripped.js';
+
+interface Index {
+  /** How many of the rows it covers. */
+  count: number;
+  readonly byContent: Map<string, Row>;
+}
 
 export class SeenRows {
   readonly rows: Row[] = [];
-  /** The spaces that they come from. */
-  readonly readers: Reader[] = [];
-  #examined = 0;
-  /** For each path and unknown value, the last row that has it. */
-  #owners: Map<string, Map<string, Row>> | undefined;
-  readonly #failed: Row[] = [];
-  #lookedUp = 0;
+  #indexes: Map<string, Index> | undefined;
 
-  /** The corrected step would miss the copy. After a change of unit, no schema can notice that. */
-  refuseFailedCopy(shape: TableShape, row: Row): void {
-    for (const old of this.rows.slice(this.#lookedUp)) {
-      if (hasFailed(shape, old, this.readers)) this.#failed.push(old);
+  /** The last row that has this value at this path. */
+  lastWith(path: readonly string[], value: Value): Row | undefined {
+    const place = path.join('.');
+    const index = this.#indexes?.get(place) ?? { count: 0, byContent: new Map<string, Row>() };
+    (this.#indexes ??= new Map()).set(place, index);
+    for (const row of this.rows.slice(index.count)) {
+      for (const one of valuesAt(row, path)) index.byContent.set(contentOf(one), row);
     }
-    this.#lookedUp = this.rows.length;
-    const isUnconverted = this.#failed.some((old) =>
-      isCopy(shape, old, row) && !isRepair(shape, old, row) && !fillsGap(shape, old, row));
-    if (isUnconverted) throw notMigrated(shape.name);
+    index.count = this.rows.length;
+    return index.byContent.get(contentOf(value));
   }
+}
 
-  /** The rows from which `input` has the values that the schema's `output` lacks. */
-  sourcesOf(schema: AnySchema, output: Value, input: Value): ReadonlySet<Row> {
-    const owners = (this.#owners ??= new Map<string, Map<string, Row>>());
-    for (const row of this.rows.slice(this.#examined)) {
-      for (const [place, values] of new StoredValues(schema, row).unknown) {
-        const byContent = owners.get(place) ?? new Map<string, Row>();
-        for (const value of values) byContent.set(contentOf(value), row);
-        owners.set(place, byContent);
-      }
-    }
-    this.#examined = this.rows.length;
-
-    const sources = new Set<Row>();
-    withStripped(output, input, (path, value) => {
-      const row = owners.get(path.join('.'))?.get(contentOf(value));
-      if (row !== undefined) sources.add(row);
-      return false;
-    });
-    return sources;
-  }
+/** A path has no positions in lists, so it leads to all their items. */
+function valuesAt(value: Value, path: readonly string[]): readonly Value[] {
+  const inItems = itemsOf(value)?.flatMap((item) => valuesAt(item, path)) ?? [];
+  const name = path[0];
+  if (name === undefined) return [value, ...inItems];
+  return hasFields(value) && name in value ? valuesAt(value[name], path.slice(1)) : inItems;
 }
 
 /** Equal for an object and its clone. */

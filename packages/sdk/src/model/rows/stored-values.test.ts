@@ -98,10 +98,26 @@ describe('a stored value that the schema refuses', () => {
     expect(updated(schema, stored, { state: 'done' })).toEqual({ ...stored, state: 'done' });
   });
 
-  test('lets no unknown field in if the schema names no value that it would accept', () => {
-    const odd = { ...stored, from: null };
-    expect(updated(schema, odd, { title: 'Roof' })).toEqual({ ...odd, title: 'Roof' });
-    expect(() => updated(schema, odd, { isAdmin: true })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  test.each([{ from: null }, { title: null }, { state: null }, { to: 0 }])('gets an edit rejected if it is %o, which is no enum value', (odd) => {
+    expect(() => updated(schema, { ...stored, ...odd }, { code: 7 })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+
+  test('stays in a list, a set and a union of literals, but lets nothing else into the list', () => {
+    const state = z.enum(['open', 'done']);
+    const nested = Job.extend({ list: z.array(Part.extend({ state })), set: z.set(state), size: z.union([z.literal(1), z.literal(2)]) });
+    const odd = { list: [{ ...bolt, state: 'dropped' }], set: new Set(['dropped']), size: 3 };
+    const list = [{ name: 'pin', state: 'done' }, ...odd.list];
+    expect(updated(nested, odd, { list })).toEqual({ ...odd, list });
+    expect(() => updated(nested, odd, { list: [{ ...list[0], isAdmin: true }, ...odd.list] })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+
+  test('follows a copy of its row, even if other rows were read since', () => {
+    const { job } = tableWith(schema, stored);
+    const old = job.get('a');
+    job.put({ id: 'b', state: 'open', from: 1, to: 2 });
+    job.get('b');
+    job.put({ ...old, id: 'c' });
+    expect(job.get('c')).toEqual({ ...stored, id: 'c' });
   });
 
   test.each([{ state: 'nonsense' }, { title: 5 }, { from: 3 }])('does not excuse the patch %o', (patch) => {
@@ -113,4 +129,33 @@ test('a put from which nothing is stripped does not depend on the stored row', (
   const { job, transaction } = tableWith(Job, { code: 7 });
   job.put({ id: 'a', title: 'Roof' });
   expect(transaction.reads().keys.size).toBe(0);
+});
+
+describe('a derived field', () => {
+  const schema = z.object({ id: z.string(), title: z.string(), state: z.enum(['open', 'done']), due: z.coerce.date() })
+    .transform((job) => ({ ...job, lower: job.title.toLowerCase(), isOpen: job.state === 'open' }));
+  const stored = { title: 'Tap', lower: 'tap', state: 'done', isOpen: false, due: null };
+
+  test.each(['done', 'dropped'])('follows the patch in the state %s, while a coerced field stays', (state) => {
+    expect(updated(schema, { ...stored, state }, { title: 'Roof' })).toEqual({ ...stored, state, title: 'Roof', lower: 'roof' });
+  });
+
+  test('is never left behind if the patch replaces an unknown enum value', () => {
+    const odd = { ...stored, state: 'dropped', due: new Date(5) };
+    expect(updated(schema, odd, { state: 'done' })).toEqual({ ...odd, state: 'done' });
+    expect(() => updated(schema, odd, { state: 'open' })).toThrow('fields that you did not touch');
+  });
+});
+
+test('a put with a stray field runs the schema as often after many reads as after none', () => {
+  const runsAfter = (reads: number): number => {
+    let runs = 0;
+    const { job } = tableWith(z.preprocess((row) => (runs++, row), Job), {});
+    for (let id = 0; id < reads; id++) job.put({ id: String(id) });
+    job.all();
+    runs = 0;
+    job.put({ id: 'new', sendMail: true });
+    return runs;
+  };
+  expect(runsAfter(500)).toBe(runsAfter(0));
 });

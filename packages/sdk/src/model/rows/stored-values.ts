@@ -1,51 +1,35 @@
 /**
- * Lets the values of a stored row survive a schema that doesn't know them. After a rollback, rows
- * have fields and enum values of a newer release. Storing the schema's output would erase the
- * fields at the next edit, and the enum values would get every edit rejected.
+ * Keeps a schema from changing stored values that a write doesn't touch. After a rollback, rows
+ * have fields and enum values of a newer release. Storing the schema's output would erase those
+ * fields and coerce others, and the enum values would get every edit rejected.
  *
- * Only what the write passes along unchanged is spared. Items move within their lists, so a value
- * counts as unchanged if any item of the stored list has it.
+ * Items move within their lists, so a value is untouched if any item of the stored list has it.
  */
 import type { Row, Value } from '../../protocol/index.js';
-import { copyValue } from '../values/copy.js';
 import { sameValue } from '../values/same.js';
-import { resultOf, type AnySchema } from '../values/schema.js';
+import type { AnySchema } from '../values/schema.js';
 import { hasFields, itemsOf, withStripped, type Fields } from '../values/stripped.js';
-
-/** A value that the schema refuses. */
-interface Complaint {
-  readonly path: readonly PropertyKey[];
-  /** The path without positions in lists. */
-  readonly place: string;
-  readonly value: Value;
-  /** A value that the schema would accept there, if it names one. */
-  readonly standIn: Value;
-  /** Only set for Valibot. */
-  readonly isUnknownKey: boolean;
-}
+import { validateExcusing, type Excused } from '../values/unknown-values.js';
 
 export class StoredValues {
-  readonly #schema: AnySchema;
-  readonly #row: Row;
-  readonly #complaints: readonly Complaint[];
-  /** The values that the schema strips from the stored row, by their paths. */
+  readonly row: Row;
+  /** What the schema makes of the row. Undefined if the row breaks one of its rules. */
+  readonly #unpatched: Excused | undefined;
+  /** The fields and enum values that the schema doesn't know, by their paths. */
   readonly unknown = new Map<string, Set<Value>>();
 
   constructor(schema: AnySchema, row: Row) {
-    this.#schema = schema;
-    this.#row = row;
-    const { output, complaints } = judge(schema, row);
-    this.#complaints = complaints;
-    const known = output ?? judge(schema, row, complaints).output;
+    this.row = row;
+    this.#unpatched = validateExcusing(schema, row, (path, value) => this.#note(path, value));
     // Without any output, nothing tells the known fields from the others.
-    if (known === undefined) this.#noteAll([], row);
-    else withStripped(known, row, (path, value) => this.#note(path, value));
+    if (this.#unpatched === undefined) this.#noteAll([], row);
+    else withStripped(this.#unpatched.output, row, (path, value) => this.#note(path, value));
   }
 
-  #note(path: readonly string[], value: Value): false {
+  #note(path: readonly string[], value: Value): true {
     const place = path.join('.');
     this.unknown.set(place, (this.unknown.get(place) ?? new Set()).add(value));
-    return false;
+    return true;
   }
 
   #noteAll(path: readonly string[], value: Value): void {
@@ -54,79 +38,76 @@ export class StoredValues {
     if (hasFields(value)) for (const name in value) this.#noteAll([...path, name], value[name]);
   }
 
+  /** False for a field that the schema knows but drops, such as one of another variant of a union. */
+  hasUnknown(path: readonly string[], value: Value): boolean {
+    const stored = this.unknown.get(path.join('.'));
+    return !!stored && (stored.has(value) || [...stored].some((one) => sameValue(one, value)));
+  }
+
   /**
-   * Returns the schema's output with the unknown values that `input` has from the stored row. A
-   * field that the schema knows but drops, such as one of another variant of a union, stays out.
+   * Says why the schema has changed a field that the write doesn't touch: because of the `write`,
+   * as with a derived field, or because it would have changed the `stored` value anyway.
    */
-  restore(output: Value, input: Value): Value {
-    return withStripped(output, input, (path, value) => {
-      const stored = this.unknown.get(path.join('.'));
-      return !!stored && (stored.has(value) || [...stored].some((one) => sameValue(one, value)));
-    });
-  }
-
-  /** The row to store although the schema refuses `input`. Undefined if the write is at fault. */
-  excuse(input: Value): Value {
-    if (this.#complaints.length === 0 || !hasFields(input)) return undefined;
-    const { complaints } = judge(this.#schema, input);
-    const isOld = ({ place, value }: Complaint): boolean =>
-      this.#complaints.some((old) => old.place === place && sameValue(old.value, value));
-    if (!complaints.every(isOld)) return undefined;
-
-    // A schema that refuses one value strips nothing and skips its refinements, so ask it again.
-    const again = judge(this.#schema, input, complaints);
-    const places = new Set(complaints.map(({ place }) => place));
-    if (again.complaints.some(({ place }) => !places.has(place))) return undefined;
-    // If there is still no output, nothing strips the fields that the write adds.
-    const isStray = (name: string): boolean => !(name in this.#row) && input[name] !== undefined
-      && !judge(this.#schema, { ...input, [name]: NaN }).complaints
-        .some(({ path }) => path[0] === name);
-    if (again.output === undefined && Object.keys(input).some(isStray)) return undefined;
-    const row: Fields = { ...Object(this.restore(again.output ?? input, input)) };
-    // Neither a stand-in nor anything that was derived from it may be stored.
-    for (const name of Object.keys({ ...row, ...input })) {
-      const isRefused = complaints.some(({ path }) => path[0] === name);
-      if (!isRefused && !sameValue(input[name], this.#row[name])) continue;
-      if (input[name] === undefined) Reflect.deleteProperty(row, name);
-      else row[name] = input[name];
-    }
-    return row;
+  causeOfChange(name: string, { output, enumFields }: Excused): 'write' | 'stored' | 'unclear' {
+    const unpatched = this.#unpatched;
+    if (unpatched === undefined) return 'unclear';
+    if (sameValue(unpatched.output[name], this.row[name])) return 'write';
+    const isAlike = sameValue(unpatched.output[name], output[name]);
+    // The field may be derived from a stand-in, whose result must not be stored or relied on.
+    const hasSameStandIns = enumFields.size === unpatched.enumFields.size;
+    if (isAlike) return hasSameStandIns ? 'stored' : 'unclear';
+    return enumFields.size === 0 ? 'write' : 'unclear';
   }
 }
 
-/** Validates a copy of the row, in which the values of `replaced` have made way for stand-ins. */
-function judge(
-  schema: AnySchema, row: Row, replaced: readonly Complaint[] = [],
-): { readonly output?: Value; readonly complaints: readonly Complaint[] } {
-  const copy = copyValue(row);
-  for (const { path, standIn } of replaced) {
-    const [parent, name = ''] = [Object(valueAt(copy, path.slice(0, -1))), path.at(-1)];
-    if (standIn === undefined) Reflect.deleteProperty(parent, name);
-    else Reflect.set(parent, name, standIn);
-  }
-  const result = resultOf(schema, copy);
-  if (!result.issues) return { output: result.value, complaints: [] };
-  const complaints = [...result.issues].flatMap((issue) => {
-    const at = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
-    // Zod names the unknown keys of a strict object in `keys`, and those of an enum in `values`.
-    // Valibot and ArkType quote the latter in `expected`.
-    const { keys, values, expected }: Fields = Object(issue);
-    const standIn = itemsOf(values)?.[0] ?? /"(.*?)"/.exec(String(expected))?.[1];
-    const paths = Array.isArray(keys) ? keys.map((key) => [...at, String(key)]) : [at];
-    return paths.map((path) => ({
-      path, place: path.filter((part) => typeof part === 'string').join('.'),
-      value: valueAt(row, path), standIn, isUnknownKey: expected === 'never',
-    }));
+/** Returns the stored row from which a write has this unknown value, if there is one. */
+export type SourceOf = (path: readonly string[], value: Value) => StoredValues | undefined;
+
+/** The stored row and the patch of an `update`. */
+export interface Edit {
+  readonly stored: StoredValues;
+  readonly patch: Row;
+}
+
+/**
+ * Returns the schema's output with the stored values that `input` passes along. Returns undefined
+ * if the write breaks a rule, or if it is unclear what the schema would make of it.
+ */
+export function rowToStore(
+  schema: AnySchema, input: Row, sourceOf: SourceOf, edit: Edit | undefined,
+): Row | undefined {
+  let origin = edit?.stored;
+  const valid = validateExcusing(schema, input, (path, value) => {
+    const source = sourceOf(path, value);
+    origin ??= source;
+    return source !== undefined;
   });
-  // Valibot names only the first unknown key of a strict object, so ask again without that one.
-  const tried = new Set(replaced.map(({ path }) => path.join('.')));
-  const fresh = complaints.filter(({ path, isUnknownKey }) => isUnknownKey && !tried.has(path.join('.')));
-  if (fresh.length === 0) return { complaints };
-  const further = judge(schema, row, [...replaced, ...fresh]).complaints;
-  return { complaints: [...complaints, ...further.filter(({ isUnknownKey }) => isUnknownKey)] };
-}
+  if (valid === undefined) return undefined;
+  const row: Fields = { ...Object(withStripped(valid.output, input, (...at) => !!sourceOf(...at))) };
+  const { enumFields } = valid;
+  // A `put` is the schema's to change, unless a stand-in could be the cause.
+  if (origin === undefined || (!edit && enumFields.size === 0)) return row;
 
-/** A path cannot lead into a `Map` or a `Set`, so it ends there. */
-const valueAt = (value: Value, path: readonly PropertyKey[]): Value =>
-  path.reduce<Value>((outer, part) =>
-    (hasFields(outer) || Array.isArray(outer) ? Reflect.get(outer, part) : outer), value);
+  // Defaults are filled in, unless they may be derived from a stand-in.
+  for (const name of Object.keys({ ...origin.row, ...(enumFields.size > 0 && row) })) {
+    const old = origin.row[name];
+    if (enumFields.has(name)) continue;
+    if (edit ? name in edit.patch : !sameValue(input[name], old)) {
+      // A patch can remove an unknown field, but it cannot set one.
+      const isIgnored = edit?.patch[name] !== undefined && !(name in row);
+      if (isIgnored && origin.hasUnknown([name], old)) row[name] = old;
+    } else if (!sameValue(row[name], old)) {
+      const cause = origin.causeOfChange(name, valid);
+      if (cause === 'unclear') return undefined;
+      if (cause === 'stored') row[name] = old;
+    }
+  }
+  for (const [name, withStandIns] of enumFields) {
+    // If the schema has changed the list or object around a stand-in, its place is unknown.
+    const isTouched = !sameValue(input[name], origin.row[name]);
+    const expected = withStripped(withStandIns, input[name]);
+    if (isTouched && !sameValue(row[name], expected)) return undefined;
+    row[name] = input[name];
+  }
+  return row;
+}

@@ -4,19 +4,24 @@ import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
-import { fillsGap, hasFailed, isRepair, notMigrated } from './failed-writes.js';
 import { PRIMARY } from './reader.js';
 import { Scan } from './scan.js';
 import type { ScanIndex } from './scan.js';
-import { issuesText, validate } from '../values/schema.js';
-import { StoredValues } from './stored-values.js';
-import { withStripped } from '../values/stripped.js';
+import { sameValue } from '../values/same.js';
+import { issuesText, validate, type AnySchema } from '../values/schema.js';
+import { rowToStore, StoredValues, type SourceOf } from './stored-values.js';
+import { withStripped, type Fields } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
 import { checkIndexed, keyOfRow } from './table-shape.js';
 import type { TableShape } from './table-shape.js';
 import type { Transaction } from './transaction.js';
 
 const BY_KEY: ScanIndex = { name: PRIMARY, parts: 1 };
+
+interface Patched {
+  readonly old: Row;
+  readonly patch: Row;
+}
 
 export class TableAccess {
   readonly #part: TablePart;
@@ -30,9 +35,9 @@ export class TableAccess {
   }
 
   get(key: Value): Row | undefined {
-    const { shape, transaction } = this.#part;
-    const row = this.#part.row(keyText(key));
-    transaction.noteSeen(shape, row);
+    const text = keyText(key);
+    const row = this.#part.row(text);
+    if (row !== undefined) this.#part.handOut(text, row);
     return row;
   }
 
@@ -49,20 +54,18 @@ export class TableAccess {
     this.#stepToWrite();
     const text = keyText(key);
     const old = this.#part.row(text);
-    const { shape, transaction } = this.#part;
-    const { name, key: field } = shape;
+    const { name, key: field } = this.#part.shape;
     if (old === undefined) {
       throw new OxbowError(
         'row-missing',
         `Cannot update '${name}': there is no row with the key ${String(key)}. Use put(), or check has() first.`,
       );
     }
-    const row: Row = { ...old, ...patch };
+    this.#part.mustBeMigrated(text, old);
+    const row: Fields = { ...old, ...patch };
+    for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
     if (keyText(row[field]) !== text) throw badRow(name, `an update cannot change its '${field}'`);
-    if (hasFailed(shape, old, [transaction.reader]) && !isRepair(shape, old, row)) {
-      throw notMigrated(name);
-    }
-    this.#store(row, old);
+    this.#store(row, { old, patch: Object(patch) });
   }
 
   delete(key: Value): void {
@@ -84,6 +87,7 @@ export class TableAccess {
     if (index === undefined) {
       throw new OxbowError('bad-query', `Table '${shape.name}' has no index '${name}'.`);
     }
+    this.#part.mustHaveNoFailedRow();
     const { fields, list } = index;
     return new Scan(this.#part, { name, parts: fields.length + (list ? 2 : 1), list });
   }
@@ -95,49 +99,50 @@ export class TableAccess {
     throw new OxbowError('table-mirrored', `Cannot write to '${name}': a database owns it. Write there.`);
   }
 
-  /** `updated`: the stored row, if the write is an `update`. */
-  #store(input: object, updated?: Row): void {
+  #store(input: object, update?: Patched): void {
     const { shape, transaction } = this.#part;
-    const row = asRow(copyValue(this.#valid(input, updated), transaction.dev), shape.name);
+    const row = asRow(copyValue(this.#valid(Object(input), update), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
-    if (!updated) transaction.seenIn(shape.name)?.refuseFailedCopy(shape, row);
     checkIndexed(shape, row, () => this.#part.row(key));
     if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);
   }
 
-  /** Returns the schema's output, with the stored values that the schema doesn't know. */
-  #valid(input: object, updated: Row | undefined): Value {
-    const { shape, transaction } = this.#part;
-    const { name, schema } = shape;
+  /** Returns the schema's output, except that stored values which the write passes along stay. */
+  #valid(input: Row, update: Patched | undefined): Value {
+    const { shape: { name, schema }, transaction } = this.#part;
     if (schema === undefined) return input;
     const result = validate(schema, input);
-    if (result.ok && withStripped(result.value, input) === result.value) return result.value;
+    if (result.ok && keepsAll(Object(result.value), input, update)) return result.value;
     if (!result.ok && transaction.call?.isBehind === true) return input;
 
-    // Only now does a `put` depend on the row that it replaces, and on those that it may copy.
-    const old = updated ?? this.#replacedBy(result.ok ? result.value : input);
-    const seen = updated ? undefined : transaction.seenIn(name);
-    const sources = result.ok
-      ? [old, ...seen?.sourcesOf(schema, result.value, input) ?? []] : [old ?? seen?.rows.at(-1)];
-    let row = result.ok ? result.value : undefined;
-    for (const source of new Set(sources)) {
-      if (source === undefined) continue;
-      const stored = new StoredValues(schema, source);
-      let whole = result.ok ? stored.restore(row, input) : stored.excuse(input);
-      // A patch cannot set an unknown field, so it must not erase the stored value either.
-      if (updated && whole) whole = stored.restore(whole, { ...updated, ...whole });
-      if (whole === row) continue;
-      // A `put` that passes the old fields along is an edit, unless it supplies the new ones.
-      const readers = seen && source !== old ? seen.readers : [transaction.reader];
-      if (hasFailed(shape, source, readers) && !isRepair(shape, source, input)
-        && !fillsGap(shape, source, Object(whole))) throw notMigrated(name);
-      transaction.hasSparedValues = true;
-      row = whole;
-    }
-    if (result.ok || row !== undefined) return row;
-    throw badRow(name, issuesText(result.issues));
+    const edit = update && { stored: new StoredValues(schema, update.old), patch: update.patch };
+    const sourceOf: SourceOf = edit
+      ? (path, value) => (edit.stored.hasUnknown(path, value) ? edit.stored : undefined)
+      : this.#sourcesOfPut(schema, result.ok ? result.value : input);
+    const row = rowToStore(schema, input, sourceOf, edit);
+    if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : issuesText(result.issues));
+    transaction.hasSparedValues ||= !result.ok || !sameValue(row, result.value);
+    return row;
+  }
+
+  /** A `put` may pass along values of the row that it replaces, and of those that it has read. */
+  #sourcesOfPut(schema: AnySchema, row: Value): SourceOf {
+    const { shape, transaction } = this.#part;
+    const replaced = this.#replacedBy(row);
+    const examined = new Map<Row, StoredValues>();
+    const holding = (source: Row | undefined, ...at: Parameters<SourceOf>): StoredValues | undefined => {
+      if (source === undefined) return undefined;
+      const stored = examined.get(source) ?? new StoredValues(schema, source);
+      examined.set(source, stored);
+      return stored.hasUnknown(...at) ? stored : undefined;
+    };
+    return (...at) => {
+      const own = holding(replaced, ...at);
+      if (own) this.#part.mustBeMigrated(keyOfRow(shape, own.row), own.row);
+      return own ?? holding(transaction.seenIn(shape.name)?.lastWith(...at), ...at);
+    };
   }
 
   #replacedBy(row: Value): Row | undefined {
@@ -155,6 +160,17 @@ export class TableAccess {
     transaction.readKey(shape.name, key);
     return transaction.reader.row(shape.name, key);
   }
+}
+
+const UNCLEAR = 'the stored row does not fit the schema, which would change fields that you did not touch. Use put()';
+
+/** True if the schema has stripped nothing, and changed no field that an update leaves untouched. */
+function keepsAll(output: Row, input: Row, update: Patched | undefined): boolean {
+  for (const name in update?.old) {
+    const isKept = output[name] === input[name] || name in update.patch || sameValue(output[name], input[name]);
+    if (!isKept) return false;
+  }
+  return withStripped(output, input) === output;
 }
 
 function asRow(value: Value, table: string): Row {

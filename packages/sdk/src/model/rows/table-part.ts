@@ -4,6 +4,7 @@
  */
 import type { KeyText, Row } from '../../protocol/index.js';
 import { freezeValue } from '../values/freeze.js';
+import { failedRowsOf, failedVersion, hasFailedHere, type FailedRow } from './failed-rows.js';
 import { OrderedMap } from './ordered-map.js';
 import { TableData } from './table-data.js';
 import type { TableShape } from './table-shape.js';
@@ -30,6 +31,7 @@ export class TablePart {
   #others: Map<KeyText, Write> | undefined;
   /** Undefined until the first scan that follows a write. Most executions never need it. */
   #ordered: Ordered | undefined;
+  #failed: readonly FailedRow[] | undefined;
 
   constructor(transaction: Transaction, shape: TableShape) {
     this.transaction = transaction;
@@ -43,6 +45,35 @@ export class TablePart {
     this.transaction.readKey(this.shape.name, key);
     const row = this.transaction.reader.row(this.shape.name, key);
     return this.transaction.dev ? freezeValue(row) : row;
+  }
+
+  /** Call it for each row that the app gets. Errors: `row-not-migrated`. */
+  handOut(key: KeyText, row: Row): void {
+    this.mustBeMigrated(key, row);
+    if (this.shape.schema !== undefined) this.transaction.noteSeen(this.shape.name, row);
+  }
+
+  /** An update may delete or replace a row whose step has failed, but never use its values. */
+  mustBeMigrated(key: KeyText, row: Row): void {
+    const { shape, transaction } = this;
+    if (shape.steps.size === 0 || !transaction.needsMigratedRows) return;
+    const hasFailed = failedVersion(this.#failedRows(), shape.name, key, row) !== undefined;
+    if (hasFailed || hasFailedHere.get(row) === shape) throw transaction.stopAtFailedRow(shape.name);
+  }
+
+  /** An index has such a row under its old values, so any of its ranges may lack the row. */
+  mustHaveNoFailedRow(): void {
+    if (this.shape.steps.size === 0 || !this.transaction.needsMigratedRows) return;
+    for (const [, key] of this.#failedRows()) {
+      const row = this.row(key);
+      if (row !== undefined) this.mustBeMigrated(key, row);
+    }
+  }
+
+  /** The list stays out of the read set, because a row leaves it only by being written. */
+  #failedRows(): readonly FailedRow[] {
+    return (this.#failed ??= failedRowsOf(this.transaction.reader)
+      .filter((failed) => failed?.[0] === this.shape.name));
   }
 
   /** `units`: the size of the row as `copyValue` measures it. */

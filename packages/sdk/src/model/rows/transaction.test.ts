@@ -207,9 +207,9 @@ describe('limits', () => {
     for (let id = 0; id < modelLimits.writesMax; id++) tx.item.delete(id);
     tx.item.delete(5);
     const once = expect.objectContaining({ code: 'limit-exceeded' });
-    expect(transaction.exceeded).toBeUndefined();
+    expect(transaction.stoppedBy).toBeUndefined();
     expect(() => tx.item.delete(-1)).toThrow(once);
-    expect(transaction.exceeded).toMatchObject({ code: 'limit-exceeded' });
+    expect(transaction.stoppedBy).toMatchObject({ code: 'limit-exceeded' });
   });
 
   it('stop a transaction that writes too much text', () => {
@@ -231,7 +231,7 @@ describe('limits', () => {
     };
     expect(spin).toThrow(expect.objectContaining({ code: 'limit-exceeded' }));
     expect(() => tx.item.get(1)).toThrow(expect.objectContaining({ code: 'limit-exceeded' }));
-    expect(transaction.exceeded).toMatchObject({ code: 'limit-exceeded' });
+    expect(transaction.stoppedBy).toMatchObject({ code: 'limit-exceeded' });
   });
 });
 

@@ -12,7 +12,6 @@ import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
 import { SeenRows } from './seen-rows.js';
-import type { TableShape } from './table-shape.js';
 
 /** What a mutation can learn about the update that it executes. */
 export interface Call {
@@ -74,13 +73,14 @@ export class Transaction {
   others: Others | undefined;
   /** True if a written row has stored values that its schema doesn't know (stored-values.ts). */
   hasSparedValues = false;
+  /** False in a query, which shows a row whose step has failed as it is. */
+  needsMigratedRows: boolean;
   #seen: Map<string, SeenRows> | undefined;
   #phase: Phase = 'reading';
-  // How many steps were taken, at most `stepsMax` + 1. `#exceeded` is set as soon as a limit is
-  // exceeded, and stays set even if the mutation catches the error.
+  // How many steps were taken, at most `stepsMax` + 1.
   #steps = 0;
   #units = 0;
-  #exceeded: OxbowError | undefined;
+  #stoppedBy: OxbowError | undefined;
   /**
    * The rows that were written. The first write creates the list with one element. An empty list
    * would reserve room for many as soon as it grows, and most executions write only one row.
@@ -95,6 +95,7 @@ export class Transaction {
     this.call = call;
     this.dev = dev;
     this.#home = home ?? this;
+    this.needsMigratedRows = home?.needsMigratedRows ?? call !== undefined;
   }
 
   /**
@@ -107,11 +108,10 @@ export class Transaction {
   }
 
   /** Call it for each row that the app gets, because a `put` may move or copy that row. */
-  noteSeen({ name }: TableShape, row: Row | undefined): void {
-    if (row === undefined || !this.isWriting) return;
-    const seen = this.seenIn(name) ?? new SeenRows();
-    if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(name, seen);
-    if (!seen.readers.includes(this.reader)) seen.readers.push(this.reader);
+  noteSeen(table: string, row: Row): void {
+    if (!this.isWriting) return;
+    const seen = this.seenIn(table) ?? new SeenRows();
+    if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(table, seen);
   }
 
   seenIn(table: string): SeenRows | undefined {
@@ -130,8 +130,16 @@ export class Transaction {
     return this.#units;
   }
 
-  get exceeded(): OxbowError | undefined {
-    return this.#exceeded;
+  /** Set after an exceeded limit or a failed row, even if the mutation has caught the error. */
+  get stoppedBy(): OxbowError | undefined {
+    return this.#stoppedBy;
+  }
+
+  stopAtFailedRow(table: string): OxbowError {
+    return (this.#home.#stoppedBy ??= new OxbowError(
+      'row-not-migrated',
+      `Cannot use a row of '${table}', because its migration has failed. Correct the step, or replace the row.`,
+    ));
   }
 
   /**
@@ -247,10 +255,10 @@ export class Transaction {
     const cure = this.call === undefined
       ? 'Narrow the query by an index.'
       : 'Split the work over several updates.';
-    this.#exceeded ??= new OxbowError(
+    this.#stoppedBy ??= new OxbowError(
       'limit-exceeded', `Execution stopped: more than ${max} ${what}. ${cure}`,
     );
-    return this.#exceeded;
+    return this.#stoppedBy;
   }
 }
 

@@ -59,10 +59,6 @@ const OPAQUE: Execution = Object.freeze({
 export function execute(app: AppDefinition, reader: Reader, invocation: Invocation): Execution {
   const { update, refusal: unmet } = invocation;
   if (unmet !== undefined) return unread(unmet);
-  if (update.context?.sawFailedRow) {
-    const message = 'The migration of this row had failed. Make the change again once the app is corrected.';
-    return unread(rejected('row-not-migrated', { message }));
-  }
   const parsed = invocation.parsed ?? parseArgs(app, update.name, update.version, update.args);
   switch (parsed.kind) {
     case 'ready':
@@ -107,8 +103,7 @@ function executeParsed(
     ? unguarded(run, args, invocation)
     : guarded(guard, invocation.update.name, run, args);
   transaction.end();
-  // If a limit was exceeded, the update is rejected, even if the mutation caught the error.
-  if (transaction.exceeded !== undefined) outcome = failed(transaction.exceeded);
+  if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
   const isRejected = outcome.kind === 'rejected';
   const effects = isRejected ? NO_EFFECTS : transaction.effects();
   const { steps, units } = transaction;

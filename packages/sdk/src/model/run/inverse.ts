@@ -8,7 +8,6 @@ import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
-import { failedRowsOf, failedVersion } from '../rows/failed-rows.js';
 import { PRIMARY, type Reader } from '../rows/reader.js';
 import { StoredValues } from '../rows/stored-values.js';
 import { Tables } from '../rows/tables.js';
@@ -94,13 +93,11 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
         return hasAllRows ? listing(written, there.rowsWith(effects)) : written;
       };
       const transaction = new Transaction(readerOf(done), undefined, dev);
+      transaction.needsMigratedRows = true;
       transaction.others = others?.(transaction, args, readerOf);
       return new app.Tx(transaction);
     };
     const rows = { before: view(undone), after: view(({ effects }) => effects) };
-    if (hasAllRows && deeds.some((there) => hasSettledFailedRow(app, there))) {
-      throw new OxbowError('undo-unknown', 'Cannot undo this update: it replaced a row whose migration had failed.');
-    }
     const given = mustBeDone(inverse(args, { ...rows, space, asked, outcome: outcome.kind }));
     return given && { name: given.name, args: copyValue(given.args) };
   };
@@ -118,6 +115,9 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
     return found && isPartial ? { ...found, isPartial } : found;
   } catch (cause) {
     if (lacksRows(cause)) throw cause;
+    if (Object(cause).code === 'row-not-migrated') {
+      throw new OxbowError('undo-unknown', 'Cannot undo this update: it needs a row whose migration had failed.');
+    }
     const message = Object(cause).code === 'value-too-large'
       ? 'This update is too large to be undone. Split it over several updates.'
       : 'The inverse of a mutation threw, or returned something that cannot be sent.';
@@ -130,14 +130,6 @@ const hasDeletedUnknown = ({ shapes }: AppDefinition, { effects, before }: Writt
     const [schema, old] = [shapes.get(table)?.schema, before?.[at]];
     return row === null && schema && old && new StoredValues(schema, old).unknown.size > 0;
   });
-
-/** An undo would write the old values of such a row as if they were converted. */
-function hasSettledFailedRow({ shapes }: AppDefinition, done: DoneThere): boolean {
-  const replaced = undone(done).filter(({ table, row }) => row && shapes.get(table)?.steps.size);
-  if (replaced.length === 0 || done.rowsWith === undefined) return false;
-  const failed = failedRowsOf(done.rowsWith([]));
-  return replaced.some(({ table, key, row }) => row && failedVersion(failed, table, key, row));
-}
 
 /** The effects that bring back the rows which an update has replaced. */
 export const undone = ({ effects, before }: Written): readonly Effect[] =>

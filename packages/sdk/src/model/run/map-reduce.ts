@@ -69,7 +69,7 @@ export function mapSpace(
     const returned = definition.map(new app.Tx(transaction), args, emit, { space });
     if (isPromise(returned)) throw new Error('map must be synchronous.');
     // `map` may have caught the error, and its result is then incomplete.
-    if (transaction.exceeded !== undefined) throw transaction.exceeded;
+    if (transaction.stoppedBy !== undefined) throw transaction.stoppedBy;
     const pairs = encodeValue([...values]);
     if (values.size <= TASK_KEYS_MAX && charsOf(pairs) <= TASK_RESULT_CHARS_MAX) return pairs;
     throw tooLarge(call, values.size > TASK_KEYS_MAX ? TOO_MANY : TOO_LONG);

@@ -63,7 +63,7 @@ export function answerQuery(
     const isAllowed = isAuthorized(app, tx, call, args);
     const value = isAllowed ? resultOf(app, tx, call, args) : undefined;
     // The app may have caught the error, and its result is then incomplete.
-    if (transaction.exceeded !== undefined) throw transaction.exceeded;
+    if (transaction.stoppedBy !== undefined) throw transaction.stoppedBy;
     if (!isAllowed) return { ok: false, error: queryForbidden(call), reads: transaction.reads() };
     const result = encodeValue(value);
     if (charsOf(result) <= TASK_RESULT_CHARS_MAX) {

@@ -109,7 +109,7 @@ export function work<A extends AppDefinition, R>(
   others.name(transaction, () => spaces, undefined);
   transaction.enter('writing');
   const result = resultOf(fn, spaces, transaction, new app.Tx(transaction));
-  if (transaction.exceeded !== undefined) throw transaction.exceeded;
+  if (transaction.stoppedBy !== undefined) throw transaction.stoppedBy;
   const isDeclined = result instanceof Rejection;
   const parts = new Map<SpaceId, Part>([
     [home, { effects: transaction.effects(), reads: transaction.reads() }],

@@ -64,8 +64,8 @@ export interface Context {
    */
   readonly isExpendable?: boolean | undefined;
   /**
-   * True if the update edits a row that its author saw unconverted, because its step had failed.
-   * It stays rejected even if the step was corrected since. Commits leave it out.
+   * True if the update's first run met a row whose step had failed. Once the step is corrected, the
+   * update may commit, unless it changes a field that a step has converted. Commits leave it out.
    */
   readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */

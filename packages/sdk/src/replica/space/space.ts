@@ -153,7 +153,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // leaves everything as it was.
     const entry = checkedEntry(state, { name, args, now, formerly, lostAt });
     runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
-    noteFailedRow(state, entry);
+    noteFailedRow(entry);
     state.nextSeq += 1;
     state.lamport = entry.update.lamport;
 

@@ -104,18 +104,11 @@ export function noteNeeds(
   };
 }
 
-/**
- * Marks a new update if it edits a row whose step has failed. Its arguments may come from that row,
- * so they would overwrite good values once a corrected step has converted it.
- */
-export function noteFailedRow<A extends AppDefinition>(
-  { migrations: { unconverted }, layers }: SpaceState<A>, entry: LogEntry,
-): void {
-  const { update, execution: { outcome, effects, reads } } = entry;
-  const sawFailedRow = outcome.kind === 'rejected' ? outcome.code === 'row-not-migrated'
-    : unconverted && effects.some(({ table, key, row }) =>
-      row && reads.keys.get(table)?.has(key) && unconverted.has(layers.base.row(table, key) ?? {}));
-  if (sawFailedRow) entry.update = { ...update, context: { ...update.context, sawFailedRow } };
+/** Tells the server that the arguments of a new update may have the old values of a failed row. */
+export function noteFailedRow(entry: LogEntry): void {
+  const { update, execution: { outcome } } = entry;
+  if (outcome.kind !== 'rejected' || outcome.code !== 'row-not-migrated') return;
+  entry.update = { ...update, context: { ...update.context, sawFailedRow: true } };
 }
 
 type Ready = Extract<ParsedArgs, { readonly kind: 'ready' }>;

@@ -17,6 +17,7 @@ import type { AppDefinition, Form, Reader, Tables, TableShape } from '@oxbow/sdk
 import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
 import type { Effect, KeyText, ReplicaId, Row, SpaceId } from '@oxbow/sdk/protocol';
 import type { AppCode } from './app-code.js';
+import { ConvertedFields } from './converted-fields.js';
 import { FailureList } from './failure-list.js';
 
 /**
@@ -126,10 +127,12 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
   const { version, from = version, until: [lastTable, lastKey] = ['', undefined] } = form;
   const next = { ...formFor(app, to), ran: stepsRunAfter(formRowOf(tables), app, from, to) };
   const failures = new FailureList(tables);
+  const converted = new ConvertedFields(tables);
   let effects: Effect[] = [];
   let chars = 0;
   const commit = (progress?: Pick<Form, 'from' | 'until'>): void => {
-    write([...effects, ...failures.takeEffects(), formEffect({ ...next, ...progress })]);
+    const lists = [...failures.takeEffects(), ...converted.takeEffects()];
+    write([...effects, ...lists, formEffect({ ...next, ...progress })]);
     effects = [];
     chars = 0;
   };
@@ -148,7 +151,10 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
         if (hasFailed) {
           failed(fresh, name, key);
           if (!failures.add(name, key, old, versionOf(key, old))) return 'stopped';
-        } else failures.remove(name, key);
+        } else {
+          failures.remove(name, key);
+          converted.add(name, old, fresh);
+        }
         // A failed row is written as it is, because a device may show it converted by its own step.
         const row = hasFailed ? old : fresh;
         effects.push({ table: name, key, row });
@@ -171,6 +177,7 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
 function retry(parts: MigrationParts): MigrationEnd {
   const { app, tables, untried, charsMax, failed, isTimeUp, write } = parts;
   const failures = new FailureList(tables);
+  const converted = new ConvertedFields(tables);
   const to = formOf(tables).version;
   const effects: Effect[] = [];
   let chars = 0;
@@ -186,13 +193,14 @@ function retry(parts: MigrationParts): MigrationEnd {
       if (row instanceof OxbowError) failed(row, table, key);
       else if (row !== old) {
         failures.remove(table, key);
+        converted.add(table, old, row);
         effects.push({ table, key, row });
         chars += encodeRow([key, row]).length;
       }
     }
     if (chars >= charsMax || isTimeUp()) break;
   }
-  effects.push(...failures.takeEffects());
+  effects.push(...failures.takeEffects(), ...converted.takeEffects());
   if (effects.length > 0) write(effects);
   return untried.length > 0 ? 'paused' : 'done';
 }

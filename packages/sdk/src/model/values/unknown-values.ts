@@ -1,0 +1,92 @@
+/**
+ * Validates a row that has fields or enum values which its schema refuses because it doesn't know
+ * them. A schema that refuses one value skips its refinements and transforms, so it is asked again
+ * with those fields removed, and with a known value standing in for each enum value.
+ */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { isMap, isSet } from '../../protocol/data/any-realm.js';
+import type { Row, Value } from '../../protocol/index.js';
+import { copyValue } from './copy.js';
+import { resultOf, type AnySchema } from './schema.js';
+import { hasFields, itemsOf, type Fields } from './stripped.js';
+
+export interface Excused {
+  readonly output: Fields;
+  /** The fields of the row that contain a stand-in, each as the schema got it. */
+  readonly enumFields: ReadonlyMap<string, Value>;
+}
+
+interface Unknown {
+  readonly path: readonly PropertyKey[];
+  /** Undefined for an unknown field. */
+  readonly standIn?: Value;
+}
+
+/**
+ * Returns undefined if the schema has any other complaint, or if `isExcused` returns false for one
+ * of the unknown values. The paths that it gets have no positions in lists.
+ */
+export function validateExcusing(
+  schema: AnySchema, row: Row, isExcused: (path: readonly string[], value: Value) => boolean,
+): Excused | undefined {
+  const copy: Fields = Object(copyValue(row));
+  const enumFields = new Map<string, Value>();
+  const replaced = new Set<string>();
+  // Valibot names only the first unknown key of a strict object, so this may take several rounds.
+  for (;;) {
+    const result = resultOf(schema, copyValue(copy));
+    if (!result.issues) return { output: Object(result.value), enumFields };
+    const sizeBefore = replaced.size;
+    for (const issue of result.issues) {
+      const unknowns = unknownsIn(issue, row);
+      if (unknowns === undefined) return undefined;
+      for (const { path, standIn } of unknowns) {
+        if (!isExcused(path.filter((part) => typeof part === 'string'), valueAt(row, path))) return undefined;
+        replace(copy, path, standIn);
+        replaced.add(JSON.stringify(path));
+        const field = String(path[0]);
+        if (standIn !== undefined) enumFields.set(field, copy[field]);
+      }
+    }
+    if (replaced.size === sizeBefore) return undefined;
+  }
+}
+
+/** Standard Schema doesn't classify its issues, so this reads those of Zod, Valibot and ArkType. */
+function unknownsIn(issue: StandardSchemaV1.Issue, row: Row): readonly Unknown[] | undefined {
+  const path = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
+  const { keys, expected }: Fields = Object(issue);
+  const isUnknownField = Array.isArray(keys) || expected === 'never' || expected === 'removed';
+  const standIn = isUnknownField ? undefined : firstOptionIn(issue);
+  if (!isUnknownField && standIn === undefined) return undefined;
+
+  // A path cannot lead into a `Set` or a `Map`, so an empty one stands in for all of it.
+  for (let length = 1; length <= path.length; length++) {
+    const outer = Object(valueAt(row, path.slice(0, length)));
+    if (isSet(outer)) return [{ path: path.slice(0, length), standIn: new Set() }];
+    if (isMap(outer)) return [{ path: path.slice(0, length), standIn: new Map() }];
+  }
+  if (Array.isArray(keys)) return keys.map((key) => ({ path: [...path, String(key)] }));
+  // A missing value, or one of another type, is not a further option of an enum.
+  return isUnknownField || typeof valueAt(row, path) === typeof standIn ? [{ path, standIn }] : undefined;
+}
+
+/** Returns undefined unless the issue is about an enum or a union of literals. */
+function firstOptionIn(issue: Value): Value {
+  const { values, options, errors, expected, kind }: Fields = Object(issue);
+  const firstOfUnion = itemsOf(itemsOf(errors)?.[0])?.[0];
+  if (firstOfUnion !== undefined) return firstOptionIn(firstOfUnion);
+  const quoted = kind === 'validation' ? undefined : /^\(?"(.*?)"/.exec(String(expected))?.[1];
+  return itemsOf(values ?? options)?.[0] ?? quoted;
+}
+
+function replace(row: Fields, path: readonly PropertyKey[], standIn: Value): void {
+  const parent = Object(valueAt(row, path.slice(0, -1)));
+  const name = path.at(-1) ?? '';
+  if (standIn === undefined) Reflect.deleteProperty(parent, name);
+  else Reflect.set(parent, name, standIn);
+}
+
+const valueAt = (value: Value, path: readonly PropertyKey[]): Value =>
+  path.reduce<Value>((outer, part) =>
+    (hasFields(outer) || Array.isArray(outer) ? Reflect.get(outer, part) : undefined), value);
