@@ -514,6 +514,14 @@ export class Replica<A extends AppDefinition> {
       ...this.#source, now: () => clock.now(), facts: () => page.present.facts(id) ?? CLOSED,
       files: () => page.present.files?.health(id),
       conflicts: () => page.present.machine.space(id)?.conflicts().length,
+      // A listener follows the pending updates of a closed space, and ends when the space has gone.
+      onChange: (fn) => {
+        const stop = this.#source.onChange(() => {
+          if (!this.#spaces.has(id) && !page.present.machine.space(id)) stop();
+          fn();
+        });
+        return stop;
+      },
     });
     const whenCurrent = (ready: () => void): (() => void) => {
       mustReplica();

@@ -69,6 +69,23 @@ describe('space.close()', () => {
     expect([receipt.stalled, room.health.pending]).toEqual([undefined, 0]);
   });
 
+  it('lets a listener to the health follow the pending updates, and then ends it', async () => {
+    const room = await replica.open('room');
+    const pending: number[] = [];
+    room.health.subscribe(() => pending.push(room.health.pending));
+    room.mutate.put(put('x'));
+    room.close();
+    await vi.waitFor(() => expect(pending).toContain(1), WAIT);
+    replica.goOnline();
+    await dropped();
+    const other = await replica.open('other');
+    await other.mutate.put(put('y')).until('committed');
+    expect(pending.at(-1)).toBe(0);
+    const calls = pending.length;
+    await other.mutate.put(put('z')).until('committed');
+    expect(pending).toHaveLength(calls);
+  });
+
   it('does nothing on an object that is closed already, even if the space is open again', async () => {
     const before = await replica.open('room');
     before.close();
