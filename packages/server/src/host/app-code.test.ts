@@ -172,6 +172,9 @@ test('in production, a mutation that throws is logged once and counted by its co
   const { mutate } = await replica.open('open/a');
   await Promise.all([1, 2, 3].map(() => mutate.fail(null).until('committed')));
   expect(events('update-failed')).toMatchObject([{ code: 'mutation-failed', mutation: 'fail', user: 'ann', space: 'open/a', reason: expect.stringContaining('JSON') as string }]);
+  expect(events('app-code-failed')).toEqual([
+    { event: 'app-code-failed', what: 'mutation', name: 'fail', space: 'open/a', user: 'ann', error: expect.any(SyntaxError) },
+  ]);
   const metrics = await (await fetch(`http://127.0.0.1:${node.address?.port}/metrics`)).text();
   expect(metrics).toContain('oxbow_rejections_total{code="mutation-failed"} 3\n');
   expect(metrics).toContain('oxbow_app_version 1\n');

@@ -37,8 +37,9 @@ export class TableAccess {
   get(key: Value): Row | undefined {
     const text = keyText(key);
     const row = this.#part.row(text);
-    if (row !== undefined) this.#part.handOut(text, row);
-    return row;
+    if (row === undefined) return undefined;
+    this.#part.handOut(text, row);
+    return this.#part.transaction.forApp(row);
   }
 
   has(key: Value): boolean {
@@ -62,7 +63,7 @@ export class TableAccess {
       );
     }
     this.#part.mustBeMigrated(text, old);
-    const row: Fields = { ...old, ...patch };
+    const row: Fields = { ...this.#part.transaction.forApp(old), ...patch };
     for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
     if (keyText(row[field]) !== text) throw badRow(name, `an update cannot change its '${field}'`);
     this.#store(row, { old, patch: Object(patch) });

@@ -10,6 +10,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
+import { workingCopy } from '../values/working-copy.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
 import { SeenRows } from './seen-rows.js';
 
@@ -75,6 +76,9 @@ export class Transaction {
   hasSparedValues = false;
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
+  /** True if the app's code gets its own copies of rows in production (working-copy.ts). */
+  givesCopies: boolean;
+  #copies: Map<Row, Row> | undefined;
   #seen: Map<string, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1.
@@ -95,6 +99,7 @@ export class Transaction {
     this.call = call;
     this.dev = dev;
     this.#home = home ?? this;
+    this.givesCopies = home?.givesCopies ?? call !== undefined;
     this.needsMigratedRows = home?.needsMigratedRows ?? call !== undefined;
   }
 
@@ -112,6 +117,15 @@ export class Transaction {
     if (!this.isWriting) return;
     const seen = this.seenIn(table) ?? new SeenRows();
     if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(table, seen);
+  }
+
+  /** The row as the app gets it. It is the same object each time, so the app can compare rows. */
+  forApp(row: Row): Row {
+    if (this.dev || !this.givesCopies) return row;
+    const copies = (this.#copies ??= new Map<Row, Row>());
+    let copy = copies.get(row);
+    if (copy === undefined) copies.set(row, (copy = workingCopy(row)));
+    return copy;
   }
 
   seenIn(table: string): SeenRows | undefined {

@@ -21,6 +21,7 @@ import { parseArgs } from './parse-args.js';
 import type { Reader } from '../rows/reader.js';
 import { ear, MARK, Rejection } from '../define/rejection.js';
 import { isPromise, mustBeDone } from '../values/synchronous.js';
+import { workingCopy } from '../values/working-copy.js';
 import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
 
@@ -36,6 +37,7 @@ interface Run {
   readonly guard: Guard | undefined;
   /** The other spaces that the mutation may use. Undefined if the mutation has no `spaces`. */
   readonly others: NamedSpaces | undefined;
+  readonly onThrown: Invocation['onThrown'];
 }
 
 type Question = 'authorize' | 'check';
@@ -81,7 +83,7 @@ function executeParsed(
   invocation: Invocation,
   { definition, args }: { readonly definition: MutationDefinition; readonly args: Value },
 ): Execution {
-  const { side, dev, space = '' } = invocation;
+  const { side, dev, space = '', onThrown } = invocation;
   const transaction = new Transaction(reader, invocation, dev);
   const rules = side === 'server' ? definition.server : undefined;
   // Only these rules get the claims and the server's time. If the other functions used them, a
@@ -95,10 +97,7 @@ function executeParsed(
   const others = definition.spaces && invocation.others;
   transaction.others = others;
   const tx = new app.Tx(transaction);
-  const run = { transaction, tx, definition, context: { space }, server, guard, others };
-  // All executions of the update share these arguments. If a mutation changed them, the next
-  // execution would get other ones. In development, that fails here.
-  if (dev) freezeValue(args);
+  const run = { transaction, tx, definition, context: { space }, server, guard, others, onThrown };
   let outcome = guard === undefined
     ? unguarded(run, args, invocation)
     : guarded(guard, invocation.update.name, run, args);
@@ -128,13 +127,16 @@ function unguarded(run: Run, args: Value, { onUnusedRejection }: Invocation): Ou
 function outcomeOf(run: Run, args: Value): Outcome {
   try {
     try {
-      return decide(run, args);
+      // All executions of the update share its arguments, so none of them may change those.
+      return decide(run, run.transaction.dev ? freezeValue(args) : workingCopy(args));
     } catch (thrown) {
       return rejectedBy(mustBeRejection(thrown));
     }
   } catch (error) {
-    run.guard?.failed(error);
-    return failed(error);
+    const outcome = failed(error);
+    if (run.guard !== undefined) run.guard.failed(error);
+    else if (outcome.kind === 'rejected' && outcome.code === 'mutation-failed') run.onThrown?.(error);
+    return outcome;
   }
 }
 

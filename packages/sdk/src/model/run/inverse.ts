@@ -8,6 +8,7 @@ import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
+import { workingCopy } from '../values/working-copy.js';
 import { PRIMARY, type Reader } from '../rows/reader.js';
 import { StoredValues } from '../rows/stored-values.js';
 import { Tables } from '../rows/tables.js';
@@ -74,12 +75,13 @@ export const lacksRows = (error: unknown): boolean =>
 export function findInverse(app: AppDefinition, done: Done): KnownInverse | undefined {
   const { parsed, outcome, others, dev = false, space = '' } = done;
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
-  const { args: asked, definition: { inverse, alternatives } } = parsed;
+  const { inverse, alternatives } = parsed.definition;
   if (inverse === undefined) return undefined;
 
   /** What the update has done in each of its spaces. */
   let deeds: DoneThere[] = [];
   const call = (hasAllRows: boolean): Inverse | undefined => {
+    const asked = dev ? parsed.args : workingCopy(parsed.args);
     const args = outcome.kind === 'alternative'
       ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: (there: Written) => readonly Effect[]): TxCore => {
@@ -94,6 +96,7 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
       };
       const transaction = new Transaction(readerOf(done), undefined, dev);
       transaction.needsMigratedRows = true;
+      transaction.givesCopies = true;
       transaction.others = others?.(transaction, args, readerOf);
       return new app.Tx(transaction);
     };

@@ -64,6 +64,7 @@ export function mapSpace(
     if (values.size > TASK_KEYS_MAX) throw tooLarge(call, TOO_MANY);
   };
   const transaction = new Transaction(rows, undefined, dev);
+  transaction.givesCopies = true;
   try {
     const args = reportArgs(definition, report, call.args);
     const returned = definition.map(new app.Tx(transaction), args, emit, { space });

@@ -57,6 +57,7 @@ export function answerQuery(
   app: AppDefinition, rows: Reader, call: ServerQueryCall,
 ): Observed<EncodedValue> {
   const transaction = new Transaction(rows, undefined, call.dev);
+  transaction.givesCopies = true;
   try {
     const tx = new app.Tx(transaction);
     const args = queryArgs(app, call.name, call.args);

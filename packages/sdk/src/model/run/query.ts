@@ -38,12 +38,14 @@ export type Observed<R> =
 
 /**
  * Like `runQuery`, but returns an error of `fn` instead of throwing it, together with what `fn` had
- * read before. When these rows change, it is worth running `fn` again.
+ * read before. When these rows change, it is worth running `fn` again. For `givesCopies`, see
+ * `Transaction`.
  */
 export function observe<R>(
-  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false,
+  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false, givesCopies = false,
 ): Observed<R> {
   const transaction = new Transaction(reader, undefined, dev);
+  transaction.givesCopies = givesCopies;
   try {
     return { ok: true, result: fn(new app.Tx(transaction)), reads: transaction.reads() };
   } catch (error) {

@@ -75,7 +75,7 @@ export class AccessRule {
     const { app, code } = this.#config;
     const call = { what: 'access', space, user } as const;
     const ran = code.run(call, (dev) =>
-      observe(app, rows, (tx): unknown => app.access?.right(tx, user, space, mutation), dev));
+      observe(app, rows, (tx): unknown => app.access?.right(tx, user, space, mutation), dev, true));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
     }

@@ -78,7 +78,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   }
 
   const isWanted = (row: Row): boolean => {
-    const verdict = where(transaction.dev ? freezeValue(row) : row);
+    const verdict = where(transaction.dev ? freezeValue(row) : transaction.forApp(row));
     // A promise would count as true, and let every row pass.
     if (typeof verdict !== 'object' || typeof Object(verdict).then !== 'function') return verdict;
     throw badQuery('`where` has returned a promise. It must decide at once, without `async`');
@@ -91,7 +91,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   addScores(found, typed, match);
   const best = bestOf(found.matches, count, (candidate) =>
     isWanted(candidate.hit.row) && confirm(candidate, search, typed));
-  return best.map(({ hit: { row }, score }) => ({ row, score }));
+  return best.map(({ hit: { row }, score }) => ({ row: transaction.forApp(row), score }));
 }
 
 const badQuery = (problem: string): OxbowError =>

@@ -1,0 +1,72 @@
+/** In production, nothing that the app changes in place reaches the stored rows or the update. */
+import { describe, expect, it } from 'vitest';
+import { defineApp, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { query } from '../define/query.js';
+import { answerQuery } from './named-query.js';
+import { CALL } from '../testing/item-app.js';
+
+const stored = () => ({
+  id: 'e', title: 'Dinner', guests: ['ann'], at: new Date(0), seats: new Map([['ann', { row: 1 }]]), tags: new Set(['a']),
+});
+type Event = ReturnType<typeof stored>;
+const tables = { event: table<Event>()({ key: 'id', indexes: { byTitle: ['title'] } }) };
+
+function spoil(event: Event): Event {
+  event.title = 'Supper';
+  event.guests.push('bob');
+  event.at.setTime(1);
+  for (const seat of event.seats.values()) seat.row += 1;
+  event.tags.clear();
+  return event;
+}
+
+function rowsOf(app: ConstructorParameters<typeof Tables>[0]): Tables {
+  const rows = new Tables(app);
+  rows.apply([{ table: 'event', key: 'e' as never, row: stored() }]);
+  return rows;
+}
+
+describe.each(['server', 'client'] as const)('on a %s in production', (side) => {
+  function run(apply: (tx: any, args: any) => unknown, args: unknown = null) {
+    const app = defineApp({ name: 'a', version: 1, tables, mutations: { m: mutation({ args: unchecked(), apply: apply as never }) } });
+    const rows = rowsOf(app);
+    const update = { ...CALL.update, name: 'm', version: 1, args };
+    const { outcome, effects } = execute(app, rows, { update, user: 'bob', side, dev: false });
+    expect(rows.row('event', 'e' as never)).toEqual(stored());
+    return { outcome, written: effects.map(({ row }) => row) };
+  }
+
+  it.each<[string, (tx: any) => Event]>([
+    ['get', (tx) => tx.event.get('e')],
+    ['all', (tx) => tx.event.all()[0]],
+    ['an index', (tx) => tx.event.index('byTitle').first()],
+    ['an iterator', (tx) => [...tx.event.scan()][0]],
+  ])('a row from %s is stored only if the mutation writes it', (_, read) => {
+    expect(run((tx) => (spoil(read(tx)), reject('full')))).toMatchObject({ outcome: { code: 'full' }, written: [] });
+    expect(run((tx) => void spoil(read(tx)))).toEqual({ outcome: { kind: 'applied' }, written: [] });
+    expect(run((tx) => tx.event.put(spoil(read(tx)))).written).toEqual([spoil(stored())]);
+    expect(run((tx) => (spoil(read(tx)), tx.event.update('e', {}))).written).toEqual([spoil(stored())]);
+  });
+
+  it('a mutation gets the same object each time that it reads a row', () => {
+    expect(run((tx) => (tx.event.all().includes(tx.event.get('e')) ? undefined : reject('other'))).outcome).toEqual({ kind: 'applied' });
+  });
+
+  it('a row cannot be changed behind its schema after it was written', () => {
+    expect(run((tx) => (tx.event.put(stored()), void spoil(tx.event.get('e')))).written).toEqual([stored()]);
+  });
+
+  it('the next run of an update gets the arguments as they were', () => {
+    const args = stored();
+    expect(run((tx, event) => tx.event.put(spoil(event)), args).written).toEqual([spoil(stored())]);
+    expect(args).toEqual(stored());
+  });
+});
+
+it('a named query cannot change the rows of the server', () => {
+  const queries = { q: query({ run: (tx: any) => spoil(tx.event.get('e')).title }) };
+  const app = defineApp({ name: 'a', version: 1, tables, mutations: {}, queries });
+  const rows = rowsOf(app);
+  expect(answerQuery(app, rows, { name: 'q', args: undefined, space: 's', user: 'ann', dev: false }).ok).toBe(true);
+  expect(rows.row('event', 'e' as never)).toEqual(stored());
+});
