@@ -5,6 +5,7 @@
  * counts as a stricter one.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { invariant } from '@oxbow/sdk/protocol';
 import { definitionIn } from '../../calls/json-schema.js';
 import {
   allowsAnything, fieldOf, LOWER_LIMITS, UPPER_LIMITS, type Limit, type Schema,
@@ -21,79 +22,134 @@ export interface Narrowing {
 /** Definitions that refer to each other reach the same field by very many paths. */
 const NARROWINGS_MAX = 100;
 
-export function narrowings(oldRoot: Schema, newRoot: Schema): readonly Narrowing[] {
-  const compared = new Map<Schema, Map<Schema, readonly Narrowing[]>>();
+export const narrowings = (oldRoot: Schema, newRoot: Schema): readonly Narrowing[] =>
+  new Comparison(oldRoot, newRoot).ofSchemas(oldRoot, newRoot);
 
-  function compare(was: Schema, is: Schema, path = ''): Narrowing[] {
-    const [olds, news] = [variantsOf(was, oldRoot), variantsOf(is, newRoot)];
+/** What the new schema has for one variant of the old one. */
+type Match =
+  /** The variant is a list of values, each of which can be tried. */
+  | { readonly kind: 'values'; readonly values: readonly unknown[] }
+  /** One of these variants must hold all its values. */
+  | { readonly kind: 'candidates'; readonly candidates: readonly Schema[] }
+  /** The variant belonged to a discriminated union, which no longer has its tag. */
+  | { readonly kind: 'tag-gone'; readonly tag: string }
+  | { readonly kind: 'type-gone' };
+
+function matchOf(old: Schema, news: readonly Schema[], isOfUnion: boolean): Match {
+  const values = old.type === 'boolean' ? [true, false] : old.enum;
+  if (values !== undefined) return { kind: 'values', values };
+  const ofType = news.filter(({ type }) => isSubtype(old.type, type));
+  const [first] = ofType;
+  if (first === undefined) return { kind: 'type-gone' };
+  const candidates = isOfUnion ? ofType.filter((one) => !tagAgainst(old, one)) : ofType;
+  if (candidates.length > 0) return { kind: 'candidates', candidates };
+  const tag = tagAgainst(old, first);
+  invariant(tag, 'only a tag rules out a variant of the same type');
+  return { kind: 'tag-gone', tag };
+}
+
+/** Walks two schemas side by side. The roots have the definitions that their parts refer to. */
+class Comparison {
+  readonly #oldRoot: Schema;
+  readonly #newRoot: Schema;
+  readonly #compared = new Map<Schema, Map<Schema, readonly Narrowing[]>>();
+
+  constructor(oldRoot: Schema, newRoot: Schema) {
+    this.#oldRoot = oldRoot;
+    this.#newRoot = newRoot;
+  }
+
+  /** Either schema may be a union or a reference. */
+  ofSchemas(was: Schema, is: Schema, path = ''): readonly Narrowing[] {
+    const olds = variantsOf(was, this.#oldRoot);
+    const news = variantsOf(is, this.#newRoot);
     if (news.some(allowsAnything)) return [];
-    const typeChange = changed(`changed from ${nameOf(olds)} to ${nameOf(news)}`);
-    const found = olds.flatMap((old) => {
-      const values = old.type === 'boolean' ? [true, false] : old.enum;
-      if (values !== undefined) {
-        const lost = values.filter((value) => !news.some((variant) => allows(variant, value)));
-        if (lost.length === 0) return [];
-        return lost.length === values.length ? typeChange : changed(`no longer allows ${listOf(lost)}`);
-      }
-      const ofType = news.filter(({ type }) => isSubtype(old.type, type));
-      const candidates = ofType.filter((one) => olds.length === 1 || !tagAgainst(old, one));
-      const [closest] = candidates.map((one) => compareOnce(old, one))
-        .sort((a, b) => a.length - b.length);
-      const tag = ofType[0] && tagAgainst(old, ofType[0]);
-      return closest ?? (tag ? changed(`no longer allows objects whose ${tag}`) : typeChange);
-    });
+    const found = olds.flatMap((old) => this.#ofVariant(old, olds, news));
     const distinct = new Map(found.map((one) => [`${one.path} ${one.text}`, one]));
     return [...distinct.values()].slice(0, NARROWINGS_MAX)
       .map((one) => ({ ...one, path: path + one.path }));
   }
 
+  #ofVariant(old: Schema, olds: readonly Schema[], news: readonly Schema[]): readonly Narrowing[] {
+    const typeChange = (): Narrowing[] => changed(`changed from ${nameOf(olds)} to ${nameOf(news)}`);
+    const match = matchOf(old, news, olds.length > 1);
+    switch (match.kind) {
+      case 'values': {
+        const lost = match.values.filter((value) => !news.some((one) => allows(one, value)));
+        if (lost.length === 0) return [];
+        return lost.length === match.values.length ? typeChange() : changed(`no longer allows ${listOf(lost)}`);
+      }
+      case 'candidates':
+        return match.candidates.map((one) => this.#ofPair(old, one))
+          .reduce((closest, next) => (next.length < closest.length ? next : closest));
+      case 'tag-gone':
+        return changed(`no longer allows objects whose ${match.tag}`);
+      case 'type-gone':
+        return typeChange();
+    }
+  }
+
   /** A pair that is still being compared counts as fitting, which ends a recursion. */
-  function compareOnce(was: Schema, is: Schema): readonly Narrowing[] {
-    const results = compared.get(was) ?? new Map<Schema, readonly Narrowing[]>();
+  #ofPair(was: Schema, is: Schema): readonly Narrowing[] {
+    const results = this.#compared.get(was) ?? new Map<Schema, readonly Narrowing[]>();
     const known = results.get(is);
     if (known !== undefined) return known;
-    compared.set(was, results.set(is, []));
-    const found = [...stricterRules(was, is), ...compareFields(was, is), ...compareItems(was, is)];
+    this.#compared.set(was, results.set(is, []));
+    const found = [
+      ...stricterRules(was, is), ...this.#ofListedFields(was, is), ...this.#ofKeys(was, is),
+      ...this.#ofUnlistedFields(was, is), ...this.#ofItems(was, is),
+    ];
     results.set(is, found);
     return found;
   }
 
-  function* compareFields(was: Schema, is: Schema): Generator<Narrowing> {
+  *#ofListedFields(was: Schema, is: Schema): Generator<Narrowing> {
     for (const [name, old] of Object.entries(was.properties ?? {})) {
       const field = fieldOf(is, name) ?? recordValueOf(is);
       if (field === undefined) yield { path: `.${name}`, kind: 'removed', text: 'is gone' };
-      else yield* compare(old, field, `.${name}`);
+      else yield* this.ofSchemas(old, field, `.${name}`);
     }
     for (const name of is.required ?? []) {
       if (!was.required?.includes(name)) yield { path: `.${name}`, kind: 'required', text: 'is now required' };
     }
-    if (is.propertyNames !== undefined) {
-      const names = was.additionalProperties ? { type: 'string' } : { enum: Object.keys(was.properties ?? {}) };
-      yield* compare(was.propertyNames ?? names, is.propertyNames, '.(key)');
-    }
+  }
+
+  #ofKeys(was: Schema, is: Schema): readonly Narrowing[] {
+    if (is.propertyNames === undefined) return [];
+    const names = was.additionalProperties ? { type: 'string' } : { enum: Object.keys(was.properties ?? {}) };
+    return this.ofSchemas(was.propertyNames ?? names, is.propertyNames, '.(key)');
+  }
+
+  /** These are the values of a record, or the extra fields of a loose object. */
+  *#ofUnlistedFields(was: Schema, is: Schema): Generator<Narrowing> {
     if (was.additionalProperties === undefined) return;
-    if (is.additionalProperties) yield* compare(was.additionalProperties, is.additionalProperties, '.*');
+    if (is.additionalProperties) yield* this.ofSchemas(was.additionalProperties, is.additionalProperties, '.*');
     else yield { path: '', kind: 'removed', text: 'no longer keeps fields that its schema doesn\'t list' };
     const oldValue = recordValueOf(was);
+    if (oldValue === undefined) return;
     for (const [name, field] of Object.entries(is.properties ?? {})) {
-      if (oldValue && !fieldOf(was, name)) yield* compare(oldValue, field, `.${name}`);
+      if (!fieldOf(was, name)) yield* this.ofSchemas(oldValue, field, `.${name}`);
     }
   }
 
-  function* compareItems(was: Schema, is: Schema): Generator<Narrowing> {
+  /** Compares each position that either tuple fixes, and then one that stands for all the rest. */
+  *#ofItems(was: Schema, is: Schema): Generator<Narrowing> {
     if (was.type !== 'array') return;
-    const itemOf = ({ prefixItems, items }: Schema, at: number): Schema | undefined =>
-      (prefixItems ? prefixItems[at] ?? items : items ?? {});
     const fixed = Math.max(was.prefixItems?.length ?? 0, is.prefixItems?.length ?? 0);
     for (let at = 0; at <= fixed && at < (was.maxItems ?? Infinity); at++) {
-      const [old, item, path] = [itemOf(was, at), itemOf(is, at), at < fixed ? `[${at}]` : '[]'];
-      if (old && item) yield* compare(old, item, path);
-      else if (old) yield { path, kind: 'removed', text: 'is gone' };
+      const old = itemOf(was, at);
+      if (old === undefined) continue;
+      const item = itemOf(is, at);
+      const path = at < fixed ? `[${at}]` : '[]';
+      if (item === undefined) yield { path, kind: 'removed', text: 'is gone' };
+      else yield* this.ofSchemas(old, item, path);
     }
   }
-
-  return compare(oldRoot, newRoot);
 }
+
+/** Returns undefined beyond the end of a tuple. */
+const itemOf = ({ prefixItems, items }: Schema, at: number): Schema | undefined =>
+  (prefixItems ? prefixItems[at] ?? items : items ?? {});
 
 /** The paths at which a schema says nothing about the values, so that no change would show. */
 export function blindSpots(root: Schema): readonly string[] {
