@@ -2,6 +2,7 @@
 import { files } from '@oxbow/sdk/files';
 import { defineApp, file, mutation, reject, table, unchecked } from '@oxbow/sdk/node';
 import { expect, test, type TestContext } from 'vitest';
+import type { ChunkStore } from '../../packages/sdk/src/drivers/storage/storage.js';
 import { Stage } from '../stage/stage.js';
 import { bytesOf, content, until } from './device-world.js';
 
@@ -78,6 +79,25 @@ test.concurrent('a file that is added and moved twice offline is shown at once, 
   const seen = files(await bob.open('done'));
   await seen.stored(photo);
   expect(await bytesOf(seen.blob(photo))).toEqual(own);
+});
+
+test.concurrent('a file follows a row whose move commits before the device has read its list of files', async (context) => {
+  const { stage, bob, photo } = await board(context);
+  const storage = file(stage.path('ann'));
+  const chunks: ChunkStore = Object(storage.chunks);
+  const readNotes = chunks.notes.bind(chunks);
+  const waiting: (() => void)[] = [];
+  chunks.notes = (done) => void waiting.push(() => readNotes(done));
+  const todo = await (await stage.device('ann', { storage })).open('todo');
+  await todo.read(() => undefined);
+  await until(() => expect(waiting).not.toEqual([]));
+  await todo.mutate.move({ from: 'todo', to: 'done' }).until('committed');
+  chunks.notes = readNotes;
+  for (const resume of waiting) resume();
+
+  const done = files(await bob.open('done'));
+  await done.stored(photo);
+  expect(await bytesOf(done.blob(photo))).toEqual(bytes);
 });
 
 test.concurrent('a rejected move gives the other space no file', async (context) => {

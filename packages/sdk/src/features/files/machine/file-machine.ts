@@ -134,7 +134,7 @@ export class FileMachine implements FilesExtension {
     this.#moves = new Moves({
       machine, out, copies, named, wake, newCopy: (space) => this.#newCopy(space),
       copy: (move, to) => call((done) => this.#copy(move, to, 0, done)),
-      partsMoved: () => server.partsMoved,
+      partsMoved: () => server.partsMoved, whenLoaded: (task) => this.#whenLoaded(task),
     });
     this.#cache = new Cache({
       machine, out, copies, named, kept: (space) => this.#kept(space),
@@ -370,7 +370,7 @@ export class FileMachine implements FilesExtension {
     if (isLeaderTab && this.#afterLoad === undefined && this.#copies.all.size > 0) {
       for (const open of this.#machine.spaces.values()) this.#cache.noteUpdates(open);
     }
-    if (isLeaderTab && this.#afterLoad === undefined) this.#moves.noteUpdates();
+    if (isLeaderTab) this.#moves.noteUpdates();
     if (news.length > 0 || this.#needed.size + this.#keeps.size > 0) this.#wake();
   }
 

@@ -33,6 +33,8 @@ export interface MoveParts {
   copy(move: Move, to: SpaceId): Task<unknown>;
   /** See `FileServer.partsMoved`. */
   partsMoved(): number;
+  /** Runs the task once the stored notes have been read. */
+  whenLoaded(task: () => void): void;
   /** `plan` should be called after this time. */
   wake(delayMs: number): void;
 }
@@ -124,7 +126,6 @@ export class Moves {
   }
 
   #noteMoves(home: SpaceId, entry: LogEntry): void {
-    const { copies, newCopy } = this.#parts;
     const { execution } = entry;
     const written = [[home, execution] as const, ...execution.parts ?? []]
       .map(([space, { effects }]) => ({ space, effects, ids: idsInRows(effects) }));
@@ -139,14 +140,21 @@ export class Moves {
       });
       for (const id of idsInRows(before)) {
         if (left.ids.has(id)) continue;
-        const from = this.sourceOf(left.space, id);
-        for (const { space, ids } of written) {
-          if (!ids.has(id) || copies.moves.has(fileName(space, id))) continue;
-          // A row that returns needs no copy, but the user must still learn if its file is missing.
-          if (space === from && this.#has(space, id)) continue;
-          copies.note({ ...newCopy(space), move: { id, from } });
-        }
+        const targets = written.filter(({ ids }) => ids.has(id)).map(({ space }) => space);
+        // The update may commit, and leave the log, before the stored notes have been read.
+        this.#parts.whenLoaded(() => this.#noteMove(id, left.space, targets));
       }
+    }
+  }
+
+  #noteMove(id: FileId, left: SpaceId, targets: readonly SpaceId[]): void {
+    const { copies, newCopy } = this.#parts;
+    const from = this.sourceOf(left, id);
+    for (const space of targets) {
+      if (copies.moves.has(fileName(space, id))) continue;
+      // A row that returns needs no copy, but the user must still learn if its file is missing.
+      if (space === from && this.#has(space, id)) continue;
+      copies.note({ ...newCopy(space), move: { id, from } });
     }
   }
 
