@@ -1,4 +1,5 @@
 /** A browser profile or a backend, whose pages may each run another release. */
+import { formOf } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
@@ -75,6 +76,11 @@ export class Page {
     this.#spaces.set(name, space);
     if (isHeedless) Object.defineProperty(space.insides.state.migrations, 'isOutdated', { value: false });
     return space;
+  }
+
+  /** The highest version among the rows of the spaces that the page has opened. */
+  get rowsVersion(): number {
+    return Math.max(...Array.from(this.#spaces.values(), ({ base }) => formOf(base).version));
   }
 
   read<R>(name: SpaceId, fn: (tx: JobsTx) => R): R {

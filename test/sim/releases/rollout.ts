@@ -112,18 +112,21 @@ export class Rollout {
     const [replica, ticket] = [page.space(space), this.#made.length];
     const hasNewerRows = version < SINCE.minutes && formOf(replica.base).version > version;
     const excuses = [...(id === ODD_JOB ? ['row-not-migrated'] : []), ...(hasNewerRows ? ['app-outdated'] : [])];
+    const isOutdated = version < SINCE.minutes && page.rowsVersion > version;
     try {
       const edit = device.user === BACKEND
         ? transaction(page, space, id, ticket) : drawEdit(this.random, version, shown, ticket);
       this.world.trace(`${device.user} calls ${edit.name} of release ${version} for ${space} ${id}: ticket ${ticket}`);
       replica.mutate(edit.name, { id, ticket, ...edit.args }, host.config.clock.now());
-      must(!hasNewerRows || device.isHeedless || device.user === BACKEND, 'an outdated page refuses to write', ticket);
+      must(!isOutdated || device.isHeedless || device.user === BACKEND, 'an outdated page refuses to write', ticket);
       this.#made.push({ ...edit, device, space, id, excuses });
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       // A backend validates the rows itself, so it notices those of another release.
       const isOtherRelease = device.user === BACKEND && error.code === 'bad-row';
-      must(isOtherRelease || excuses.includes(error.code), 'sound work is not rejected', error.message);
+      // A tab also loads the spaces that other tabs want, or that have unsent updates.
+      const mayBeOutdated = version < SINCE.minutes && this.#highest > version && error.code === 'app-outdated';
+      must(isOtherRelease || mayBeOutdated || excuses.includes(error.code), 'sound work is not rejected', error.message);
       this.#count(`calls refused with ${error.code}`);
     }
   }
