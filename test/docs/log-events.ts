@@ -71,6 +71,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'files-share-used': 'This `user` has uploaded [as much as one user may](files-server.md#limits). Further files wait on the devices.',
   'row-not-migrated': 'A `migrate` step has failed for the row with the key `rowKey`, which stays as it was. Deploy a corrected step, and the row is tried again.',
   'release-problem': 'A release of the app stops or rejects work in this space. `code` gives the cause, such as `app-older`, `update-newer` or `mutation-outdated`, and `message` the cure.',
+  'step-relies-on-schema': 'The schema of `table` has filled in or changed `field` after the `migrate` step `step`. Let the step [write that value itself](upgrades.md#write-migration-steps). This is logged once for each table after a start.',
   'old-page-wrote': 'The server has upgraded a call that an old page made after it received migrated rows. If such pages misread the rows, set `minVersion`.',
   'query-failed': 'A function of this `query` has thrown in this `space`. Only the first failure of a link is logged at once.',
   'report-too-slow': 'The `map` of this `report` was stopped in this `space`, because it ran for too long.',

@@ -1,5 +1,6 @@
 /** Ships releases of an app to a real server, and takes them back. */
 import { defineApp, memory, mutation, table, unchecked, type Receipt } from '@oxbow/sdk/node';
+import { fetchQuery, query } from '@oxbow/sdk/queries';
 import type { Row } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
@@ -21,6 +22,7 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
   const schema: z.ZodType<AnyJob, AnyJob> = Job.extend(fields);
   return defineApp({
     name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', migrate: Object(migrate) }) },
+    queries: { first: query({ run: (tx) => tx.job.get('a') }) },
     mutations: {
       save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
       patch: mutation({ args: Job.loose(), apply: (tx, patch) => tx.job.update(patch.id, patch) }),
@@ -289,9 +291,62 @@ describe('an old page that has received migrated rows', () => {
 
   test('cannot write to them from another space', async () => {
     const { stage, first: { replica, jobs } } = await startWith(older, [{ id: 'a' }]);
+    await stage.restart({ app: newer() });
+    await jobs();
+    await stage.stop();
+    const misread = (await replica.open('empty')).mutate.patchIn('team');
+    await stage.restart({ app: newer(2) });
+    expect(await resultOf(misread)).toBe('app-outdated');
+  });
+
+  test('writes in no other space, even after it has closed the migrated one', async () => {
+    const { stage, first: { replica, team, jobs } } = await startWith(older, [{ id: 'a' }]);
+    const early = await replica.open('early');
+    const told: boolean[] = [];
+    early.health.subscribe(() => told.push(early.health.reloadRequired));
     await stage.restart({ app: newer(2) });
     await jobs();
-    expect(await resultOf((await replica.open('empty')).mutate.patchIn('team'))).toBe('app-outdated');
+    await expect.poll(() => told.at(-1)).toBe(true);
+    team.close();
+    for (const space of [early, await replica.open('late')]) {
+      expect(space.health.reloadRequired).toBe(true);
+      expect(() => space.mutate.save([{ id: 'a' }])).toThrow(expect.objectContaining({ code: 'app-outdated' }));
+    }
+  });
+
+  test.for([2, undefined])('from a named query must be reloaded only if minVersion says so: %s', async (minVersion) => {
+    const { stage } = await startWith(older, [{ id: 'a', note: 'key' }]);
+    await stage.restart({ app: newer(minVersion) });
+    const replica = await stage.device('ben', { app: older });
+    const home = await replica.open('empty');
+    expect(home.health.reloadRequired).toBe(false);
+    expect(await fetchQuery(replica, 'first', { spaces: ['team'] })).toMatchObject({ value: { id: 'a', details: 'key' } });
+    expect(home.health.reloadRequired).toBe(minVersion === 2);
+  });
+});
+
+describe('a step whose result the schema changes', () => {
+  const fields = { labels: z.array(z.string()).default([]), title: z.string().toLowerCase().optional() };
+  async function warningsOf(step: (row: Row) => Row): Promise<unknown[]> {
+    const { stage, first } = await startWith(release(1), [{ id: 'a', title: 'Roof' }, { id: 'b' }]);
+    expect(await resultOf((await first.replica.open('other')).mutate.save([{ id: 'c' }]))).toBe('applied');
+    const { replica, jobs } = await deploy(stage, release(2, { fields, migrate: { 2: step } }));
+    expect(await jobs()).toEqual([{ id: 'a', title: 'roof', labels: [] }, { id: 'b', labels: [] }]);
+    expect(await (await replica.open('other')).read((tx) => tx.job.all())).toEqual([{ id: 'c', labels: [] }]);
+    return logged(stage, 'step-relies-on-schema');
+  }
+  const lowered = (row: Row): Row => ({ ...row, title: Object(row).title?.toLowerCase() });
+
+  test('still works, and is logged once for all rows and spaces', async () => {
+    expect(await warningsOf(lowered)).toMatchObject([{ table: 'job', step: 2, field: 'job.labels' }]);
+  });
+
+  test('is also logged if it relies on a transform', async () => {
+    expect(await warningsOf((row) => ({ ...row, labels: [] }))).toMatchObject([{ field: 'job.title' }]);
+  });
+
+  test('is no longer logged once it writes the values itself', async () => {
+    expect(await warningsOf((row) => ({ ...lowered(row), labels: [] }))).toEqual([]);
   });
 });
 

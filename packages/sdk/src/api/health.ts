@@ -267,8 +267,9 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
-   * True if this page is older than the app's `minVersion` and has received migrated rows, so that
-   * `mutate` throws `app-outdated`. Ask the user to reload. Their earlier changes still sync.
+   * True if this page is older than the app's `minVersion` and has received migrated rows, from any
+   * space or named query, so that `mutate` throws `app-outdated`. Ask the user to reload. Their
+   * earlier changes still sync.
    */
   get reloadRequired(): boolean {
     return this.#source.facts().isOutdated === true;

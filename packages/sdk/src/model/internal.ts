@@ -6,7 +6,7 @@ export * from '../protocol/internal.js';
 export { validate, type AnySchema } from './values/schema.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
-export { isAboutForm, isBuiltIn, versionOfRow } from './define/form.js';
+export { acceptResult, isAboutForm, isBuiltIn, runSteps, versionOfRow } from './define/form.js';
 export {
   FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
 } from './rows/failed-rows.js';

@@ -145,6 +145,8 @@ implements SessionOwner, SyncLinkOwner {
   #extensions: readonly Extension[] = [];
   /** Undefined: no mutation of the app writes to several spaces. */
   readonly joint: JointSpaces | undefined;
+  /** See `Page` in row-migrations.ts. */
+  outdatedBy: object | undefined;
   readonly #healthListeners = newListeners();
   #isHealthNew = false;
   #lastNumber = 0;
@@ -369,7 +371,9 @@ implements SessionOwner, SyncLinkOwner {
         neighbours: this.joint?.neighboursOf(space),
       });
       opened.right.read(stored.meta);
-      opened.replica.insides.state.others = this.#openStates;
+      const { state } = opened.replica.insides;
+      state.others = this.#openStates;
+      state.migrations.tell(this);
       this.spaces.set(space, opened);
       this.joint?.opened();
       this.attach(opened);

@@ -580,6 +580,7 @@ export class SpaceActor {
    */
   migrate(
     now: number, failed: MigrationParts['failed'], isTimeUp = (): boolean => false,
+    leftToSchema?: MigrationParts['leftToSchema'],
   ): readonly Executed[] {
     const { app, code, limits: { liftCharsMax: charsMax } } = this.#config;
     const done: Executed[] = [];
@@ -587,6 +588,7 @@ export class SpaceActor {
     const { space } = this;
     const end = migrate({
       app, code, space, tables: this.#tables, charsMax, failed, isTimeUp, untried: this.#untried,
+      leftToSchema,
       // Only the newest commits are kept in memory, and they contain the results of their updates.
       // Each new commit may push an old one out. So first store the results that clients may not
       // know yet.

@@ -109,6 +109,11 @@ export const isBuiltIn = (mutation: string): boolean => /^(\.|oxbow[A-Z])/.test(
  * no step between them. Errors: `bad-migration`.
  */
 export function migrateRow(shape: TableShape, row: Row, from: number, to: number): Row {
+  return acceptResult(shape, row, runSteps(shape, row, from, to), to);
+}
+
+/** The first half of `migrateRow`, which the schema has no part in. */
+export function runSteps(shape: TableShape, row: Row, from: number, to: number): Row {
   let migrated = row;
   for (let version = from + 1; version <= to; version++) {
     const step = shape.steps.get(version);
@@ -121,8 +126,13 @@ export function migrateRow(shape: TableShape, row: Row, from: number, to: number
     if (isPromise(given)) throw bad(shape, 'gave a promise');
     migrated = mustBeRow(shape, copyValue(given));
   }
-  if (migrated === row) return row;
-  migrated = validated(shape, migrated, to);
+  return migrated;
+}
+
+/** The second half of `migrateRow`: returns what is stored for the result of the steps. */
+export function acceptResult(shape: TableShape, row: Row, result: Row, to: number): Row {
+  if (result === row) return row;
+  const migrated = validated(shape, result, to);
   if (keyOfRow(shape, migrated) !== keyOfRow(shape, row)) {
     throw bad(shape, 'gave a row with another key');
   }

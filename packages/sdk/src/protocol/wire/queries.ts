@@ -10,6 +10,7 @@
  * | | `at` | a moment in the past, in microseconds since 1970. Not with `isLive` |
  * | `answer` | `ends` | the server has forgotten the query. Always set without `isLive` |
  * | | `value` | the result on the rows of the commit `csn` of `history` |
+ * | | `minVersion` | with `value`: older versions of the app misread the rows behind it |
  * | | `code`, `message` | instead of these: why there is no result |
  * | | `isPassing` | the client should ask again, with a new id |
  * | | `isDecided` | with `forbidden`: by `access` or `reauthorize`, so no new token is needed |
@@ -46,6 +47,7 @@ export interface QueryResult {
   readonly history: string;
   readonly csn: number;
   readonly value: EncodedValue;
+  readonly minVersion?: number | undefined;
 }
 
 export interface QueryRefusal {
@@ -89,11 +91,12 @@ export const decodeUnquery = (frame: string): number =>
 export const decodeAnswer = (frame: string): readonly [id: number, QueryAnswer] =>
   parsed(frame, 'frame', limits.frameCharsMax, (given) => {
     const fields = fieldsOf(given, 'frame');
-    const { id, code, message, csn, value } = fields;
+    const { id, code, message, csn, value, minVersion } = fields;
     const ends = fields['ends'] === true;
     return [integer(id, 'id'), code === undefined ? {
       ends, history: history(fields['history'], 'history'), csn: integer(csn, 'csn'),
       value: encodedIn(value, TASK_RESULT_CHARS_MAX),
+      minVersion: minVersion === undefined ? undefined : integer(minVersion, 'minVersion'),
     } : {
       ends, code: text(code, 'code', limits.codeCharsMax),
       message: text(message, 'message', limits.textCharsMax), isPassing: fields['isPassing'] === true,

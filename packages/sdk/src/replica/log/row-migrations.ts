@@ -15,6 +15,13 @@ import {
 import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, PageRow, Row } from '../../protocol/index.js';
 
+/** What all spaces of a page share, because a user can carry a misread value to any of them. */
+export interface Page {
+  /** The space or query from which the page got rows that it misreads. */
+  outdatedBy?: object | undefined;
+  onHealth(): void;
+}
+
 export class RowMigrations {
   readonly #app: AppDefinition;
   readonly #report: (error: OxbowError) => void;
@@ -30,6 +37,7 @@ export class RowMigrations {
   /** False while `#given` is empty. */
   #hasMigrated = false;
   #isTold = false;
+  #page: Page | undefined;
 
   constructor(app: AppDefinition, report: (error: OxbowError) => void) {
     this.#app = app;
@@ -61,9 +69,23 @@ export class RowMigrations {
     return this.#form.version > this.#app.version;
   }
 
-  /** True if the server's app says that this version misreads the rows, and must not write. */
+  /** True if the page must not write, because it misreads rows of this space or of another. */
   get isOutdated(): boolean {
+    return this.#isMisread || this.#page?.outdatedBy !== undefined;
+  }
+
+  get #isMisread(): boolean {
     return (this.#form.minVersion ?? 1) > this.#app.version;
+  }
+
+  /** Tells the page whether it misreads these rows, now and whenever their form changes. */
+  tell(page: Page | undefined): void {
+    this.#page = page;
+    if (page === undefined || !this.isBehind) return;
+    if (this.#isMisread) page.outdatedBy ??= this;
+    // A later release has lowered `minVersion`.
+    else if (page.outdatedBy === this) page.outdatedBy = undefined;
+    page.onHealth();
   }
 
   /** Returns committed rows, migrated to the version of the app that runs. */
@@ -135,6 +157,7 @@ export class RowMigrations {
     const { version, from = version } = form;
     this.#form = form;
     this.#isIdle = !hasSteps(this.#app, Math.min(version, from));
+    this.tell(this.#page);
     if (!this.isBehind || this.#isTold) return;
     this.#isTold = true;
     this.#report(new OxbowError(

@@ -52,6 +52,8 @@ export class NodeBudgets {
   setBack = new DamageList();
   /** The problems with releases of the app that were seen in the last hour. */
   readonly releases = new DamageList(3_600_000);
+  /** The tables for which `step-relies-on-schema` was logged. */
+  readonly tablesLeftToSchema = new Set<string>();
   #history: string | undefined;
   readonly #keptCharsMax: number;
   readonly #recoveryWaitMs: number;

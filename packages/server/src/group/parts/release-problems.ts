@@ -4,6 +4,7 @@
  */
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../../space/actor.js';
+import type { LeftToSchema } from '../../space/running/left-to-schema.js';
 import { hadMigratedRows } from '../../space/running/old-pages.js';
 import type { GroupContext } from './config.js';
 import { RELEASE_PROBLEMS, type ReleaseProblem } from './damage-list.js';
@@ -16,6 +17,14 @@ export function noteReleaseProblem(
   if (!budgets.releases.add({ kind: code, space }, turn.now)) return;
   const message = RELEASE_PROBLEMS[code];
   outputs.log('warn', 'release-problem', { code, space, ...fields, message });
+}
+
+/** The fault is in the app's code, so one line stands for all rows of the table in all spaces. */
+export function noteLeftToSchema({ budgets, outputs }: GroupContext, left: LeftToSchema): void {
+  if (budgets.tablesLeftToSchema.has(left.table)) return;
+  budgets.tablesLeftToSchema.add(left.table);
+  const message = 'The schema has filled in or changed this field after the `migrate` step. A space that stays closed until a later step will miss that, so let the step write the value itself.';
+  outputs.log('warn', 'step-relies-on-schema', { ...left, message });
 }
 
 /** Warns if a release has got this update rejected, or if an old page may have done harm. */

@@ -86,7 +86,8 @@ export class ClientQueries implements QueryClient {
     const { connection, window } = this.#link;
     if (!connection.checkToken()) return;
     const frame = encodeAnswer(id, space, 'code' in answer
-      ? { ...answer, message: answer.message.slice(0, protocolLimits.textCharsMax) } : answer);
+      ? { ...answer, message: answer.message.slice(0, protocolLimits.textCharsMax) }
+      : { ...answer, minVersion: this.#queries.minVersion });
     window.onSent(frame.length, this.#queries.parts.node.turn.elapsedMs);
     connection.send(frame);
   }

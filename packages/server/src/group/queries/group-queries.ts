@@ -5,6 +5,7 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { Tenant } from '../../clients/fair-memory.js';
+import { minVersionOfRows } from '../../space/running/migrate.js';
 import type { Barriers } from '../reads/barriers.js';
 import type { SpaceDirectory } from '../spaces/space-directory.js';
 import type { ReportTasks, ReportTasksParts } from '../tasks/report-tasks.js';
@@ -35,6 +36,8 @@ const ASK_ROOM_MS = 10;
 export class GroupQueries {
   readonly parts: QueriesParts;
   readonly reads: ReadSets;
+  /** Goes with each result, because queries run only on rows that have had all steps. */
+  readonly minVersion: number | undefined;
   readonly all = new Set<ScheduledQuery>();
   /** Queries that must run again, with the earliest time in `Turn.elapsedMs`. */
   readonly #paused = new Map<ScheduledQuery, number>();
@@ -48,6 +51,7 @@ export class GroupQueries {
   constructor(parts: QueriesParts) {
     this.parts = parts;
     this.reads = new ReadSets(parts.node.config.app);
+    this.minVersion = minVersionOfRows(parts.node.config.app);
   }
 
   get isDue(): boolean {

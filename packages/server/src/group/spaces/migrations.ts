@@ -11,7 +11,7 @@ import type { Executed, SpaceActor } from '../../space/actor.js';
 import type { AppCode } from '../../space/running/app-code.js';
 import { isBehind } from '../../space/running/migrate.js';
 import { uptimeMs, type GroupContext } from '../parts/config.js';
-import { noteReleaseProblem } from '../parts/release-problems.js';
+import { noteLeftToSchema, noteReleaseProblem } from '../parts/release-problems.js';
 import { UNDER_WAY, type Prepared, type SpaceDirectory, type Unserved } from './space-directory.js';
 
 /** See `Group`. */
@@ -76,7 +76,8 @@ export class Migrations {
         outputs.log('error', 'row-not-migrated', { space, table, rowKey: keyValue(key), code, reason });
         this.#group.code.threw({ what: 'migration', space, name: table }, cause ?? error);
       };
-      const made = actor.migrate(turn.now, failed, () => this.#isSliceOver());
+      const made = actor.migrate(
+        turn.now, failed, () => this.#isSliceOver(), (left) => noteLeftToSchema(this.#node, left));
       this.#group.add(actor, made);
       commits += made.length;
     }

@@ -11,7 +11,7 @@
  */
 import type { FailedRow } from '@oxbow/sdk/internal';
 import {
-  formEffect, formOf, formRowOf, hasSteps, migrateRow, modelLimits, PRIMARY, stepsRunAfter,
+  formEffect, formOf, formRowOf, hasSteps, modelLimits, PRIMARY, stepsRunAfter,
 } from '@oxbow/sdk/model';
 import type { AppDefinition, Form, Reader, Tables, TableShape } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
@@ -19,6 +19,7 @@ import type { Effect, KeyText, ReplicaId, Row, SpaceId } from '@oxbow/sdk/protoc
 import type { AppCode } from './app-code.js';
 import { ConvertedFields } from './converted-fields.js';
 import { FailureList } from './failure-list.js';
+import { reviewedMigration, type LeftToSchema } from './left-to-schema.js';
 
 /**
  * The id under which the server makes these commits. No client can write under this id.
@@ -65,6 +66,10 @@ function formFor(app: AppDefinition, version: number): Form {
   return minVersion > 1 ? { version, minVersion } : { version };
 }
 
+/** The `minVersion` of rows that have had all steps. Undefined if every page may write them. */
+export const minVersionOfRows = (app: AppDefinition): number | undefined =>
+  formFor(app, lastStep(app)).minVersion;
+
 /** True if the space records another `minVersion` than the app has. Clients read it there. */
 export function hasOtherMinVersion(app: AppDefinition, tables: Tables): boolean {
   const { version, minVersion } = formOf(tables);
@@ -87,6 +92,8 @@ export interface MigrationParts {
   readonly charsMax: number;
   /** Called for each row that could not be converted. The row stays as it was. */
   readonly failed: (error: OxbowError, table: string, key: KeyText) => void;
+  /** Called for each batch with a row that the schema has changed. It is converted all the same. */
+  readonly leftToSchema?: ((left: LeftToSchema) => void) | undefined;
   /** The rows that have failed before. Each is taken from this list when it is tried again. */
   readonly untried: FailedRow[];
   /** Asked after each row. */
@@ -224,20 +231,25 @@ type Migrated = readonly [key: KeyText, old: Row, fresh: Row | OxbowError];
 
 /** If the time is up or the migration is stopped, this returns the rows that it had done. */
 function migrateBatch(
-  { code, space, isTimeUp }: MigrationParts, shape: TableShape, rows: readonly KeyedRow[],
+  { code, space, isTimeUp, leftToSchema }: MigrationParts,
+  shape: TableShape, rows: readonly KeyedRow[],
   { versionOf, to }: { versionOf: (key: KeyText, row: Row) => number; to: number },
 ): readonly Migrated[] {
   const done: Migrated[] = [];
+  let firstLeft: LeftToSchema | undefined;
   code.run({ what: 'migration', space, name: shape.name }, () => {
     for (const [key, row] of rows.slice(done.length)) {
       if (done.length > 0 && isTimeUp()) return;
       try {
-        done.push([key, row, migrateRow(shape, row, versionOf(key, row), to)]);
+        const { migrated, left } = reviewedMigration(shape, row, versionOf(key, row), to);
+        firstLeft ??= left;
+        done.push([key, row, migrated]);
       } catch (cause) {
         const message = cause instanceof Error ? cause.message : String(cause);
         done.push([key, row, new OxbowError('bad-migration', message, { cause })]);
       }
     }
   });
+  if (firstLeft !== undefined) leftToSchema?.(firstLeft);
   return done;
 }

@@ -1,5 +1,5 @@
 /** Asks the server one query about one space, and asks again after each obstacle that will pass. */
-import type { QueryAnswer, QueryQuestion } from '../../../protocol/wire/queries.js';
+import type { QueryAnswer, QueryQuestion, QueryResult } from '../../../protocol/wire/queries.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { Backoff } from '../../../replica/primitives/backoff.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
@@ -48,7 +48,7 @@ export class ServerLine {
     this.dueMs = Infinity;
     const answered = (answer: QueryAnswer): void => {
       if (answer.ends === true) this.#stop = undefined;
-      if (!('code' in answer)) this.#backoff.succeeded();
+      if (!('code' in answer)) this.#onResult(machine, answer);
       else if (answer.isPassing === true && links !== '') {
         this.dueMs = machine.now + this.#backoff.nextMs();
       } else if (answer.code === 'query-too-slow') this.dueMs = machine.now + TOO_SLOW_PAUSE_MS;
@@ -61,6 +61,13 @@ export class ServerLine {
     this.isUnanswered = typeof asked === 'function';
     if (typeof asked === 'function') this.#stop = asked;
     else answered({ ...asked, ends: true });
+  }
+
+  #onResult(machine: ReplicaMachine, { minVersion = 1 }: QueryResult): void {
+    this.#backoff.succeeded();
+    if (minVersion <= machine.app.version) return;
+    machine.outdatedBy ??= this.#question;
+    machine.onHealth();
   }
 
   end(): void {
