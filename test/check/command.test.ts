@@ -1,4 +1,5 @@
 /** `oxbow check` as a process of the built packages. */
+import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -24,12 +25,60 @@ test('a safe change must be recorded, and an unsafe one is recorded only by forc
   expect(await check()).toEqual(ends(0, 'matches'));
 });
 
+test('a named finding can be accepted without accepting the others', async () => {
+  const { edit, check } = checkedProject();
+  edit({ tables: "tag: table({ schema: Note, key: 'id' })" });
+  await check('--update');
+  edit({ fields: 'due: z.number()' });
+  expect(await check('--update', '--accept', 'table-removed:tags')).toEqual(ends(1, /no finding has that name.*'table-removed:tag'/));
+  expect(await check('--update', '--accept', 'table-removed:tag')).toEqual(ends(1, /Name: field-required:note.due\n.*Accepted: The table 'tag' is gone.*Found 1 problem/s));
+  edit({});
+  expect(await check('--accept', 'table-removed:tag')).toEqual(ends(1, "lacks the changes to the table 'tag'"));
+  expect(await check('--update', '--accept', 'table-removed:tag')).toEqual(ends(0, 'Recorded'));
+});
+
+test('an app that throws while it loads is refused with the file and line', async () => {
+  const { save, check } = checkedProject();
+  save('mark.ts', 'type Mark = string;\nexport const mark: Mark = document.title;');
+  expect(await check()).toEqual(ends(1, /document is not defined\n.*mark\.ts:2:/));
+});
+
+test('git stops the merge of two branches that take the same version, and the later step gets the next one', async () => {
+  const { root, file, edit, check } = checkedProject();
+  const git = (...args: string[]) => spawnSync(
+    'git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', '-c', 'commit.gpgsign=false', ...args], { cwd: root }).status;
+  const step = (version?: number) => (version ? `migrate: { ${version}: (row) => row }` : '');
+  const release = (version: number, note?: number, tag?: number) =>
+    edit({ version, table: step(note), tables: `tag: table({ schema: Note, key: 'id', ${step(tag)} })` });
+  async function commit(...parts: Parameters<typeof release>): Promise<void> {
+    release(...parts);
+    expect(await check('--update')).toEqual(ends(0, 'Recorded'));
+    expect([git('add', file), git('commit', '-m', 'Release')]).toEqual([0, 0]);
+  }
+  git('init', '-b', 'main');
+  await commit(1);
+  git('checkout', '-b', 'later');
+  await commit(2, undefined, 2);
+  git('checkout', 'main');
+  await commit(2, 2);
+
+  expect(git('merge', 'later')).toBe(1);
+  release(2, 2, 2);
+  // Choosing one side of the conflict keeps both steps, which have merged cleanly.
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/<{7}.*\n|={7}[^>]*>{7}.*\n/g, ''));
+  expect(await check()).toEqual(ends(1, /doesn't match its fingerprint.*take the whole file from the branch that ships first/));
+  git('checkout', 'main', '--', file);
+  expect(await check()).toEqual(ends(1, /step 2 of the table 'tag' is new.*Give the step the number 3/s));
+  await commit(3, 2, 3);
+});
+
 test('the file means the same however it was saved, and a damaged one is refused with the cause', async () => {
   const { file, check } = checkedProject();
   await check('--update');
   const [text, release] = [readFileSync(file, 'utf8'), readRelease(file)];
   const onWindows = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
-  for (const saved of [onWindows, Buffer.from(onWindows, 'utf16le'), JSON.stringify(JSON.parse(text))]) {
+  const withoutFingerprint = JSON.stringify({ ...JSON.parse(text), fingerprint: undefined });
+  for (const saved of [onWindows, Buffer.from(onWindows, 'utf16le'), JSON.stringify(JSON.parse(text)), withoutFingerprint]) {
     writeFileSync(file, saved);
     expect(readRelease(file)).toEqual(release);
   }
@@ -62,6 +111,8 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
   expect(await check('--from', backup, '--update')).toEqual(ends(1, /^1 row .* fail to migrate:\n.*'n9'.*Found 1 problem/s));
   edit({ version: 2, table: 'migrate: { 2: (row) => ({ ...row, text: btoa(row.text) }) }' });
   expect(await check('--from', backup)).toEqual(ends(1, "stored values of 'note.text', but `minVersion` is below 2"));
+  edit({ version: 2, fields: 'due: z.number().default(0)', table: 'migrate: { 2: (row) => row }' });
+  expect(await check('--from', backup)).toEqual(ends(1, /step 2 of the table 'note' relies on the schema to fill in or change 'note.due'.*Found 1 problem/s));
   expect(state()).toEqual(before);
 
   writeFileSync(backup, readFileSync(backup).subarray(0, -100));

@@ -6,16 +6,18 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
+import { z as zod3 } from 'zod/v3';
 import { base } from '../../packages/create-oxbow/template/src/base.js';
+import { rollbackAdvice } from '../../packages/server/src/cli/check/advice.js';
 import { canonicalSchema } from '../../packages/server/src/cli/check/canonical-schema.js';
-import { newlyDescribed, rollbackAdvice } from '../../packages/server/src/cli/check/compare.js';
 import { describeRows } from '../../packages/server/src/cli/check/describe-schema.js';
 import { narrowings } from '../../packages/server/src/cli/check/narrowings.js';
 import { unrecordedParts } from '../../packages/server/src/cli/check/release-file.js';
 import { describeRelease } from '../../packages/server/src/cli/check/release.js';
 import { runs } from '../chance.js';
 import {
-  appWith, described, edited, problemsBetween, RAISED, recorded, STEP, testEdits, UPGRADE, zodLibrary, type Edit,
+  appWith, described, edited, problemsBetween, RAISED, recorded, STEP, testEdits, uncheckedBetween, UPGRADE, zodLibrary,
+  type Edit,
 } from './edits.js';
 
 const zod = zodLibrary(z);
@@ -56,7 +58,56 @@ describe('the comparison', () => {
     });
     const gaps = [/'one'.*`unchecked`/, /'two'.*zod\/mini/, /'job': it has no schema/, /'tag.more'/];
     expect(describeRelease(app).gaps).toEqual(gaps.map((gap) => expect.stringMatching(gap)));
-    expect(newlyDescribed(recorded(app), described(edited(zod)))).toEqual([expect.stringContaining("table 'job'")]);
+    expect(uncheckedBetween(app, edited(zod))).toEqual([expect.stringContaining("table 'job'")]);
+  });
+
+  test('names a new field inside a list, which a rollback would lose', () => {
+    const wider = { ...zod, textParts: z.array(z.object({ n: z.int(), unit: z.string().optional() })) };
+    const advice = (edit: Edit) => rollbackAdvice(recorded(edited(zod)), described(edited(wider, { ...RAISED, ...edit })));
+    expect(advice({ row: { parts: 'textParts' }, args: { parts: 'textParts' } }))
+      .toMatch(/^Rolling this release back can lose the values of 'job.parts\[].unit', 'parts\[].unit' in the mutation 'save'\./);
+    expect(advice({ args: { parts: 'textParts' } })).not.toContain('can be rolled back');
+    expect(advice({ row: { by: 'optional' }, args: { by: 'optional' } })).toContain('can be rolled back');
+  });
+
+  test('lists every change that a new step or upgrade must cover', () => {
+    const fields = { by: 'text', note: null } as const;
+    const [step, upgrade, ...others] = uncheckedBetween(edited(zod), edited(zod, { ...STEP, ...UPGRADE, row: fields, args: fields }));
+    expect(step).toMatch(/step of the table 'job' must cover.*'job.note' is gone.*'job.by' is now required/s);
+    expect(upgrade).toMatch(/`upgrade` of the mutation 'save' must cover.*'note' .* is gone.*'by' .* is now required/s);
+    expect(others).toEqual([]);
+  });
+
+  const filled = z.string().refine((text) => text !== '');
+  test.each<[z.ZodType, ...string[]]>([
+    [z.string().pipe(z.string().max(10)), "title': its transform or pipe"],
+    [z.preprocess(String, z.string()), "title': its transform or pipe"],
+    [z.bigint().min(0n).optional(), "title': its limits"],
+    [z.object({ a: filled, b: filled.max(3).nullable().array() }), "title.a': its refinement", "title.b[]': its refinement"],
+    [z.object({ a: z.string() }).superRefine(() => undefined), "title': its refinement"],
+    [z.string().trim().max(3)],
+  ])('names the rules that it cannot compare: %#', (field, ...gaps) => {
+    expect(describeRelease(appWith(zod, field)).gaps.filter((gap) => gap.startsWith('The field')))
+      .toEqual(gaps.map((gap) => expect.stringContaining(gap)));
+  });
+
+  test('does not take a computed default for a changed one', () => {
+    const app = appWith(zod, z.object({ id: z.string().default(() => crypto.randomUUID()), at: z.date().default(() => new Date()) }));
+    expect(uncheckedBetween(app, app)).toEqual([]);
+  });
+
+  test('says which version of Zod it needs', () => {
+    const app = defineApp({ name: 'jobs', version: 1, tables: {}, mutations: { one: mutation({ args: zod3.string(), apply() {} }) } });
+    expect(describeRelease(app).gaps).toEqual([expect.stringContaining('comes from Zod 3, but Zod 4.2 or later is needed')]);
+  });
+
+  test('refuses to describe a schema that doubles with each of many levels', () => {
+    const doubled = (levels: number): z.ZodType => {
+      const inner = levels === 0 ? z.string() : doubled(levels - 1).optional();
+      return z.object({ left: inner, right: inner });
+    };
+    expect(describeRelease(appWith(zod, doubled(6))).gaps).toEqual([]);
+    expect(describeRelease(appWith(zod, doubled(18))).gaps).toEqual(Array(2).fill(expect.stringContaining('more than 10,000 parts')));
   });
 
   test("is silent when Oxbow's own tables and mutations appear, but not when they go", () => {

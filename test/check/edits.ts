@@ -4,6 +4,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect, test } from 'vitest';
 import type { z as Zod } from 'zod';
+import { uncheckedChanges } from '../../packages/server/src/cli/check/advice.js';
 import { compareReleases } from '../../packages/server/src/cli/check/compare.js';
 import { releaseIn, textOf } from '../../packages/server/src/cli/check/release-file.js';
 import { describeRelease, type Release } from '../../packages/server/src/cli/check/release.js';
@@ -12,6 +13,7 @@ export const zodLibrary = (z: typeof Zod) => ({
   object: (fields: object): StandardSchemaV1 => z.object({ ...fields }),
   text: z.string(), optional: z.string().optional(), nullish: z.string().nullish(),
   withDefault: z.string().default(''), described: z.string().describe('The ID'),
+  otherDefault: z.string().default('me'), lateDate: z.date().min(new Date(0)),
   max80: z.string().max(80), max100: z.string().max(100), max200: z.string().max(200),
   refined: z.string().max(100).refine((title) => title !== ''),
   transformed80: z.string().max(80).transform((title) => title.toLowerCase()),
@@ -52,6 +54,9 @@ export const described = (app: AppDefinition): Release => describeRelease(app).r
 export const recorded = (app: AppDefinition): Release => releaseIn(JSON.parse(textOf(described(app))));
 export const problemsBetween = (was: AppDefinition, is: AppDefinition): string[] =>
   compareReleases(recorded(was), described(is)).map(({ problem }) => problem);
+
+export const uncheckedBetween = (was: AppDefinition, is: AppDefinition): readonly string[] =>
+  uncheckedChanges(recorded(was), described(is));
 
 export const RAISED = { app: { version: 3 } };
 export const STEP = { ...RAISED, table: { migrate: { 2: keep, 3: keep } } };
@@ -95,7 +100,6 @@ const SAFE: Readonly<Record<string, Edit>> = {
   'an argument with its upgrade': { ...UPGRADE, args: { by: 'text' } },
   'an argument with a default': { ...RAISED, args: { by: 'withDefault' } },
   'a rename with minVersion': { ...STEP, ...UPGRADE, app: { version: 3, minVersion: 3 }, row: RENAMED, args: RENAMED },
-  'a refinement, which only a backup can judge': { row: { title: 'refined' } },
 };
 
 export function testEdits(library: Library): void {
@@ -106,6 +110,23 @@ export function testEdits(library: Library): void {
   test.each(Object.entries(SAFE))('passes %s', (_name, edit) => {
     expect(describeRelease(edited(library, edit)).gaps).toEqual([]);
     expect(problemsBetween(edited(library), edited(library, edit))).toEqual([]);
+  });
+
+  test.each<[Field, string]>([['refined', 'refinement'], ['lateDate', 'limits']])('names the rule that it cannot compare in a field that is %s', (field, rule) => {
+    const name = field === 'refined' ? 'title' : 'due';
+    const app = edited(library, { row: { [name]: field }, args: { [name]: field } });
+    expect(problemsBetween(edited(library), app)).toEqual([]);
+    expect(describeRelease(app).gaps).toEqual([
+      `The argument '${name}' of the mutation 'save': its ${rule} can't be compared.`,
+      `The field 'job.${name}': its ${rule} can't be compared.`,
+    ]);
+  });
+
+  test('names a default that has changed, and no other', () => {
+    const was = edited(library, { args: { by: 'withDefault' } });
+    expect(uncheckedBetween(was, was)).toEqual([]);
+    expect(uncheckedBetween(was, edited(library, { args: { by: 'otherDefault' } })))
+      .toEqual([expect.stringContaining("'by' of the mutation 'save': its default is now 'me' instead of ''")]);
   });
 }
 

@@ -22,6 +22,7 @@ describe('with ArkType, the comparison', () => {
     object: type,
     text: 'string', optional: 'string?', nullish: '(string | null)?',
     withDefault: "string = ''", described: type('string').describe('The ID'),
+    otherDefault: "string = 'me'", lateDate: type('Date').atOrAfter(new Date(0)),
     max80: 'string <= 80', max100: 'string <= 100', max200: 'string <= 200',
     refined: type('string <= 100').narrow(isFilled), transformed80: type('string <= 80').pipe(lowercase),
     states: "'open' | 'done'", onlyOpen: "'open'", date: 'Date',
@@ -36,6 +37,7 @@ describe('with Valibot, the comparison', () => {
     object: (fields) => load('@valibot/to-json-schema').toStandardJsonSchema(v.object(fields)),
     text: v.string(), optional: v.optional(v.string()), nullish: v.nullish(v.string()),
     withDefault: v.optional(v.string(), ''), described: text(v.description('The ID')),
+    otherDefault: v.optional(v.string(), 'me'), lateDate: v.pipe(v.date(), v.minValue(new Date(0))),
     max80: text(v.maxLength(80)), max100: text(v.maxLength(100)), max200: text(v.maxLength(200)),
     refined: text(v.maxLength(100), v.check(isFilled)), transformed80: text(v.maxLength(80), v.transform(lowercase)),
     states: v.picklist(['open', 'done']), onlyOpen: v.picklist(['open']), date: v.date(),
@@ -65,6 +67,8 @@ test.each(Object.entries(FIELDS))('an update from Zod 4.2 changes nothing for %s
   expect(problemsBetween(was, is)).toEqual([]);
   expect(unrecordedParts(recorded(was), described(is))).toEqual([]);
 });
+
+describe('with Zod 4.2, the comparison', () => testEdits(zodLibrary(load('zod').z)));
 
 test.each([
   ['Valibot', (v = load('valibot')) => v.strictObject({

@@ -70,11 +70,11 @@ export interface DescribedSchema {
 
 /** Throws if the schema cannot be described. */
 export function jsonSchemaOf(
-  { '~standard': standard }: DescribedSchema, side: 'input' | 'output' = 'input',
-  optionsByLibrary = LIBRARY_OPTIONS,
+  given: DescribedSchema, side: 'input' | 'output' = 'input', optionsByLibrary = LIBRARY_OPTIONS,
 ): JsonObject {
+  const standard = given['~standard'];
   if (standard.jsonSchema === undefined) {
-    throw new Error('it has no `~standard.jsonSchema`. Use `zod` instead of `zod/mini`, or `toStandardJsonSchema` for Valibot');
+    throw new Error(`it has no \`~standard.jsonSchema\`. ${cureFor(given)}`);
   }
   const libraryOptions = optionsByLibrary[standard.vendor];
   const schema = standard.jsonSchema[side]({ target: 'draft-2020-12', libraryOptions });
@@ -82,6 +82,18 @@ export function jsonSchemaOf(
   const { $ref, ...rest } = schema;
   const target = typeof $ref === 'string' ? own(schema['$defs'], definitionIn($ref)) : undefined;
   return isObject(target) ? { ...target, ...rest } : schema;
+}
+
+function cureFor(schema: DescribedSchema): string {
+  const { vendor } = schema['~standard'];
+  if (vendor === 'valibot') return 'Wrap it in `toStandardJsonSchema` from `@valibot/to-json-schema`';
+  if (vendor !== 'zod') return 'Use a version of its library that implements Standard JSON Schema';
+  // Zod 3 doesn't tell its version.
+  const { major = 3, minor } = Object(schema)._zod?.version ?? {};
+  if (minor === undefined || (major === 4 && minor < 2)) {
+    return `It comes from Zod ${minor === undefined ? major : `${major}.${minor}`}, but Zod 4.2 or later is needed, imported from \`zod\``;
+  }
+  return 'Use `zod` instead of `zod/mini`';
 }
 
 // A schema as a part of another document.

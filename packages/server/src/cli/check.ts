@@ -8,44 +8,51 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { inputOf } from './backup.js';
 import { loadSource } from './dev/load-source.js';
+import { mistakeOf, textOf } from './dev/mistake.js';
 import { WatchedFiles } from './dev/watched-files.js';
 import { withProgress } from './program/progress.js';
 import { say } from './program/terminal.js';
+import { rollbackAdvice, uncheckedChanges } from './check/advice.js';
 import { tryBackup, type BackupTrial } from './check/backup-trial.js';
-import { compareReleases, newlyDescribed, rollbackAdvice } from './check/compare.js';
-import { countOf, findingText } from './check/finding.js';
+import { compareReleases } from './check/compare.js';
+import { countOf, findingText, nameOf, quoted, type Finding } from './check/finding.js';
 import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from './check/release-file.js';
 import { describeRelease } from './check/release.js';
 
 export interface CheckFlags {
   readonly update?: boolean;
+  readonly accept?: readonly string[];
   readonly force?: boolean;
   readonly from?: string;
 }
 
-export async function check(module: string, { update, force, from }: CheckFlags): Promise<void> {
+export async function check(module: string, flags: CheckFlags): Promise<void> {
+  const { update, accept = [], force, from } = flags;
   if (force && !update) {
     throw new OxbowError('config-invalid', 'Cannot use --force alone. To accept an unsafe change, give --update --force.');
   }
-  const app = await loadSource(resolve(module), new WatchedFiles());
+  const app = await load(module);
   const { release, gaps } = describeRelease(app);
   const recorded = readRelease(RELEASE_FILE);
   const last = recorded ?? release;
   const trial = from === undefined ? undefined : await tryRows(app, last.version, from);
-  const findings = [...compareReleases(last, release), ...trial?.findings ?? []];
+  const all = [...compareReleases(last, release), ...trial?.findings ?? []];
+  mustBeFound(accept, all);
+  const findings = all.filter((finding) => !accept.includes(nameOf(finding)));
   const unrecorded = recorded ? unrecordedParts(recorded, release) : [];
-  const unchecked = [...gaps, ...newlyDescribed(last, release), ...trial?.gaps ?? []];
+  const unchecked = [...gaps, ...uncheckedChanges(last, release), ...trial?.gaps ?? []];
 
-  for (const finding of findings) say(`${findingText(finding)}\n`);
+  for (const finding of findings) say(`${findingText(finding)}\n  Name: ${nameOf(finding)}\n`);
+  for (const { problem } of all.filter((one) => !findings.includes(one))) say(`Accepted: ${problem}\n`);
   if (unchecked.length > 0) say(`Not checked:\n${unchecked.map((gap) => `  - ${gap}\n`).join('')}`);
   if (trial) say(trial.summary);
   if (findings.length > 0 && !force) {
     return refuse(`Found ${countOf(findings.length, 'problem')}, so this release is not safe to ship. ` +
-      'If nobody uses the app yet, or you accept the risk, run this command with --update --force.');
+      'To take the risk of one finding, add --accept and its name. If nobody uses the app yet, add --update --force.');
   }
 
   if (findings.length === 0 && unrecorded.length > 0) {
-    say(`Found no unsafe change since version ${last.version}.`);
+    say(`Found no ${all.length > 0 ? 'other ' : ''}unsafe change since version ${last.version}.`);
     if (!trial) say('To try steps and refinements on real rows, give a backup with --from.');
     say(rollbackAdvice(last, release));
   }
@@ -59,6 +66,25 @@ export async function check(module: string, { update, force, from }: CheckFlags)
   } else if (unrecorded.length > 0) {
     refuse(`${RELEASE_FILE} lacks the changes to ${unrecorded.join(', ')}. Run this command with --update, and commit the file.`);
   } else say(`${subject} matches ${RELEASE_FILE}.`);
+}
+
+/** An error such as "localStorage is not defined" is of little use without its place. */
+async function load(module: string): Promise<AppDefinition> {
+  try {
+    return await loadSource(resolve(module), new WatchedFiles());
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    throw new OxbowError(error.code, textOf({ ...mistakeOf(error), message: error.message }));
+  }
+}
+
+/** A name that is left in a script would otherwise accept a later finding in silence. */
+function mustBeFound(accepted: readonly string[], findings: readonly Finding[]): void {
+  const names = new Set(findings.map(nameOf));
+  const unknown = accepted.filter((name) => !names.has(name));
+  if (unknown.length === 0) return;
+  const cure = names.size === 0 ? 'There are no findings, so leave --accept out.' : `The findings are ${quoted(names)}.`;
+  throw new OxbowError('config-invalid', `Cannot accept ${quoted(unknown)}, because no finding has that name. ${cure}`);
 }
 
 function tryRows(app: AppDefinition, released: number, from: string): Promise<BackupTrial> {

@@ -22,7 +22,7 @@ export function withVariables(command: Command): Command {
 }
 
 /** These flags confirm a loss of data. One variable must not confirm it for all commands. */
-const CONFIRMATIONS = ['yes', 'force', 'into-deleted', 'unchecked', 'all'];
+const CONFIRMATIONS = ['yes', 'force', 'accept', 'into-deleted', 'unchecked', 'all'];
 
 function variableOf(command: Command, option: Option): string {
   if (option.envVar !== undefined) return option.envVar;

@@ -107,7 +107,8 @@ function checkCommand(): Command {
     .description('Checks that a release of an app is safe to ship, by comparing it with oxbow-app.json in the current folder.')
     .argument('<app>', 'module that exports what defineApp returned; it may be TypeScript')
     .option('--update', 'writes oxbow-app.json, if the change is safe')
-    .option('--force', 'with --update, writes it even if the change is unsafe')
+    .option('--accept <names...>', 'lets the findings with these names pass')
+    .option('--force', 'with --update, writes it despite all findings')
     .option('--from <file>', 'also tries the steps and schemas on the rows of this backup; - for standard input')
     .action(async (app: string, flags: CheckFlags) => (await import('./check.js')).check(app, flags));
 }

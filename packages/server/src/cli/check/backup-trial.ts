@@ -6,8 +6,9 @@
 import { inspect } from 'node:util';
 import { sameValue, type AppDefinition } from '@oxbow/sdk/model';
 import { BackupReader, type BackupInput, type Progress } from '../../backup/backup-file.js';
+import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
 import { countOf, needsMinVersion, quoted, type Finding } from './finding.js';
-import { hasFields, StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
+import { StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
 
 export interface BackupTrial {
   readonly summary: string;
@@ -24,6 +25,7 @@ export async function tryBackup(
   const rows = new StoredRows();
   const failures = new Failures();
   const misread = new Map<string, Finding>();
+  const incomplete = new Map<string, Finding>();
   const otherTables = new Set<string>();
   const next = Math.max(released + 1, app.version);
   // Steps that shipped before this version have already met their old pages.
@@ -43,18 +45,19 @@ export async function tryBackup(
       if (trial.kind !== 'fits') failures.add(stored, shape.key, trial);
       if (trial.kind !== 'fits' || trial.migrated === row) continue;
       converted += 1;
+      if (trial.left && !incomplete.has(table)) incomplete.set(table, incompleteStep(trial.left));
       const steps = [...shape.steps.keys()].filter((step) => step > version);
       if (misread.has(table) || steps.some((step) => step <= settled)) continue;
       const path = changedPath(row, trial.migrated);
       if (path === undefined) continue;
-      misread.set(table, needsMinVersion(`The migration changes stored values of '${table}${path}'`, Math.max(...steps)));
+      misread.set(table, needsMinVersion(table, `The migration changes stored values of '${table}${path}'`, Math.max(...steps)));
     }
   }
 
   const { takenAt, spaces, damaged, caution } = backup.report();
-  const findings = [...failures.findings(), ...misread.values()];
-  if (tried === 0) findings.push(untried('The backup has no rows in any table of this app.'));
-  if (damaged.length > 0) findings.push(untried(`The backup has damaged records in ${quoted(damaged)}.`));
+  const findings = [...failures.findings(), ...incomplete.values(), ...misread.values()];
+  if (tried === 0) findings.push(untried('backup-empty', 'The backup has no rows in any table of this app.'));
+  if (damaged.length > 0) findings.push(untried('backup-damaged', `The backup has damaged records in ${quoted(damaged)}.`));
   const gaps = [...otherTables].map((table) => `The backup's table '${table}': the app doesn't have it.`);
   if (caution !== undefined) gaps.push(`What the backup may lack: ${caution}`);
   const summary = `Tried ${countOf(tried, 'row')} in ${countOf(spaces, 'space')} from the backup of ${takenAt}. ` +
@@ -62,8 +65,15 @@ export async function tryBackup(
   return { summary, findings, gaps };
 }
 
-const untried = (problem: string): Finding => ({
-  problem,
+const incompleteStep = ({ table, step, field }: LeftToSchema): Finding => ({
+  name: `step-relies-on-schema:${table}:${step}`,
+  problem: `The \`migrate\` step ${step} of the table '${table}' relies on the schema to fill in or change '${field}'.`,
+  harm: 'Only the newest schema is applied, so users whose space stays closed until a later step would get other values.',
+  cure: 'Let the step return that value itself. Keep its number, even if it has shipped.',
+});
+
+const untried = (name: string, problem: string): Finding => ({
+  name, problem,
   harm: 'The release would reach rows of your users on which it has not been tried.',
   cure: 'Use a complete backup of the server that runs this app.',
 });
@@ -110,6 +120,7 @@ class Failures {
   findings(): readonly Finding[] {
     const groups = [...this.#byCause.values()];
     return groups.map(({ table, misfit: { kind, cure }, count, examples }) => ({
+      name: `rows-${kind}:${table}`,
       problem: `${countOf(count, 'row')} of the table '${table}' would ${kind === 'step' ? 'fail to migrate' : 'not fit the app'}` +
         `${count > examples.length ? ', for example' : ''}:`,
       examples, harm: HARM[kind], cure,

@@ -97,10 +97,10 @@ const isLimit = (name: Limit, value: unknown): boolean =>
   typeof value === 'number' && Math.abs(value) < Number.MAX_SAFE_INTEGER &&
   (value !== 0 || !['minLength', 'minItems', 'minProperties'].includes(name));
 
-const targetOf = (root: JsonObject, reference: string): unknown => (reference === '#'
+export const targetOf = (root: JsonObject, reference: string): unknown => (reference === '#'
   ? { ...root, $defs: undefined } : Object(root['$defs'])[definitionIn(reference)]);
 
-function isRecursive(root: JsonObject, reference: string): boolean {
+export function isRecursive(root: JsonObject, reference: string): boolean {
   const reached = new Set(referencesIn(targetOf(root, reference)));
   for (const next of reached) {
     for (const further of referencesIn(targetOf(root, next))) reached.add(further);
@@ -165,7 +165,7 @@ const COLLECTIONS = ['allOf', 'properties', 'required', 'prefixItems'];
 const withoutEmpty = (schema: Schema): Schema => Object.fromEntries(Object.entries(schema)
   .filter(([keyword, value]) => !COLLECTIONS.includes(keyword) || Object.keys(value).length > 0));
 
-const listIn = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+export const listIn = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 export const sortedEntries = <T>(record: Readonly<Record<string, T>>): [string, T][] =>
   Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1));

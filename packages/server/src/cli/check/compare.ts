@@ -6,7 +6,7 @@
 import { addStep, needsMinVersion, quoted, type Finding } from './finding.js';
 import { narrowings, type Narrowing } from './narrowings.js';
 import {
-  inMutation, inTable, type Described, type Release, type ReleasedMutation, type ReleasedTable,
+  inMutation, inTable, type Release, type ReleasedMutation, type ReleasedPart, type ReleasedTable,
 } from './release.js';
 
 export function compareReleases(was: Release, is: Release): readonly Finding[] {
@@ -15,7 +15,8 @@ export function compareReleases(was: Release, is: Release): readonly Finding[] {
     ...[...was.tables].flatMap(([name, old]) => [...tableFindings(name, old, was, is)]),
     ...[...was.mutations].flatMap(([name, old]) => [...mutationFindings(name, old, was, is)]),
     ...misreadRows(was, is),
-    ...(is.version === was.version ? newCalls(was, is) : []).map(({ change }) => ({
+    ...(is.version === was.version ? newCalls(was, is) : []).map(({ name, change }) => ({
+      name: `version-not-raised:${name}`,
       problem: `${change}, but the app is still at version ${is.version}.`,
       harm: 'If a new page reaches a server with the old code, its user\'s changes are rejected or lose a value.',
       cure: `Raise the app's \`version\` to ${is.version + 1}, so that such calls wait for a new server.`,
@@ -26,6 +27,7 @@ export function compareReleases(was: Release, is: Release): readonly Finding[] {
 function* appFindings(was: Release, is: Release): Generator<Finding> {
   if (is.name !== was.name) {
     yield {
+      name: 'app-renamed',
       problem: `The app's name changed from '${was.name}' to '${is.name}'.`,
       harm: 'The server would refuse its own data and all existing devices.',
       cure: `Keep \`name: '${was.name}'\`. If these are two apps, check each from a folder of its own.`,
@@ -33,6 +35,7 @@ function* appFindings(was: Release, is: Release): Generator<Finding> {
   }
   if (is.version < was.version) {
     yield {
+      name: 'version-lowered',
       problem: `The app's version went down from ${was.version} to ${is.version}.`,
       harm: 'Users could not sync migrated spaces, and calls that need the newer version would wait.',
       cure: 'Revert the behaviour, but keep the versions, schemas and mutations.',
@@ -40,6 +43,7 @@ function* appFindings(was: Release, is: Release): Generator<Finding> {
   }
   if (is.minVersion < was.minVersion) {
     yield {
+      name: 'min-version-lowered',
       problem: `The app's \`minVersion\` went down from ${was.minVersion} to ${is.minVersion}.`,
       harm: 'Users with an old page could again overwrite rows that they have misread.',
       cure: `Keep \`minVersion: ${was.minVersion}\`.`,
@@ -60,6 +64,7 @@ function* tableFindings(
   const next = nextVersion(was, is);
   if (table === undefined) {
     return yield {
+      name: `table-removed:${name}`,
       problem: `The table '${name}' is gone.`,
       harm: 'Users would no longer see its rows, and a table with a new name starts empty.',
       cure: 'Keep the table until you have copied its rows or no longer need them.',
@@ -67,6 +72,7 @@ function* tableFindings(
   }
   if (table.key !== old.key) {
     yield {
+      name: `key-changed:${name}`,
       problem: `The key of the table '${name}' changed from '${old.key}' to '${table.key}'.`,
       harm: 'Existing rows stay under their old keys, so users could no longer find or edit them.',
       cure: `Keep \`key: '${old.key}'\` and add an index, or copy the rows to a new table.`,
@@ -74,6 +80,7 @@ function* tableFindings(
   }
   for (const step of old.steps.filter((one) => !table.steps.includes(one))) {
     yield {
+      name: `step-removed:${name}:${step}`,
       problem: `The \`migrate\` step ${step} of the table '${name}' is gone.`,
       harm: 'Users whose space, device or backup still has older rows would get them unconverted.',
       cure: 'Put the step back. Released steps stay in the app for good.',
@@ -81,6 +88,7 @@ function* tableFindings(
   }
   for (const step of table.steps.filter((one) => one <= was.version && !old.steps.includes(one))) {
     yield {
+      name: `step-too-late:${name}:${step}`,
       problem: `The \`migrate\` step ${step} of the table '${name}' is new, but version ${step} is already released.`,
       harm: 'Users whose spaces have reached that version would never get their rows converted.',
       cure: `Give the step the number ${next}, and the app \`version: ${next}\`.`,
@@ -90,6 +98,7 @@ function* tableFindings(
   for (const { path, kind, text } of between(old, table)) {
     const alternative = kind === 'required' ? 'Or make the field optional.' : `Also set \`minVersion: ${next}\`.`;
     yield {
+      name: `field-${kind}:${name}${path}`,
       problem: `${inTable(name, path)} ${text}.`,
       harm: HARM_TO_ROWS[kind],
       cure: `${addStep(name, is.version, next)} ${alternative}`,
@@ -105,6 +114,7 @@ function* mutationFindings(
   const mutation = is.mutations.get(name);
   if (mutation === undefined) {
     return yield {
+      name: `mutation-removed:${name}`,
       problem: `The mutation '${name}' is gone.`,
       harm: unsentCalls('have their calls rejected with `mutation-unknown`'),
       cure: 'Keep it in the app. If you have renamed it, keep the old name beside the new one.',
@@ -112,6 +122,7 @@ function* mutationFindings(
   }
   if (mutation.version < old.version) {
     return yield {
+      name: `version-lowered:${name}`,
       problem: `The version of the mutation '${name}' went down from ${old.version} to ${mutation.version}.`,
       harm: unsentCalls('have their calls rejected with `mutation-unknown`'),
       cure: `To return to the earlier arguments, give it \`version: ${old.version + 1}\` and another \`upgrade\` step.`,
@@ -120,15 +131,17 @@ function* mutationFindings(
   for (const from of [...old.upgrades, old.version]) {
     if (from === mutation.version || mutation.upgrades.includes(from)) continue;
     yield {
+      name: `upgrade-missing:${name}:${from}`,
       problem: `The mutation '${name}' has no \`upgrade\` from version ${from}.`,
       harm: unsentCalls('have their calls rejected with `mutation-outdated`'),
-      cure: `Give it \`upgrade: { ${from}: (args) => … }\`.`,
+      cure: `Give it \`upgrade: { ${from}: (args) => … }\`, and keep that for as long as a device may have such calls.`,
     };
   }
   if (mutation.version > old.version) return;
   const raise = is.version > was.version ? '' : `, and raise the app's \`version\` to ${was.version + 1}`;
   for (const { path, kind, text } of between(old, mutation)) {
     yield {
+      name: `argument-${kind}:${name}${path}`,
       problem: `${inMutation(name, path)} ${text}.`,
       harm: unsentCalls(kind === 'removed' ? 'lose the value that they entered' : 'have their calls rejected with `args-invalid`'),
       cure: `Give the mutation \`version: ${old.version + 1}\` and \`upgrade: { ${old.version}: (args) => … }\`${raise}.`,
@@ -145,13 +158,13 @@ function* misreadRows(was: Release, is: Release): Generator<Finding> {
     if (old === undefined || step <= Math.max(was.version, is.minVersion)) continue;
     const fields = between(old, table).filter(({ kind }) => kind !== 'required').map(({ path }) => name + path);
     const subject = `The \`migrate\` step ${step} of the table '${name}'`;
-    if (fields.length > 0) yield needsMinVersion(`${subject} removes or changes ${quoted(new Set(fields))}`, step);
-    else if (upgraded) yield needsMinVersion(`${subject} comes with a new \`upgrade\` of '${upgraded}'`, step);
+    if (fields.length > 0) yield needsMinVersion(name, `${subject} removes or changes ${quoted(new Set(fields))}`, step);
+    else if (upgraded) yield needsMinVersion(name, `${subject} comes with a new \`upgrade\` of '${upgraded}'`, step);
   }
 }
 
 /** The mutations with calls that the old release can't run faithfully. */
-function newCalls(was: Release, is: Release): readonly { name: string; change: string }[] {
+export function newCalls(was: Release, is: Release): readonly { name: string; change: string }[] {
   return [...is.mutations].flatMap(([name, mutation]) => {
     const old = was.mutations.get(name);
     if (mutation.schema === 'built-in') return [];
@@ -164,33 +177,9 @@ function newCalls(was: Release, is: Release): readonly { name: string; change: s
   });
 }
 
-/** Says what would happen if the team shipped `is` and then deployed `was` again. */
-export function rollbackAdvice(was: Release, is: Release): string {
-  const migrated = [...is.tables].filter(([, { steps }]) => Math.max(...steps) > was.version);
-  if (migrated.length > 0) {
-    return `This release can't be rolled back, because it migrates ${quoted(migrated.map(([name]) => name))}. ` +
-      'To take it back, revert the behaviour, but keep the versions, schemas and mutations.';
-  }
-  const waiting = new Set(newCalls(was, is).map(({ name }) => name));
-  const widened = new Set([...is.tables].flatMap(([name, table]) =>
-    between(table, was.tables.get(name) ?? table).filter(({ kind }) => kind !== 'removed').map(({ path }) => name + path)));
-  return [
-    'This release can be rolled back.',
-    ...(waiting.size > 0 ? [`New calls of ${quoted(waiting)} would then wait on their devices until you ship it again.`] : []),
-    ...(widened.size > 0 ? [`The old code may then find values in ${quoted(widened)} that it doesn't expect.`] : []),
-  ].join(' ');
-}
-
-/** Names the schemas that have nothing to be compared with. */
-export function newlyDescribed(was: Release, is: Release): readonly string[] {
-  return (['table', 'mutation'] as const).flatMap((kind) => [...is[`${kind}s`]]
-    .filter(([name, { schema }]) => typeof schema === 'object' && typeof was[`${kind}s`].get(name)?.schema === 'string')
-    .map(([name]) => `The ${kind} '${name}': the last release has no schema to compare it with.`));
-}
-
 /** The lowest version that a new step can have. */
 const nextVersion = (was: Release, is: Release): number =>
   Math.max(was.version + 1, is.version);
 
-const between = (was: { schema: Described }, is: { schema: Described }): readonly Narrowing[] =>
+export const between = (was: ReleasedPart, is: ReleasedPart): readonly Narrowing[] =>
   (typeof was.schema === 'string' || typeof is.schema === 'string' ? [] : narrowings(was.schema, is.schema));

@@ -1,14 +1,19 @@
 /**
  * Reads and writes the description of a release. The file is committed, so it is sorted for small
  * diffs, and it is compared by meaning, because git, editors and formatters change its bytes.
+ *
+ * Two branches that raise the app to the same version would merge cleanly, and once the first had
+ * shipped, the steps of the second would never run. So one line, the fingerprint, depends on
+ * everything that needs a new version, and git reports a conflict there.
  */
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { renameOver } from '@oxbow/sdk/disk';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { isObject, type JsonObject } from '../../calls/reply.js';
-import { canonicalSchema, sortedEntries } from './canonical-schema.js';
-import { PLACEHOLDERS, type Described, type Release } from './release.js';
+import { canonicalSchema, listIn, sortedEntries } from './canonical-schema.js';
+import { PLACEHOLDERS, type Release, type ReleasedPart } from './release.js';
 
 export const RELEASE_FILE = 'oxbow-app.json';
 const FORMAT = 1;
@@ -26,7 +31,8 @@ export function readRelease(path: string): Release | undefined {
   } catch (error) {
     throw new OxbowError(
       'release-file-invalid',
-      `Cannot read '${path}': ${errorMessage(error)}. Restore the file of your last release from version control.`,
+      `Cannot read '${path}': ${errorMessage(error)}. Restore the file of your last release from version control. ` +
+        'After a merge, take the whole file from the branch that ships first, and run `oxbow check` again.',
     );
   }
 }
@@ -44,19 +50,42 @@ export function writeRelease(path: string, release: Release): void {
 /** Names the parts of the app that the file describes differently or not at all. */
 export function unrecordedParts(recorded: Release, release: Release): readonly string[] {
   const reread = releaseIn(jsonOf(release));
-  const parts = (kind: 'table' | 'mutation'): string[] => [...reread[`${kind}s`]]
-    .filter(([name, part]) => part.schema !== 'built-in' && !isDeepStrictEqual(part, recorded[`${kind}s`].get(name)))
-    .map(([name]) => `the ${kind} '${name}'`);
+  const parts = (kind: 'table' | 'mutation'): string[] => {
+    const olds = recorded[`${kind}s`];
+    const news = reread[`${kind}s`];
+    return [...new Set([...news.keys(), ...olds.keys()])]
+      .filter((name) => news.get(name)?.schema !== 'built-in' && !isSamePart(olds.get(name), news.get(name)))
+      .map((name) => `the ${kind} '${name}'`);
+  };
   const numbers = (['version', 'minVersion'] as const).filter((name) => recorded[name] !== release[name]);
   return [...numbers.map((name) => `\`${name}\``), ...parts('table'), ...parts('mutation')];
 }
+
+const isSamePart = (a: ReleasedPart | undefined, b: ReleasedPart | undefined): boolean =>
+  isDeepStrictEqual({ ...a, defaults: undefined }, { ...b, defaults: undefined });
 
 export const textOf = (release: Release): string => `${formatted(jsonOf(release))}\n`;
 
 function jsonOf({ tables, mutations, ...app }: Release): JsonObject {
   const sorted = (parts: ReadonlyMap<string, object>): object =>
     Object.fromEntries(sortedEntries(Object.fromEntries(parts)));
-  return { format: FORMAT, ...app, tables: sorted(tables), mutations: sorted(mutations) };
+  const parts = { tables: sorted(tables), mutations: sorted(mutations) };
+  return { format: FORMAT, ...app, fingerprint: fingerprintOf({ ...app, ...parts }), ...parts };
+}
+
+/**
+ * Covers the version, the steps and the app's own mutations. It is computed from the JSON as it was
+ * written, so that it stays valid if a later Oxbow describes the same schemas differently.
+ */
+function fingerprintOf({ version, tables, mutations }: JsonObject): string {
+  const steps = sortedEntries<JsonObject>(Object(tables))
+    .flatMap(([name, table]) => listIn(table['steps']).map((step) => [name, step]));
+  const calls = sortedEntries<JsonObject>(Object(mutations))
+    .filter(([, { schema }]) => schema !== 'built-in')
+    .map(([name, mutation]) => [name, mutation['version'], mutation['schema']]);
+  const text = JSON.stringify([version, steps, calls], (_key, value) =>
+    (isObject(value) ? Object.fromEntries(sortedEntries(value)) : value));
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
 /** Keeps short values on one line, so that a changed field is usually one line of a diff. */
@@ -78,22 +107,29 @@ export function releaseIn(json: unknown): Release {
     const all = field(json, kind, isObject);
     return new Map(Object.keys(all).map((name) => [name, read(field(all, name, isObject))]));
   };
-  return {
+  const release = {
     name: field(json, 'name', isString),
     version: field(json, 'version', isVersion),
     minVersion: field(json, 'minVersion', isVersion),
     tables: parts('tables', (table) => ({
-      key: field(table, 'key', isString), steps: field(table, 'steps', isVersions), schema: schemaIn(table),
+      key: field(table, 'key', isString), steps: field(table, 'steps', isVersions), ...partIn(table),
     })),
     mutations: parts('mutations', (mutation) => ({
       version: field(mutation, 'version', isVersion), upgrades: field(mutation, 'upgrades', isVersions),
-      schema: schemaIn(mutation),
+      ...partIn(mutation),
     })),
   };
+  // Files of Oxbow 0.8 have no fingerprint.
+  if ('fingerprint' in json && json['fingerprint'] !== fingerprintOf(json)) {
+    throw new Error('it doesn\'t match its fingerprint, so it was edited by hand or merged from two branches');
+  }
+  return release;
 }
 
-const schemaIn = (part: JsonObject): Described =>
-  PLACEHOLDERS.find((name) => name === part['schema']) ?? canonicalSchema(field(part, 'schema', isObject));
+const partIn = (part: JsonObject): ReleasedPart => ({
+  schema: PLACEHOLDERS.find((name) => name === part['schema']) ?? canonicalSchema(field(part, 'schema', isObject)),
+  ...('defaults' in part && { defaults: field(part, 'defaults', isTexts) }),
+});
 
 function field<T>(object: JsonObject, name: string, isValid: (value: unknown) => value is T): T {
   const value = object[name];
@@ -102,6 +138,8 @@ function field<T>(object: JsonObject, name: string, isValid: (value: unknown) =>
 }
 
 const isString = (value: unknown): value is string => typeof value === 'string';
+const isTexts = (value: unknown): value is Record<string, string> =>
+  isObject(value) && Object.values(value).every(isString);
 const isVersion = (value: unknown): value is number => Number.isInteger(value) && Number(value) > 0;
 const isVersions = (value: unknown): value is number[] =>
   Array.isArray(value) && value.every(isVersion);

@@ -8,6 +8,7 @@ import { errorMessage } from '@oxbow/sdk/protocol';
 import type { Schema } from './canonical-schema.js';
 import { describeArguments, describeRows, NO_ARGUMENTS } from './describe-schema.js';
 import { blindSpots } from './narrowings.js';
+import { surveySchema, type Survey } from './survey-schema.js';
 
 /**
  * What stands in place of a schema. Oxbow itself keeps the first two compatible, but the app names
@@ -16,16 +17,20 @@ import { blindSpots } from './narrowings.js';
 export const PLACEHOLDERS = ['built-in', 'text', 'unknown'] as const;
 export type Described = Schema | typeof PLACEHOLDERS[number];
 
-export interface ReleasedTable {
-  readonly key: string;
-  readonly steps: readonly number[];
+export interface ReleasedPart {
   readonly schema: Described;
+  /** See `Survey`. They only inform, so a change to them needn't be recorded. */
+  readonly defaults?: Survey['defaults'];
 }
 
-export interface ReleasedMutation {
+export interface ReleasedTable extends ReleasedPart {
+  readonly key: string;
+  readonly steps: readonly number[];
+}
+
+export interface ReleasedMutation extends ReleasedPart {
   readonly version: number;
   readonly upgrades: readonly number[];
-  readonly schema: Described;
 }
 
 export interface Release {
@@ -42,18 +47,20 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
   function attempt(
     subject: (path: string) => string, schema: AnySchema | undefined,
     describe: (schema: AnySchema) => Schema,
-  ): Described {
+  ): ReleasedPart {
     if (schema === undefined || schema['~standard'].vendor === 'oxbow') {
       gaps.push(`${subject('')}: ${schema ? 'the schema is `unchecked`' : 'it has no schema'}.`);
-      return 'unknown';
+      return { schema: 'unknown' };
     }
     try {
+      const { hiddenRules, defaults } = surveySchema(schema);
       const described = describe(schema);
       gaps.push(...blindSpots(described).map((path) => `${subject(path)}: the schema doesn't describe its contents.`));
-      return described;
+      gaps.push(...hiddenRules.map(({ path, rule }) => `${subject(path)}: its ${rule} can't be compared.`));
+      return { schema: described, ...(Object.keys(defaults).length > 0 && { defaults }) };
     } catch (error) {
       gaps.push(`${subject('')}: the schema can't be described (${errorMessage(error)}).`);
-      return 'unknown';
+      return { schema: 'unknown' };
     }
   }
 
@@ -61,22 +68,22 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
   const mutations = new Map<string, ReleasedMutation>();
   for (const [name, definition] of app.definitions) {
     const { version = 1, upgrade = {}, args } = definition;
-    let schema: Described = NO_ARGUMENTS;
+    let part: ReleasedPart = { schema: NO_ARGUMENTS };
     if ('text' in definition) {
-      schema = 'text';
+      part = { schema: 'text' };
       textTables.add(Object(definition.text).table);
-    } else if (isBuiltIn(name, definition, args)) schema = 'built-in';
-    else if (args) schema = attempt((path) => inMutation(name, path), args, describeArguments);
-    mutations.set(name, { version, upgrades: Object.keys(upgrade).map(Number), schema });
+    } else if (isBuiltIn(name, definition, args)) part = { schema: 'built-in' };
+    else if (args) part = attempt((path) => inMutation(name, path), args, describeArguments);
+    mutations.set(name, { version, upgrades: Object.keys(upgrade).map(Number), ...part });
   }
 
   const tables = new Map<string, ReleasedTable>();
   for (const [name, { key, steps, schema: rows }] of app.shapes) {
-    let schema: Described;
-    if (textTables.has(name)) schema = 'text';
-    else if (isBuiltIn(name, Object(app).tables[name], rows)) schema = 'built-in';
-    else schema = attempt((path) => inTable(name, path), rows, describeRows);
-    tables.set(name, { key, steps: [...steps.keys()], schema });
+    let part: ReleasedPart;
+    if (textTables.has(name)) part = { schema: 'text' };
+    else if (isBuiltIn(name, Object(app).tables[name], rows)) part = { schema: 'built-in' };
+    else part = attempt((path) => inTable(name, path), rows, describeRows);
+    tables.set(name, { key, steps: [...steps.keys()], ...part });
   }
   const { name, version, minVersion = 1 } = app;
   return { release: { name, version, minVersion, tables, mutations }, gaps };

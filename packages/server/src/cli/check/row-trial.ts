@@ -5,9 +5,12 @@
  */
 import { MIGRATION_TABLE, validate, versionOfRow } from '@oxbow/sdk/internal';
 import {
-  fieldText, FORM_TABLE, migrateRow, sameValue, type AppDefinition, type TableShape,
+  fieldText, FORM_TABLE, sameValue, type AppDefinition, type TableShape,
 } from '@oxbow/sdk/model';
 import { decodeRows, errorMessage, type KeyText, type Row } from '@oxbow/sdk/protocol';
+import {
+  hasFields, reviewedMigration, type LeftToSchema,
+} from '../../space/running/left-to-schema.js';
 import { ifReadable } from '../../space/store/stored-commits.js';
 import type { TravellingRecord } from '../../store/records/state-chunks.js';
 import {
@@ -59,7 +62,13 @@ export interface Misfit {
   readonly cure: string;
 }
 
-export type Trial = Misfit | { readonly kind: 'fits'; readonly migrated: Row };
+interface Fit {
+  readonly kind: 'fits';
+  readonly migrated: Row;
+  readonly left?: LeftToSchema;
+}
+
+export type Trial = Misfit | Fit;
 
 /** `next` is the lowest version that a new step could have. */
 export function tryRow(
@@ -73,15 +82,15 @@ export function tryRow(
     const problem = `the key was not '${shape.key}' when it was written`;
     return { kind: 'key', problem, cure: 'A key cannot change: give the table a new name.' };
   }
-  let migrated: Row;
+  let fit: Fit;
   try {
-    migrated = migrateRow(shape, row, version, app.version);
+    fit = { kind: 'fits', ...reviewedMigration(shape, row, version, app.version) };
   } catch (error) {
     return { kind: 'step', problem: `a step fails (${errorMessage(error)})`, cure: `Correct \`migrate\` of '${table}'.` };
   }
   // `migrateRow` has validated what a step returned.
-  const problem = migrated === row ? issueOf(shape, row) : undefined;
-  if (problem === undefined) return { kind: 'fits', migrated };
+  const problem = fit.migrated === row ? issueOf(shape, row) : undefined;
+  if (problem === undefined) return fit;
   return { kind: 'schema', problem, cure: addStep(table, app.version, Math.max(next, version + 1)) };
 }
 
@@ -113,7 +122,3 @@ function fieldMissingIn(stored: unknown, parsed: unknown): string | undefined {
   }
   return undefined;
 }
-
-/** True for plain objects and arrays, as opposed to values such as dates and bytes. */
-export const hasFields = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  Array.isArray(value) || Object.prototype.toString.call(value) === '[object Object]';
