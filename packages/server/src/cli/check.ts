@@ -7,9 +7,7 @@ import { resolve } from 'node:path';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { inputOf } from './backup.js';
-import { loadSource } from './dev/load-source.js';
-import { mistakeOf, textOf } from './dev/mistake.js';
-import { WatchedFiles } from './dev/watched-files.js';
+import { compileApp } from './program/load-app.js';
 import { withProgress } from './program/progress.js';
 import { say } from './program/terminal.js';
 import { rollbackAdvice, uncheckedChanges } from './check/advice.js';
@@ -31,7 +29,7 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
   if (force && !update) {
     throw new OxbowError('config-invalid', 'Cannot use --force alone. To accept an unsafe change, give --update --force.');
   }
-  const app = await load(module);
+  const app = await compileApp(resolve(module));
   const { release, gaps } = describeRelease(app);
   const recorded = readRelease(RELEASE_FILE);
   const last = recorded ?? release;
@@ -66,16 +64,6 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
   } else if (unrecorded.length > 0) {
     refuse(`${RELEASE_FILE} lacks the changes to ${unrecorded.join(', ')}. Run this command with --update, and commit the file.`);
   } else say(`${subject} matches ${RELEASE_FILE}.`);
-}
-
-/** An error such as "localStorage is not defined" is of little use without its place. */
-async function load(module: string): Promise<AppDefinition> {
-  try {
-    return await loadSource(resolve(module), new WatchedFiles());
-  } catch (error) {
-    if (!(error instanceof OxbowError)) throw error;
-    throw new OxbowError(error.code, textOf({ ...mistakeOf(error), message: error.message }));
-  }
 }
 
 /** A name that is left in a script would otherwise accept a later finding in silence. */

@@ -25,20 +25,21 @@ export async function loadApp(path: string): Promise<AppDefinition> {
     // reason: a module namespace is an object with its exports as fields.
     module = await asApp(() => import(pathToFileURL(file).href)) as Record<string, unknown>;
   } catch (cause) {
-    if (isTypeScript(path)) return compiled(file);
+    if (isTypeScript(path)) return compileApp(file);
     const problem = `Cannot load the app module '${path}': ${errorMessage(cause)}${cureFor(path, cause)}`;
     throw new OxbowError('app-invalid', problem, { cause });
   }
   return appIn(module, path);
 }
 
-async function compiled(file: string): Promise<AppDefinition> {
+/** Loads an app from its source. An error names the file and line. Errors: as `loadApp`. */
+export async function compileApp(file: string): Promise<AppDefinition> {
   const { loadSource } = await import('../dev/load-source.js');
   try {
     return await loadSource(file, new WatchedFiles());
   } catch (cause) {
     const problem = textOf({ ...mistakeOf(cause), message: errorMessage(cause) });
-    throw new OxbowError('app-invalid', problem, { cause });
+    throw new OxbowError(cause instanceof OxbowError ? cause.code : 'app-invalid', problem, { cause });
   }
 }
 
