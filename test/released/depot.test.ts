@@ -42,9 +42,8 @@ describe.each(buildsWith('depot.gz'))('the depot that build %s stored,', (build)
       expect(conflicts).toMatchObject([{ args: { id: 'crane' }, outcome: { code: 'row-not-migrated' } }]);
     });
 
-    test('the corrected step converts the failed row once', async () => {
-      const { items } = await reopen('corrected');
-      expect(items.map(({ price }) => price)).toEqual([BOX.price, CRANE.price]);
+    test('the corrected step converts the failed row once, and its pending edit commits', async () => {
+      expect(await reopen('corrected')).toEqual({ items: [BOX, { ...CRANE, title: 'Tall crane' }], conflicts: [] });
     });
   });
 

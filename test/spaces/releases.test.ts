@@ -21,7 +21,7 @@ interface Release {
 function release(version: number, { fields = {}, migrate = {}, minVersion, save = {}, hasSchema = true }: Release = {}) {
   const schema: z.ZodType<AnyJob, AnyJob> = Job.extend(fields);
   return defineApp({
-    name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', migrate: Object(migrate) }) },
+    name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', indexes: { byTitle: ['title'] }, migrate: Object(migrate) }) },
     queries: { first: query({ run: (tx) => tx.job.get('a') }) },
     mutations: {
       save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
@@ -38,6 +38,20 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
       saveIn: mutation({ args: z.tuple([z.string(), schema]), spaces: ([space]) => [space], apply: (tx, [space, job]) => tx.in(space).job.put(job) }),
       putLikeA: mutation({ args: Job.loose(), apply: (tx, changes) => tx.job.put({ ...tx.job.get('a'), ...changes }) }),
       copyTo: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.job.all().forEach((job) => tx.in(space).job.put(job)) }),
+      countTitled: mutation({
+        args: z.string(),
+        apply: (tx, title) => tx.job.put({ id: 'count', title: String(tx.job.index('byTitle').get(title).count()), tags: [] }),
+      }),
+      tryToRead: mutation({
+        args: z.string(),
+        apply(tx, id) {
+          try {
+            tx.job.get(id);
+          } catch {
+            tx.job.delete(id);
+          }
+        },
+      }),
       patchIn: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.in(space).job.update('a', { title: 'far' }) }),
     },
   });
@@ -162,7 +176,7 @@ describe('a row whose step fails', () => {
   const [faulty, corrected] = [splitAt(/,/), splitAt(/, */)];
   const odd = (id: unknown) => ({ id: String(id), labels: 'x, y' });
 
-  test('cannot be edited, and gets the corrected step unless it was replaced or repaired', async () => {
+  test('cannot be edited, and gets the corrected step unless it was replaced', async () => {
     const { stage } = await startWith(labelled, ['a', 'b', 'c'].map(odd));
     await stage.restart({ app: faulty });
     const { team, jobs } = await open(stage, corrected);
@@ -171,10 +185,10 @@ describe('a row whose step fails', () => {
     await expectWarning(stage, 'row-not-migrated');
     expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('row-not-migrated');
     expect(await resultOf(team.mutate.save([{ id: 'b', tags: ['put'] }]))).toBe('applied');
-    expect(await resultOf(team.mutate.patch({ id: 'c', tags: ['repaired'] }))).toBe('applied');
+    expect(await resultOf(team.mutate.patch({ id: 'c', tags: ['repaired'] }))).toBe('row-not-migrated');
 
     const after = await deploy(stage, corrected);
-    expect(await after.jobs()).toMatchObject([{ tags: ['x', 'y'], rank: 0 }, { tags: ['put'] }, { tags: ['repaired'] }]);
+    expect(await after.jobs()).toMatchObject([{ tags: ['x', 'y'], rank: 0 }, { tags: ['put'] }, { tags: ['x', 'y'] }]);
     expect(await resultOf(after.team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
   });
 
@@ -187,6 +201,34 @@ describe('a row whose step fails', () => {
     await stage.oxbow('space', 'import', stage.path('team.jsonl'), '--space', 'copy', ...stage.accessFlags);
     const copy = await (await deploy(stage, corrected)).replica.open('copy');
     expect(await copy.read((tx) => tx.job.all(), { timeoutMs: PATIENT.timeout })).toMatchObject([{ tags: ['x', 'y'] }, { tags: ['z'] }]);
+  });
+
+  test('stops every use of an index of its table until it is deleted, and a mutation that catches the error', async () => {
+    const { stage } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'z' }]);
+    const { team, jobs } = await deploy(stage, faulty);
+    await jobs();
+    expect(await resultOf(team.mutate.countTitled('Roof'))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.tryToRead('a'))).toBe('row-not-migrated');
+    expect(await resultOf(team.mutate.patch({ id: 'b', title: 'Roof' }))).toBe('applied');
+    expect(team.query((tx) => tx.job.index('byTitle').all())).toHaveLength(2);
+    team.mutate.remove('a');
+    expect(await resultOf(team.mutate.countTitled('Roof'))).toBe('applied');
+  });
+
+  test.each(['the server', 'only the device'])('takes unsent work after the correction, but no old values, if it had failed on %s', async (where) => {
+    const { stage, first } = await startWith(labelled, [odd('a')]);
+    await first.replica.close();
+    const isOnline = where === 'the server';
+    await (isOnline ? stage.restart({ app: faulty }) : stage.stop());
+    const { team, jobs } = await open(stage, faulty, first.storage);
+    if (isOnline) await jobs().then(() => stage.stop());
+    const [rename, form] = [team.mutate.patch({ id: 'a', title: 'Roof' }), team.mutate.patch({ id: 'a', title: 'Tap', tags: [] })];
+    expect(team.query((tx) => tx.job.all())).toEqual([odd('a')]);
+
+    await stage.restart({ app: corrected });
+    expect([await resultOf(rename), await resultOf(form)]).toEqual(['applied', 'row-not-migrated']);
+    expect(await jobs()).toEqual([{ id: 'a', title: 'Roof', tags: ['x', 'y'], rank: 0 }]);
+    expect(await resultOf(team.conflicts[0]?.retry({ id: 'a', tags: ['z'] }))).toBe('applied');
   });
 
   test('cannot be copied to another space, where the corrected step would miss it', async () => {
@@ -210,12 +252,12 @@ describe('a row whose step fails', () => {
     expect(await resultOf(team.mutate.copyTo('archive'))).toBe('row-not-migrated');
     expect(await resultOf(team.mutate.putLikeA({ id: 'b', title: 'Copy of Roof' }))).toBe('row-not-migrated');
     expect(await resultOf(team.mutate.putLikeA({ id: 'a', title: 'Tiles' }))).toBe('row-not-migrated');
-    expect(await resultOf(team.mutate.putLikeA({ id: 'c', title: 'Door', time: 45 }))).toBe('applied');
+    expect(await resultOf(team.mutate.putLikeA({ id: 'c', title: 'Door', time: 45 }))).toBe('row-not-migrated');
 
     const after = await deploy(stage, inMinutes(Infinity));
     await after.jobs();
     expect(await resultOf(after.team.mutate.putLikeA({ id: 'b' }))).toBe('applied');
-    expect((await after.jobs()).map(({ time }) => time)).toEqual([1_800, 1_800, 45]);
+    expect((await after.jobs()).map(({ time }) => time)).toEqual([1_800, 1_800]);
   });
 
   test.each(['team', 'desk'])('does not come back unconverted by an undo in the space %s', async (home) => {

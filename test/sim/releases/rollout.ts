@@ -13,7 +13,7 @@ import { BACKEND, Server } from '../set-back/cast.js';
 import { awaited } from '../train/cast.js';
 import type { Random } from '../world/random.js';
 import type { World } from '../world/world.js';
-import { appOf, sign, SINCE, STEPS, ticketsIn, type JobsTx } from './app.js';
+import { appOf, countIdOf, sign, SINCE, STEPS, ticketsIn, type JobsTx } from './app.js';
 import { Device, type Page } from './device.js';
 import { drawEdit, meaningOf, NEW_JOBS, newJobIn, ODD_JOB, type Edit } from './model.js';
 
@@ -196,6 +196,7 @@ export class Rollout {
       must(new Set(confirmed).size === confirmed.length, 'an edit is applied once', space);
       for (const first of NEW_JOBS) {
         const id = String(first['id']);
+        this.#checkCounts(witness, space, first);
         const meant = confirmed.filter((edit) => edit.id === id).reduce((job, edit) => edit.meant(job), meaningOf(first));
         const row = witness.read(space, (tx) => tx.job.get(id)) ?? {};
         must(sameValue(read(row), meant), 'each field has its last confirmed value', { space, row, meant });
@@ -206,6 +207,17 @@ export class Rollout {
       }
     }
     witness.close();
+  }
+
+  /** No edit changes the tags of a job, so every count must be the same in every release. */
+  #checkCounts(witness: Page, space: SpaceId, job: Row): void {
+    const { length } = Object(meaningOf(job)['tags']);
+    for (const ticket of witness.read(space, ticketsIn)) {
+      const made = this.#made[ticket];
+      if (made?.name !== 'countTags' || made.id !== job['id']) continue;
+      const count = witness.read(space, (tx) => tx.journal.get(countIdOf(ticket))?.['count']);
+      must(count === length, 'a computed value comes from converted rows', { space, ticket, count });
+    }
   }
 
   #checkOutcomes(): void {

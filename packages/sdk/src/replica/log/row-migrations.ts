@@ -10,7 +10,8 @@ import {
   type AppDefinition, type Form,
 } from '../../model/index.js';
 import {
-  FAILED_KEY, failedRowsIn, failedRowsOf, failedVersion, MIGRATION_TABLE, type FailedRow,
+  FAILED_KEY, failedRowsIn, failedRowsOf, failedVersion, hasFailedHere, MIGRATION_TABLE,
+  type FailedRow,
 } from '../../model/rows/failed-rows.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, PageRow, Row } from '../../protocol/index.js';
@@ -27,8 +28,6 @@ export class RowMigrations {
   readonly #report: (error: OxbowError) => void;
   /** For each migrated row, its original. */
   readonly #given = new WeakMap<Row, Row>();
-  /** The rows for which a step has failed on this device. Undefined while there are none. */
-  unconverted: WeakSet<Row> | undefined;
   #form: Form = FIRST_FORM;
   /** The rows that the server could not migrate. They are shown as it has them. */
   #failed: readonly FailedRow[] = [];
@@ -146,7 +145,7 @@ export class RowMigrations {
       this.#given.set(migrated, row);
       return migrated;
     } catch (cause) {
-      (this.unconverted ??= new WeakSet()).add(row);
+      hasFailedHere.set(row, shape);
       const problem = `A row of '${table}' could not be migrated. It stays as it was.`;
       this.#report(new OxbowError('bad-migration', problem, { cause }));
       return row;
