@@ -14,5 +14,5 @@ export type {
 export { mayChangeMember, memberRight, mustManage } from './features/workspaces/machine/roles.js';
 export type { Roles } from './features/workspaces/machine/roles.js';
 export {
-  homeSpace, membersSpaceOf, workspaceRights, workspaceSpace,
+  homeSpace, membersSpaceOf, workspaceId, workspaceRights, workspaceSpace,
 } from './features/workspaces/machine/spaces.js';

@@ -162,7 +162,7 @@ export class Identity {
     return true;
   }
 
-  /** A store that is used anonymously keeps its owner, or the next user would inherit their work. */
+  /** A store keeps its owner in anonymous use, or the next user would inherit their work. */
   #changeUser(user: string | null, isVerified: boolean): void {
     const owner = user === null ? this.#profile.user ?? this.#profile.owner : undefined;
     this.#become({ ...this.#profile, user, owner, isVerified });
