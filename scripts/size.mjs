@@ -15,7 +15,7 @@ const from = (names, entry) => `export ${names} from '${entry.startsWith('@') ? 
 /** What the page of create-oxbow's template imports of the SDK, and the two parts that it waits for. */
 function starter() {
   const folder = `${root}packages/create-oxbow/template/src/`;
-  const source = readdirSync(folder, { recursive: true }).filter((file) => /\.tsx?$/.test(file) && !/test|offline|Description/.test(file))
+  const source = readdirSync(folder, { recursive: true }).filter((file) => /\.tsx?$/.test(file) && !/test|offline|Description|copy|keep-work/.test(file))
     .map((file) => readFileSync(folder + file, 'utf8')).join('\n');
   const imported = [...source.matchAll(/^import \{([^}]*)\} from '@oxbow\/sdk(.*)'/gm)]
     .flatMap(([, names, entry]) => names.split(',').map((name) => name.trim())

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { onTestFinished, test } from 'vitest';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { liveWholeLife } from './account-life.js';
+import { liveAsGuests } from './guest-life.js';
 import { fuzzWithoutCheck, mustWork, newWorkplace, produceOn } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
 
@@ -15,6 +16,7 @@ test('the command in the README makes an app that works with npm and on PostgreS
   await bench.run(root, 'npm', 'run', 'create', app.folder);
   await mustWork(app, 'package-lock.json');
   await liveWholeLife(app);
+  await liveAsGuests(app);
 
   const database = await SharedPostgres.join();
   onTestFinished(() => database.close());

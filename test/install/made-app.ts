@@ -8,7 +8,7 @@ import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
 import {
-  accept, add, click, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
+  accept, add, becomeGuest, click, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
   pressAndAnswer, production, setOffline, shoot, signUp, signUpByPrintedLink, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
@@ -76,9 +76,16 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   expect(await titles(ann)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ann.context().close();
 
-  const cid = await signUpByPrintedLink(await visit(browser, origin), dev.child, 'Cid');
-  await found(cid, 'Choir');
+  // Cid starts as a guest, and has to confirm his address.
+  const cid = await becomeGuest(await visit(browser, origin));
+  await add(cid, 'Copy the scores');
+  await signUpByPrintedLink(cid, dev.child, 'Cid');
+  await cid.getByRole('list', { name: 'Members' }).getByText('Cid').waitFor();
   await mustShow(cid, 'Cid · Online');
+  expect(await titles(cid)).toEqual(['COPY THE SCORES']);
+  await mustHideWhoHasAccount(origin, 'cid@example.com');
+  await cid.getByLabel('Workspace', { exact: true }).selectOption({ label: 'New workspace…' });
+  await found(cid, 'Choir');
   await mustAddOverHttp(cid);
   await cid.getByRole('link', { name: 'Account' }).click();
   await cid.getByLabel('Password').fill(PASSWORD);
@@ -169,9 +176,12 @@ export async function produceOn(engine: string, app: MadeApp): Promise<void> {
   const DATA = join(app.folder, 'unused');
   const { origin, start } = await production(app, { ENGINE: engine, SECRET: 's'.repeat(32), DATA });
   const first = await start();
-  const ann = await signUp(await visit(app.browser, origin), 'Ann');
-  await found(ann, 'Summer party');
+  const ann = await becomeGuest(await visit(app.browser, origin));
+  await ann.getByLabel('Workspace', { exact: true }).selectOption({ label: 'New workspace…' });
+  await found(ann, 'A summer party');
   await add(ann, 'Book the hall');
+  await signUp(ann, 'Ann');
+  await ann.getByLabel('Workspace', { exact: true }).selectOption({ label: 'A summer party' });
   await (await opened(ann, 'Book the hall')).getByLabel('Attachment').setInputFiles(PLAN);
   await ann.getByRole('link', { name: PLAN.name }).waitFor();
   const announced = printed(first.child, /Announcement: the job .* is taken/);
@@ -200,6 +210,17 @@ export async function fuzzWithoutCheck({ bench, folder, manager }: MadeApp): Pro
   const steps = new Set(failure.match(/^ +\d+\. \w+: .*/gm));
   expect([...steps].filter((step) => /take\(.*-> applied/.test(step)), failure).toHaveLength(2);
   expect(steps.size).toBeLessThanOrEqual(5);
+}
+
+/** A guest knows which ID a new account would get, so the answer to a sign-up must have none. */
+async function mustHideWhoHasAccount(origin: string, known: string): Promise<void> {
+  for (const email of [known, 'unknown@example.com']) {
+    const response = await fetch(`${origin}/api/auth/sign-up/email`, {
+      method: 'POST', headers: { 'content-type': 'application/json', origin, 'x-guest-secret': `secret of ${email}` },
+      body: JSON.stringify({ name: 'Eve', email, password: PASSWORD }),
+    });
+    expect([response.status, await response.json()]).toEqual([200, { token: null, user: null }]);
+  }
 }
 
 /** Does what the app's README shows with curl. */

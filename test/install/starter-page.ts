@@ -60,8 +60,15 @@ export async function setOffline(page: Page, isOffline: boolean): Promise<void> 
   await page.getByRole('checkbox', { name: 'Work offline', checked: isOffline }).waitFor();
 }
 
+export async function becomeGuest(page: Page): Promise<Page> {
+  await press(page, 'Try it without an account');
+  await page.getByRole('heading', { name: 'Who does what?' }).waitFor();
+  return page;
+}
+
 export async function createAccount(page: Page, name: string, email: string): Promise<void> {
-  if (!page.url().includes('#invitation')) await press(page, 'Create an account');
+  // A guest has a link instead of the button.
+  if (!page.url().includes('#invitation')) await page.getByText('Create an account', { exact: true }).click();
   await page.getByLabel('Name').fill(name);
   await submit(page, email, 'Create an account');
 }

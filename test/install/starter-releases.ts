@@ -36,6 +36,7 @@ export const RELEASES: readonly StarterRelease[] = [
       ['app.ts', '  title,\n', '  label: title,\n'], ['app.ts', '{ id, title }', '{ id, label: title }'],
       ['app.ts', 'job.title', 'job.label'], ['Details.tsx', 'job.title', 'job.label'],
       ['List.tsx', 'title: String', 'label: String'], ['List.tsx', 'id, title,', 'id, label: title,'],
+      ['List.tsx', 'lastRemoved.title', 'lastRemoved.label'], ['guest/copy.ts', 'id, title', 'id, label'],
       ['app.test.ts', 'title:', 'label:'],
     ],
     refusal: "The field 'job.title' is gone",

@@ -6,6 +6,7 @@ import { jwt } from 'better-auth/plugins/jwt';
 import { createLocalJWKSet, jwtVerify } from 'jose';
 import { rightsOf } from '../src/base.ts';
 import type { AccountStore } from './account-store.ts';
+import { guestHooks } from './guests.ts';
 import { MAILS, type SendMail } from './mail.ts';
 
 export interface AccountsOptions {
@@ -46,6 +47,7 @@ export async function openAccounts(options: AccountsOptions) {
   const config = {
     baseURL: options.baseURL,
     ...options.store,
+    ...guestHooks,
     emailAndPassword: {
       enabled: true,
       requireEmailVerification: options.verifiesEmail,

@@ -1,14 +1,30 @@
 /** The main screen of a workspace. To make the app your own, change this file and app.ts. */
+import type { Receipt } from '@oxbow/sdk';
 import { useLive } from '@oxbow/sdk/react';
+import { useState } from 'react';
+import { v4 as uuid } from 'uuid';
 import { Details } from './Details.tsx';
 import type { ScreenProps } from './screen.ts';
 
 export function List({ team, user, nameOf }: ScreenProps) {
   // The component renders again whenever the result changes, no matter who changed it.
-  const jobs = useLive(team, (tx) => tx.job.index('byRank').all());
+  const allJobs = useLive(team, (tx) => tx.job.index('byRank').all());
+  const jobs = allJobs.filter((job) => !job.isRemoved);
+  const [removal, setRemoval] = useState<{ id: string; receipt: Receipt }>();
+  const lastRemoved = allJobs.find((job) => job.isRemoved && job.id === removal?.id);
 
   function add(form: FormData) {
-    team.mutate.add({ id: crypto.randomUUID(), title: String(form.get('title')) });
+    // The page chooses the ID, so that later edits still find the job if adding it is retried.
+    team.mutate.add({ id: uuid(), title: String(form.get('title')) });
+  }
+
+  function remove(id: string) {
+    setRemoval({ id, receipt: team.mutate.remove({ id }) });
+  }
+
+  function undoRemoval() {
+    removal?.receipt.undo();
+    setRemoval(undefined);
   }
 
   function moveUp(id: string, index: number) {
@@ -50,13 +66,19 @@ export function List({ team, user, nameOf }: ScreenProps) {
               >
                 ↑
               </button>
-              <button aria-label={`Remove ${title}`} onClick={() => team.mutate.remove({ id })}>
+              <button aria-label={`Remove ${title}`} onClick={() => remove(id)}>
                 ×
               </button>
             </li>
           );
         })}
       </ul>
+      {lastRemoved && (
+        <p className="row hint">
+          <span>You removed “{lastRemoved.title}”.</span>
+          <button onClick={undoRemoval}>Undo</button>
+        </p>
+      )}
     </>
   );
 }

@@ -5,6 +5,7 @@ import { SignIn } from './account/SignIn.tsx';
 import { Frame } from './frame/Frame.tsx';
 import { useHash } from './frame/hash.ts';
 import { NewVersion } from './frame/NewVersion.tsx';
+import { GuestFrame, GuestWork, TryAsGuest } from './guest/screens.tsx';
 import type { Session } from './session.ts';
 import { Invitation } from './workspaces/Invitation.tsx';
 import { Workspaces } from './workspaces/Workspaces.tsx';
@@ -24,11 +25,35 @@ function Screen({ session }: { session: Session | null }) {
   const resetToken = useHash('reset');
   if (verifyToken !== null) return <VerifyEmail token={verifyToken} />;
   if (resetToken !== null) return <ResetPassword token={resetToken} />;
-  if (session === null) return <SignIn />;
+  if (session === null) return <Welcome />;
+  if (session.user.isGuest) {
+    return (
+      <GuestFrame session={session}>
+        <Workspaces session={session} />
+      </GuestFrame>
+    );
+  }
   return (
     <Frame session={session}>
+      <GuestWork session={session} />
       <SignedInScreen session={session} />
     </Frame>
+  );
+}
+
+function Welcome() {
+  // Joining a workspace takes an account.
+  const isInvited = useHash('invitation') !== null;
+  return (
+    <>
+      <div className="welcome">
+        <img src="/icon.svg" alt="" width={56} height={56} />
+        <h1>oxbow-app</h1>
+        <p className="hint">Work together, even offline.</p>
+        {!isInvited && <TryAsGuest />}
+      </div>
+      <SignIn />
+    </>
   );
 }
 

@@ -1,12 +1,12 @@
 /**
  * The app's tables, and the mutations that change them. The browser runs a mutation immediately,
  * even offline. The server then runs it again, and the server's result is final. Because both runs
- * must agree, use tx.now and tx.id() in a mutation instead of Date.now() and random IDs.
+ * must agree, a mutation uses tx.now instead of Date.now(), and gets new IDs as arguments.
  */
-import { defineApp, mutation, reject, table } from '@oxbow/sdk';
+import { defineApp, mutation, reject, table, type ReadTx } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
 import { place } from '@oxbow/sdk/order';
-import { deleteText, textMutation, textTable } from '@oxbow/sdk/text';
+import { textMutation, textTable } from '@oxbow/sdk/text';
 import { z } from 'zod';
 import { base, OUTBOX } from './base.ts';
 
@@ -20,6 +20,7 @@ const Job = z.object({
   owner: z.string().nullable(),
   rank: z.string(),
   attachment,
+  isRemoved: z.boolean().optional(),
 });
 
 const tables = {
@@ -29,6 +30,11 @@ const tables = {
 };
 
 const removed = () => reject('removed', 'The job was removed.');
+
+function mustBeListed(tx: ReadTx<typeof tables>, id: string) {
+  const job = tx.job.get(id);
+  return job === undefined || job.isRemoved ? removed() : true;
+}
 
 export default defineApp({
   ...base,
@@ -53,7 +59,7 @@ export default defineApp({
       // The rule: a job has one owner. If two people take it offline, the first to sync keeps it.
       check: (tx, { id }) => {
         const job = tx.job.get(id);
-        if (job === undefined) return removed();
+        if (job === undefined || job.isRemoved) return removed();
         if (job.owner !== null) return reject('taken', `Somebody else took “${job.title}” first.`);
         return true;
       },
@@ -75,30 +81,37 @@ export default defineApp({
       apply: (tx, { id }) => tx.job.update(id, { owner: null }),
     }),
 
+    // Removing only sets a flag. If it deleted the row, an undo that was made offline would put
+    // back the job as that device last saw it, and erase what teammates have changed since.
     remove: mutation({
       args: z.object({ id }),
-      apply: (tx, { id }) => {
-        tx.job.delete(id);
-        deleteText(tx.description, id);
-      },
+      check: (tx, { id }) => tx.job.has(id) || removed(),
+      apply: (tx, { id }) => tx.job.update(id, { isRemoved: true }),
+      inverse: ({ id }) => ({ name: 'restore', args: { id } }),
+    }),
+
+    restore: mutation({
+      args: z.object({ id }),
+      check: (tx, { id }) => tx.job.has(id) || removed(),
+      apply: (tx, { id }) => tx.job.update(id, { isRemoved: false }),
     }),
 
     // A move names a neighbour rather than a position, so it still works after others move jobs.
     move: mutation({
       args: z.object({ id, before: id }),
-      check: (tx, { id }) => tx.job.has(id) || removed(),
+      check: (tx, { id }) => mustBeListed(tx, id),
       apply: (tx, move) => tx.job.update(move.id, { rank: place(tx.job, 'byRank', [], move) }),
     }),
 
     // Details.tsx uses the last two mutations.
     describe: textMutation<typeof tables>()({
       table: 'description',
-      allow: (tx, id) => tx.job.has(id) || removed(),
+      allow: mustBeListed,
     }),
 
     attach: mutation({
       args: z.object({ id, attachment }),
-      check: (tx, { id }) => tx.job.has(id) || removed(),
+      check: (tx, { id }) => mustBeListed(tx, id),
       apply: (tx, { id, attachment }) => tx.job.update(id, { attachment }),
     }),
   },

@@ -1,16 +1,25 @@
 /** The parts that app.ts builds on: workspaces with roles, files, and tasks for the backend. */
+import { mutation } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
+import { z } from 'zod';
 
 export const ROLES = { admin: 'manage', member: 'rw', viewer: 'r' } as const;
 export type Role = keyof typeof ROLES;
 
 const workspaces = defineWorkspaces({ roles: ROLES });
 
+/** Changes the user's own name in a list of members. A guest gets their name when they sign up. */
+const setMemberName = mutation<typeof workspaces.tables>()({
+  args: z.object({ name: z.string().trim().min(1).max(100) }),
+  check: (tx) => tx.member.has(tx.user ?? ''),
+  apply: (tx, { name }) => tx.member.update(tx.user ?? '', { name }),
+});
+
 export const base = {
   name: 'oxbow-app',
   tables: { ...workspaces.tables, ...coordination.tables },
-  mutations: { ...workspaces.mutations, ...coordination.mutations },
+  mutations: { ...workspaces.mutations, ...coordination.mutations, setMemberName },
   // After a restore, even a removed member's device can then send their recent work again.
   access: { ...workspaces.access, keepOwnUpdatesDays: 7 },
   files: { bytesMax: 10_000_000 },

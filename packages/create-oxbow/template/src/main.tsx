@@ -1,4 +1,5 @@
 import { createRoot } from 'react-dom/client';
+import { deleteFormerGuest, guestUser } from './guest/guest.ts';
 import { Page } from './Page.tsx';
 import { keepFinishingSignOut, openSession, rememberedUser } from './session.ts';
 import './style.css';
@@ -6,9 +7,10 @@ import './style.css';
 const root = createRoot(document.getElementById('root') ?? document.body);
 
 async function start() {
-  const user = rememberedUser();
+  if (rememberedUser() === null) keepFinishingSignOut();
+  const user = rememberedUser() ?? guestUser();
+  deleteFormerGuest(user).catch(reportError);
   if (user === null) {
-    keepFinishingSignOut();
     root.render(<Page session={null} />);
   } else {
     const session = await openSession(user);

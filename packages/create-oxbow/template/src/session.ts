@@ -9,6 +9,7 @@ import { setAccountDeleted } from './account/deleted.ts';
 import app from './app.ts';
 import { navigate, restart } from './frame/hash.ts';
 import { confirmLoss } from './frame/unsent.ts';
+import { endGuest, GUEST_KEY, guestHeaders, hasGuestWork } from './guest/guest.ts';
 
 export interface User {
   /** The ID never changes. Mutations see it as `tx.user`. */
@@ -16,6 +17,8 @@ export interface User {
   /** Use the name only for display, because two users can choose the same name. */
   name: string;
   email: string;
+  /** True for a visitor without an account, whose work stays on this device. */
+  isGuest?: boolean;
 }
 export type Session = Awaited<ReturnType<typeof openSession>>;
 export type Space = Session['home'];
@@ -37,9 +40,9 @@ function remember(user: User | null): void {
   restart();
 }
 
-// Follow another tab that signs in or out.
+// Follow another tab that signs in or out, or in which a guest starts or leaves.
 addEventListener('storage', ({ key }) => {
-  if (key === USER_KEY) restart();
+  if (key === USER_KEY || (key === GUEST_KEY && rememberedUser() === null)) restart();
 });
 
 export async function openSession(user: User) {
@@ -51,6 +54,10 @@ export async function openSession(user: User) {
 
 /** The replica calls this for each connection. If it fails, changes stay pending. */
 async function fetchToken(id: string): Promise<string> {
+  // A guest's replica must not connect, even if this browser still has somebody's cookie.
+  if (rememberedUser()?.id !== id) {
+    throw Object.assign(new Error('This user has not signed in.'), { status: 401 });
+  }
   const response = await fetch(`/api/auth/token?user=${id}`);
   const { ok, status } = response;
   if (ok || status === 410) setAccountDeleted(!ok);
@@ -71,7 +78,9 @@ export async function signIn(form: FormData): Promise<void> {
   const { user, token } =
     name === null
       ? await callAuth((auth) => auth.signIn.email(login))
-      : await callAuth((auth) => auth.signUp.email({ ...login, name: String(name) }));
+      : await callAuth((auth) =>
+          auth.signUp.email({ ...login, name: String(name) }, { headers: guestHeaders() }),
+        );
   if (token === null) throw new UnverifiedError();
 
   const previous = rememberedUser();
@@ -81,20 +90,26 @@ export async function signIn(form: FormData): Promise<void> {
     remember(null);
     return;
   }
+  const signedIn = { id: user.id, name: user.name, email: user.email };
   const replica = client.replicaOf(user.id);
   if (replica?.health.cannotSave) {
     // Restarting the page would lose the changes that are only in its memory.
+    localStorage.setItem(USER_KEY, JSON.stringify(signedIn));
     replica.wake();
     return navigate({ screen: null });
   }
-  remember({ id: user.id, name: user.name, email: user.email });
+  remember(signedIn);
 }
 
 /**
  * Deletes the user's data on this device, after asking if that would lose work. It works offline,
  * because `finishSignOut` ends the session on the server later.
  */
-export async function signOut({ id }: User, { discard = false } = {}): Promise<void> {
+export async function signOut(user: User, { discard = false } = {}): Promise<void> {
+  const { id } = user;
+  if (!discard && hasGuestWork(user)) {
+    if (!confirm('You will lose the work that you did as a guest. Sign out anyway?')) return;
+  }
   try {
     const result = await client.signOut(id, { discard });
     if (result.kind === 'refused') {
@@ -105,6 +120,7 @@ export async function signOut({ id }: User, { discard = false } = {}): Promise<v
     // The usual cause is a tab that the browser has frozen.
     alert(`Some data is still on this device. Close the other tabs of this app. (${error})`);
   }
+  endGuest();
   localStorage.setItem(SIGN_OUT_KEY, id);
   remember(null);
 }

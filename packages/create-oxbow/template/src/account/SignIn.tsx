@@ -13,7 +13,8 @@ type Step = 'sign-in' | 'sign-up' | 'forgot' | 'check-mail';
 export function SignIn({ email }: { email?: string }) {
   const invitation = useHash('invitation');
   const comesFromMail = useHash('done') !== null;
-  const firstStep = invitation && !comesFromMail ? 'sign-up' : 'sign-in';
+  const wantsAccount = useHash('screen') === 'sign-up';
+  const firstStep = wantsAccount || (invitation && !comesFromMail) ? 'sign-up' : 'sign-in';
   const [step, setStep] = useState<Step>(firstStep);
 
   async function submit(form: FormData) {

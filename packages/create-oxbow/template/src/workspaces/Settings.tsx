@@ -48,7 +48,9 @@ export function Settings({ session, workspace, people }: SettingsProps) {
           </button>
         )}
       </p>
-      {isOnlyAdmin && <p className="hint">To leave, first make another member an admin.</p>}
+      {isOnlyAdmin && !user.isGuest && (
+        <p className="hint">To leave, first make another member an admin.</p>
+      )}
     </section>
   );
 }

@@ -47,7 +47,11 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
       <fieldset disabled={isReadOnly}>
         <List team={team} user={user} nameOf={nameOf} />
       </fieldset>
-      <Members people={people} user={user} />
+      {user.isGuest ? (
+        <p className="hint">Create an account to invite others, and to keep your work safe.</p>
+      ) : (
+        <Members people={people} user={user} />
+      )}
       <Settings session={session} workspace={workspace} people={people} />
     </>
   );

@@ -52,7 +52,7 @@ export function Workspaces({ session }: { session: Session }) {
 }
 
 function NewWorkspace({ session: { home, user } }: { session: Session }) {
-  const isListed = useHealth(home, (health) => health.loaded);
+  const isListed = useHealth(home, (health) => health.loaded) || user.isGuest;
 
   function create(form: FormData) {
     const { id } = foundWorkspace(home, { name: String(form.get('name')), memberName: user.name });
