@@ -461,8 +461,8 @@ export class SpaceActor {
   ): Trial | (Intake & { readonly kind: 'spaces-missing' }) | undefined {
     if (this.admission.objection(update, author) !== undefined) return undefined;
     if (this.admission.rejectionOf(update, author, now) !== undefined) return undefined;
-    // A run may lack rows of other groups, and then fail for no fault of the mutation. So the guard
-    // watches only one more run, with the rows that have counted in the end.
+    // A run may lack rows of other groups, and then fail for no fault of the mutation. So mistakes
+    // are reported only in one more run, with the rows that have counted in the end.
     const ran = this.#decider.decide(update, author, now, { ...elsewhere, isUnwatched: true });
     if (ran.missing !== undefined) return { kind: 'spaces-missing', spaces: ran.missing };
     const decision = this.#review.of(update, ran, now);
@@ -476,7 +476,10 @@ export class SpaceActor {
       putOff: () => this.#putOff(update, author, ran),
       commit: (csns, timestampUs) => {
         this.#maybeReport(decision);
-        if (this.#config.guard !== undefined) this.#decider.decide(update, author, now, elsewhere);
+        const hasThrown = ran.outcome.kind === 'rejected' && ran.outcome.code === 'mutation-failed';
+        if (hasThrown || this.#config.guard !== undefined) {
+          this.#decider.decide(update, author, now, elsewhere);
+        }
         return {
           ...this.#commit(decidedAs(plan, csns, timestampUs)),
           charsElsewhere: charsWrittenIn(parts),

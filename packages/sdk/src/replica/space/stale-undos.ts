@@ -5,6 +5,7 @@
  * the evidence. So the update becomes a conflict, which keeps the rows that it has replaced.
  * features/undo/machine/restoring.ts brings them back.
  */
+import { workingCopy } from '../../model/values/working-copy.js';
 import type { AppDefinition } from '../../model/index.js';
 import { undone } from '../../model/run/inverse.js';
 import { sameValue } from '../../model/values/same.js';
@@ -81,8 +82,9 @@ function undoAtRisk(state: State, { update: { id }, parsed }: LogEntry): LogEntr
   if (!state.isLeaderTab || !state.isTakenBack(id) || state.conflicts.get(id)?.changed) return undefined;
   try {
     if (parsed?.kind === 'ready') {
-      parsed.definition.inverse?.(parsed.args, {
-        space: state.space, asked: parsed.args, outcome: 'applied',
+      const args = workingCopy(parsed.args);
+      parsed.definition.inverse?.(args, {
+        space: state.space, asked: args, outcome: 'applied',
         get before(): never { throw new RangeError(); },
         get after(): never { throw new RangeError(); },
       });

@@ -10,6 +10,7 @@
 import type { Execution } from '../../../model/index.js';
 import { alternativesIn } from '../../../model/run/execute.js';
 import { namedSpaces } from '../../../model/run/other-spaces.js';
+import { workingCopy } from '../../../model/values/working-copy.js';
 import { OxbowError, profileOf } from '../../../protocol/index.js';
 import type { Predecessor, ReplicaId, SpaceId } from '../../../protocol/index.js';
 import { needsMax } from '../../../protocol/data/limits.js';
@@ -181,7 +182,7 @@ function fallbackSpaces({ home, entry: { parsed } }: Placed): readonly SpaceId[]
   if (spaces === undefined || alternatives === undefined) return NONE;
   const named: SpaceId[] = [];
   try {
-    for (const args of alternativesIn(alternatives(parsed.args, { space: home }))) {
+    for (const args of alternativesIn(alternatives(workingCopy(parsed.args), { space: home }))) {
       named.push(...namedSpaces(spaces, args, home));
     }
   } catch {
@@ -197,7 +198,7 @@ function spacesOfRun({ home, entry }: Placed, run: Execution): readonly SpaceId[
   const isUnnamed = parsed?.kind === 'ready' && entry.refusal !== undefined;
   if (!isUnnamed || parsed.definition.spaces === undefined) return [home];
   try {
-    return [home, ...namedSpaces(parsed.definition.spaces, parsed.args, home)];
+    return [home, ...namedSpaces(parsed.definition.spaces, workingCopy(parsed.args), home)];
   } catch {
     // The server gets the same error, and rejects the update with it.
     return [home];
