@@ -10,7 +10,7 @@ import { restore } from './machine/restoring.js';
 /**
  * Brings back the values that an undone update has overwritten, and keeps the fields that were
  * edited since. It calls the conflict's mutation again and then its `inverse`, so your rules apply.
- * The conflict leaves the list once the server has applied both, and calling this twice is harmless.
+ * The conflict leaves the list once the server has applied both, and a second call is harmless.
  *
  * Errors: `conflict-unknown`, `undo-unknown` (`overwritten` is undefined or comes from another
  * version of the app, or a call is now rejected), `bad-inverse`, and the errors of `mutate`.

@@ -13,7 +13,6 @@ import type { Effect, ReceivedBase, UpdateId } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import { LogEntry } from '../log/log.js';
 import type { RecentEntry } from '../log/recent-log.js';
-import type { Causes } from '../outcomes/causes.js';
 import { conflictRecord, type ConflictRecord } from '../outcomes/conflict.js';
 import type { FoundInverse } from './inverses.js';
 import type { SpaceState } from './state.js';
@@ -26,7 +25,6 @@ type State = SpaceState<AppDefinition>;
  */
 export function staleUndoOf(
   state: State, held: LogEntry, { entry, before }: RecentEntry, found: FoundInverse | undefined,
-  causes?: Causes,
 ): ConflictRecord | undefined {
   const undo = undoAtRisk(state, held);
   if (undo === undefined || entry.outcome.kind === 'rejected') return undefined;
@@ -39,7 +37,7 @@ export function staleUndoOf(
   const left = byRow([...entry.effects, ...undo.attempt]);
   if (!entry.parts && !mayBeChanged(state, held, left, entry.csn)) return undefined;
 
-  const record = conflictRecord(held, { ...entry, obstacles: causes?.obstaclesTo(held) ?? [] }, 'undo');
+  const record = conflictRecord(held, { ...entry, obstacles: [] }, 'undo');
   // This commit does not tell what was replaced in other spaces, or under the update's first id.
   if (entry.parts || !before || (isEmpty && held.update.formerly)) return record;
   const replaced = byRow(undone({ effects: entry.effects, before }));
@@ -60,7 +58,8 @@ export function lateUndoOf(state: State, { own, update }: LogEntry): ConflictRec
 
 /** Call it when the undo of this update is committed. True if its conflict was a false alarm. */
 export const isUnharmed = (state: State, id: UpdateId): boolean =>
-  state.conflicts.get(id)?.overwritten?.every((one) => sameValue(one, committed(state, one))) ?? false;
+  state.conflicts.get(id)?.overwritten
+    ?.every((one) => sameValue(one, committed(state, one))) ?? false;
 
 /**
  * The undone own updates whose commits a snapshot skips, unless they cannot have replaced anything
@@ -79,7 +78,8 @@ export function skippedStaleUndos(state: State, base: ReceivedBase): LogEntry[] 
 function undoAtRisk(state: State, { update: { id }, parsed }: LogEntry): LogEntry | undefined {
   // The other tabs get their conflicts from the leader tab. And a conflict from a recovery already
   // asks the user to check the rows.
-  if (!state.isLeaderTab || !state.isTakenBack(id) || state.conflicts.get(id)?.changed) return undefined;
+  const isWatched = state.isLeaderTab && state.isTakenBack(id);
+  if (!isWatched || state.conflicts.get(id)?.changed) return undefined;
   try {
     if (parsed?.kind === 'ready') {
       const args = workingCopy(parsed.args);

@@ -62,7 +62,8 @@ export function restore<A extends AppDefinition>(
     if (last.stage !== 'committed') return;
     stop();
     // A newer conflict over these rows still needs this one (`withOlder`).
-    const isNeeded = state.conflicts.list.some((one) => one.csn > record.csn && shareRows(one, record));
+    const isNeeded = state.conflicts.list
+      .some((one) => one.csn > record.csn && shareRows(one, record));
     if (last.outcome.kind !== 'applied' || isNeeded) return;
     for (const done of restored) space.accept(done.id);
   });
