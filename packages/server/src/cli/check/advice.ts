@@ -73,7 +73,8 @@ function* uncheckedIn(
   for (const [path, value] of Object.entries(part.defaults ?? {})) {
     const former = old.defaults?.[path];
     if (value === former) continue;
-    yield `${subject(path)}: its default is now ${value}` +
-      `${former === undefined ? '' : ` instead of ${former}`}, also for the unsent calls of old pages.`;
+    yield former === undefined
+      ? `${subject(path)}: it has the default ${value}, and the last release has recorded none.`
+      : `${subject(path)}: its default is now ${value} instead of ${former}, also for the unsent calls of old pages.`;
   }
 }

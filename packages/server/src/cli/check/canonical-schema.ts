@@ -137,6 +137,11 @@ function intersectionOf(a: Schema, b: Schema): Schema {
     const [reference, other] = a.$ref ? [a, b] : [b, a];
     return allowsAnything(other) ? reference : {};
   }
+  return intersectionOfTypes(a, b);
+}
+
+/** Neither schema is a union, a list of values or a reference, so their keywords can be joined. */
+function intersectionOfTypes(a: Schema, b: Schema): Schema {
   const types = sortedSet([a.type ?? [], b.type ?? []].flat());
   if (types.length > 1 && types.join() !== 'integer,number') return NOTHING;
   const [type] = types;
