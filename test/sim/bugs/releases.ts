@@ -44,8 +44,8 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     what: 'taking back a release without a step closes its new spaces',
     breaks: STOPS, home,
     file: 'packages/server/src/space/running/migrate.ts',
-    find: 'formFor(app, lastStep(app))',
-    put: 'formFor(app, app.version)',
+    find: 'formEffect(formFor(app, lastStep(app)))',
+    put: 'formEffect(formFor(app, app.version))',
   },
   {
     name: 'waiting-update-is-not-reported',
@@ -118,5 +118,13 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     file: 'packages/server/src/space/running/old-pages.ts',
     find: ' && hadMigratedRows(update, used)',
     put: '',
+  },
+  {
+    name: 'outdated-page-writes-elsewhere',
+    what: 'a page that has misread the rows of one space still writes in another',
+    breaks: 'an outdated page refuses to write', home,
+    file: 'packages/sdk/src/replica/log/row-migrations.ts',
+    find: 'page.outdatedBy ??= this;',
+    put: 'void 0;',
   },
 ];
