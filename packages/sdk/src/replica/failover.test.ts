@@ -109,7 +109,9 @@ function settled(options: { hasToken?: boolean } = {}): Bench {
   if (options.hasToken === true) giveToken(bench, 't1');
   bench.welcome();
   bench.now = limits.healthyMs;
-  expect(bench.dialled).toEqual([A]);
+  // With a token, the link has opened early, and `giveToken` has taken that output.
+  expect(bench.dialled).toEqual(options.hasToken === true ? [] : [A]);
+  expect(bench.session.health).toMatchObject({ state: 'live', address: A });
   return bench;
 }
 

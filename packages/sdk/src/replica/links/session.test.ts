@@ -40,8 +40,8 @@ function started(options: Options = {}) {
 
 function live(options: Options = {}) {
   const all = started(options);
+  const { link = 0 } = all.session;
   if (options.hasToken === true) all.session.tokenFor(all.out.takeOne('askToken').ask, 't1', 0);
-  const { link } = all.out.takeOne('connect');
   all.session.linkOpened(1);
   all.session.onMessage(WELCOME, 2);
   all.out.take();
@@ -51,8 +51,8 @@ function live(options: Options = {}) {
 describe('a session, which keeps up a connection to a server', () => {
   it('greets first, with its token, and is live after the welcome', () => {
     const { session, out, told } = started({ hasToken: true });
+    const { link } = session;
     session.tokenFor(out.takeOne('askToken').ask, 't1', 0);
-    const { link } = out.takeOne('connect');
     session.linkOpened(1);
     expect(out.takeOne('send').message).toEqual({
       kind: 'hello', versions: protocolVersions, app: 'calendar', appVersion: 3, replica: REPLICA, token: 't1',
@@ -60,6 +60,45 @@ describe('a session, which keeps up a connection to a server', () => {
     session.onMessage(WELCOME, 2);
     expect(told).toEqual([`live ${link} ann`]);
     expect(session.health).toEqual({ transport: 'wire', state: 'live' });
+  });
+
+  it('connects while it waits for the token, and greets as soon as it has both', () => {
+    const { session, out } = started({ hasToken: true });
+    expect(out.take()).toMatchObject([{ kind: 'askToken', ask: 1 }, { kind: 'connect' }]);
+    session.linkOpened(1);
+    expect(out.take()).toEqual([]);
+    session.tokenFor(1, 't1', 2);
+    expect(out.take()).toMatchObject([{ kind: 'send', message: { kind: 'hello', token: 't1' } }]);
+  });
+
+  it.each([
+    ['fails', (session: Session) => session.cut('refused', 1)],
+    ['is refused for the long wait', (session: Session) => session.onMessage({ kind: 'fail', code: 'hello-timeout', message: '' }, 1)],
+  ])('keeps waiting for the token if that early link %s, and then connects again', (_how, end) => {
+    const { session, out } = started({ hasToken: true });
+    const { ask } = out.takeOne('askToken');
+    end(session);
+    session.tokenFor(ask, 't1', 2);
+    expect(out.take()).toMatchObject([{ kind: 'cut' }, { kind: 'connect' }]);
+  });
+
+  it.each(['login-required', 'token-unavailable'])('ends the early link after %s, and opens none until a token has come', (code) => {
+    const { session, out } = started({ hasToken: true });
+    const { link } = session;
+    session.tokenFailed(out.takeOne('askToken').ask, new OxbowError(code, 'no'), 1);
+    expect(out.takeOne('cut').link).toBe(link);
+    session.hurry(2);
+    expect(out.take()).toMatchObject([{ kind: 'askToken' }]);
+  });
+
+  it('waits less long for the answer to its ping if the network changes meanwhile', () => {
+    const { session } = live();
+    const pingMs = session.deadlineMs ?? 0;
+    session.tick(pingMs);
+    expect(session.deadlineMs).toBe(pingMs + limits.pongTimeoutMs);
+    session.hurry(pingMs + 1_000);
+    session.hurry(pingMs + 2_000);
+    expect(session.deadlineMs).toBe(pingMs + 1_000 + limits.probeMs);
   });
 
   it('gives up if a connection, a welcome or a token does not come in time', () => {

@@ -31,7 +31,13 @@ type State =
       readonly soonestMs: number;
       readonly reason: string;
     }
-  | { readonly kind: 'asking'; readonly deadlineMs: number }
+  | {
+      readonly kind: 'asking';
+      readonly deadlineMs: number;
+      /** A link that opens in the meantime, which saves a round trip. Its failure is no attempt. */
+      link?: LinkId | undefined;
+      isOpen?: boolean;
+    }
   | {
       readonly kind: 'connecting';
       readonly link: LinkId;
@@ -318,16 +324,39 @@ export class Session {
    */
   hurry(now: number): void {
     this.#nowMs = now;
-    const { kind } = this.#state;
-    if (kind === 'live') {
+    const state = this.#state;
+    if (state.kind === 'live') {
       if (this.#answerByMs === undefined) this.#ping(limits.probeMs, now);
+      // The answer to an earlier ping serves as well, unless it may wait behind a long message.
+      else if (!this.#config.owner.isFetching(state.link)) {
+        this.#answerByMs = Math.min(this.#answerByMs, now + this.#answerMs(limits.probeMs));
+      }
       return;
     }
-    if (kind === 'asking' || this.link !== undefined) return;
+    if (state.kind === 'asking' || this.link !== undefined) return;
     this.#backoff.succeeded();
     this.#renewed = false;
     this.#addresses.begin();
     this.#beginRound(now);
+    this.#connectEarly();
+  }
+
+  /** Not if the token is likely to fail again, or if the address may still change. */
+  #connectEarly(): void {
+    const state = this.#state;
+    const isInDoubt = this.#tokenFailure ?? this.#refusal ?? this.#addresses.leader;
+    if (state.kind !== 'asking' || isInDoubt !== undefined) return;
+    state.link = this.#config.nextNumber();
+    this.#config.out.connect(this.#config.transport, state.link, this.#addresses.current);
+  }
+
+  /** Returns true if the session waits for a token. It goes on waiting. */
+  #dropEarly(reason: string): boolean {
+    const state = this.#state;
+    if (state.kind !== 'asking') return false;
+    if (state.link !== undefined) this.#config.out.cut(state.link, reason);
+    state.link = undefined;
+    return true;
   }
 
   /**
@@ -360,7 +389,7 @@ export class Session {
    * addresses have been tried, it follows after a pause.
    */
   cut(reason: string, now: number, how: Loss = {}): void {
-    if (this.link === undefined) return;
+    if (this.link === undefined || this.#dropEarly(reason)) return;
     this.#adaptTo(reason);
     this.#lost(reason, now, how);
   }
@@ -416,6 +445,7 @@ export class Session {
   tokenFailed(ask: Token, error: OxbowError, now: number): void {
     if (this.#ask !== ask) return;
     if (error.code === 'login-required' && !this.isLive) {
+      this.#dropEarly(error.code);
       this.loginError = error;
       this.#refusal = { code: error.code, reason: error.message };
       // Only the token function can tell that the user has logged in again, so keep asking it.
@@ -432,6 +462,14 @@ export class Session {
   }
 
   #greetWith(token: string | undefined, now: number): void {
+    const state = this.#state;
+    if (state.kind === 'asking' && state.link !== undefined) {
+      this.#roundToken = { token };
+      const deadlineMs = now + this.#addresses.attemptMs;
+      this.#become({ kind: 'connecting', link: state.link, token, deadlineMs });
+      if (state.isOpen === true) this.linkOpened(now);
+      return;
+    }
     this.#noteLoss(now);
     this.#drop('renewed');
     this.#roundToken = { token };
@@ -445,6 +483,7 @@ export class Session {
   }
 
   linkOpened(now: number): void {
+    if (this.#state.kind === 'asking') this.#state.isOpen = true;
     if (this.#state.kind !== 'connecting') return;
     const { link, token } = this.#state;
     const deadlineMs = now + Math.min(limits.helloTimeoutMs, this.#addresses.attemptMs);
@@ -468,6 +507,8 @@ export class Session {
    * must handle.
    */
   onMessage(message: Message, now: number): boolean {
+    // Before the hello, a server only says that it has waited too long, or that it stops.
+    if (this.#dropEarly(message.kind)) return false;
     this.heard(now);
     switch (message.kind) {
       case 'ping':
@@ -565,21 +606,25 @@ export class Session {
     return this.isQuiet && !isWaiting ? limits.quietPingMs : limits.pingIntervalMs;
   }
 
+  #ping(leastMs: number, now: number, isFetching?: boolean): void {
+    this.#answerByMs = now + this.#answerMs(leastMs, isFetching);
+    this.#askedMs = now;
+    this.send({ kind: 'ping' });
+  }
+
   /**
    * The server may be sending us a long message. Nothing is heard of it before its end, and the
    * answer to the ping comes after it. So slow links get more time to answer. If commits are
    * missing after a quiet link was cut for its silence, the time doubles, or each link would end
    * within the same long message. The ping itself may wait behind a long message of ours.
    */
-  #ping(leastMs: number, now: number, isFetching?: boolean): void {
+  #answerMs(leastMs: number, isFetching?: boolean): number {
     const usualMs = Math.max(leastMs, 4 * this.#slowMs, 4 * (this.#roundTripMs ?? 0));
     const factor = 2 ** this.#suspicions;
     const mostMs = limits.pongTimeoutMs * (isFetching && this.isQuiet ? Math.min(factor, 8) : 1);
     const { link } = this;
     const transitMs = link === undefined ? 0 : this.#config.owner.transitMs?.(link) ?? 0;
-    this.#answerByMs = now + transitMs + Math.min(usualMs * factor, mostMs);
-    this.#askedMs = now;
-    this.send({ kind: 'ping' });
+    return transitMs + Math.min(usualMs * factor, mostMs);
   }
 
   #beginRound(now: number): void {
