@@ -46,7 +46,7 @@ export function showSignIn(): void {
 }
 
 export async function fetchToken(): Promise<string> {
-  const { data, error } = await auth.token();
+  const { data, error } = await auth.token({ fetchOptions: { timeout: 15_000 } });
   if (error === null) return data.token;
   // The session has ended. The store stays, so waiting updates are sent after the next sign-in.
   if (error.status === 401) showSignIn();
