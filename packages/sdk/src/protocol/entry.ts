@@ -30,3 +30,4 @@ export {
   tabNumberOf as seatOf,
 } from './data/tab-ids.js';
 export * from './wire/poll.js';
+export * from './wire/own-answer.js';

@@ -5,7 +5,7 @@
  */
 import type { FileRow } from '@oxbow/sdk/model';
 import {
-  chunkCount, FILE_STATUS, hashOfList, pieceBytes, sizeOfFile,
+  chunkCount, FILE_STATUS, hashOfList, isCommonCode, pieceBytes, sizeOfFile,
 } from '@oxbow/sdk/protocol';
 import type { FileRequest, OxbowError, Piece, Upload } from '@oxbow/sdk/protocol';
 import { UnfinishedUploads } from '../clients/unfinished-uploads.js';
@@ -61,7 +61,7 @@ const REFUSALS = {
 const refusal = (code: keyof typeof REFUSALS): FileRefusal => ({ code, message: REFUSALS[code] });
 
 export const refused = ({ code, message }: FileRefusal): Reply =>
-  json(FILE_STATUS[code], { code, message });
+  json(FILE_STATUS[code], { code, message, ...(isCommonCode(code) && { from: 'oxbow' }) });
 
 /** All our messages are ASCII. */
 const json = (status: number, value: object): Reply => ({

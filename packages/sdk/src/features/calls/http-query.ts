@@ -6,6 +6,7 @@ import type { AppDefinition } from '../../model/index.js';
 import type { QueryArgs, QueryName, QueryValue } from '../../model/define/query.js';
 import { errorMessage, OxbowError, type Value } from '../../protocol/index.js';
 import { applyTypes } from '../../protocol/data/typed-json.js';
+import { OWN_ANSWER_HEADER } from '../../protocol/wire/own-answer.js';
 import type { WithQueryArgs } from '../queries/query-call.js';
 import { exactJson } from '../../protocol/data/exact-json.js';
 
@@ -64,8 +65,15 @@ export async function httpQuery(
   try {
     const response = await fetchAgainIfCut(url, request);
     const isJson = response.headers.get('Content-Type')?.startsWith('application/json') === true;
-    if (!isJson) throw new Error(`the answer is not JSON, and has the status ${response.status}`);
+    if (!isJson) {
+      await response.body?.cancel();
+      throw new Error(`the answer is not JSON, and has the status ${response.status}`);
+    }
     body = Object(exactJson(await response.text()));
+    if (!response.headers.has(OWN_ANSWER_HEADER) && (!response.ok || 'code' in body)) {
+      const said = JSON.stringify(body).slice(0, QUOTED_CHARS_MAX);
+      throw new Error(`a proxy or an older server has answered with the status ${response.status} and ${said}`);
+    }
   } catch (cause) {
     throw signal?.aborted === true ? cause : unavailable(cause);
   }
@@ -75,6 +83,7 @@ export async function httpQuery(
   return body['value'];
 }
 
+const QUOTED_CHARS_MAX = 300;
 const ATTEMPTS = 3;
 
 /** A server that restarts cuts the connections that `fetch` keeps. A query is safe to repeat. */

@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { OWN_ANSWER_HEADER } from '@oxbow/sdk/protocol';
 import { TLSSocket } from 'node:tls';
 import { limits } from '@oxbow/sdk/protocol';
 import {
@@ -38,7 +39,8 @@ export interface CallsHttpOptions {
 
 const PREFLIGHT = {
   'Access-Control-Allow-Methods': 'GET, HEAD, POST',
-  'Access-Control-Allow-Headers': 'Authorization, Content-Type, Idempotency-Key, MCP-Protocol-Version, Mcp-Method, Mcp-Name',
+  // Tracing libraries add headers to every `fetch`. The wildcard doesn't cover `Authorization`.
+  'Access-Control-Allow-Headers': 'Authorization, Content-Type, Idempotency-Key, MCP-Protocol-Version, Mcp-Method, Mcp-Name, *',
   'Access-Control-Max-Age': '7200',
 };
 
@@ -86,7 +88,7 @@ export class CallsHttp {
     }
     if (headers.origin !== undefined) {
       response.setHeader('Access-Control-Allow-Origin', origins ? headers.origin : '*');
-      response.setHeader('Access-Control-Expose-Headers', 'Retry-After, WWW-Authenticate');
+      response.setHeader('Access-Control-Expose-Headers', `Retry-After, WWW-Authenticate, ${OWN_ANSWER_HEADER}`);
     }
     if (method === 'OPTIONS') {
       for (const [name, value] of Object.entries(PREFLIGHT)) response.setHeader(name, value);

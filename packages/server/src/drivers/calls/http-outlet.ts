@@ -1,5 +1,6 @@
 /** Writes the reply to a call to its HTTP response, and counts it in the metrics. */
 import type { ServerResponse } from 'node:http';
+import { OWN_ANSWER_HEADER } from '@oxbow/sdk/protocol';
 import type { ReplyText } from '../../calls/reply.js';
 import type { Outlet } from '../../calls/responder.js';
 import { socketLimits } from '../../clients/limits.js';
@@ -86,7 +87,8 @@ export class HttpOutlet implements Outlet {
     meter.add('calls_total', 1, { route, status: String(status) });
     this.#response.setTimeout(socketLimits.unreadMs, () => this.cut());
     this.#response.writeHead(status, {
-      'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff', ...headersFor(status), ...headers,
+      'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff', [OWN_ANSWER_HEADER]: '1',
+      ...headersFor(status), ...headers,
     });
   }
 

@@ -2,7 +2,7 @@
  * The client's side of the routes for files (protocol/files/routes.ts). Requests go to the node
  * with which the replica is connected, so they follow its choice of nodes, and end if that is lost.
  */
-import { fileTarget, filesUrlOf } from '../../../protocol/files/routes.js';
+import { FILE_STATUS, fileTarget, filesUrlOf, isCommonCode } from '../../../protocol/files/routes.js';
 import { hexOf, pieceBytes } from '../../../protocol/files/file-id.js';
 import {
   OxbowError, type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
@@ -170,14 +170,29 @@ export class FileServer {
           done(result);
         });
       });
-      if (status < 300) return bytes;
+      if (status < 300) {
+        if (this.#isOwnSuccess(method, what, { status, bytes })) return bytes;
+        throw foreignAnswer(status);
+      }
       const isTicketBad = status === 401 || status === 403;
       if (isTicketBad) this.#tickets.delete(space);
       if (isTicketBad && !isLast) continue;
-      const { code, message } = jsonOf(bytes);
-      throw typeof code === 'string' ? new OxbowError(code, String(message))
-        : unavailable(`HTTP status ${status}`);
+      throw refusalIn({ status, bytes });
     }
+  }
+
+  /** Some firewalls send their block page with the status 200. */
+  #isOwnSuccess(
+    method: FileHttpRequest['method'], { id, piece, part }: FilePiece & Pick<FileRequest, 'part'>,
+    { status, bytes }: FileHttpAnswer,
+  ): boolean {
+    if (method === 'GET') {
+      // An older server sends the whole chunk instead of a part.
+      const lengths = [pieceBytes(id, piece, this.#chunkBytes), part && part[1] - part[0]];
+      return lengths.includes(bytes.length);
+    }
+    if (piece === 'list') return Array.isArray(jsonOf(bytes)['missing']);
+    return status === 204 || (part !== undefined && typeof jsonOf(bytes)['have'] === 'number');
   }
 
   *url(
@@ -273,6 +288,16 @@ export const unavailable = (why: string): OxbowError => new OxbowError(
   'files-unavailable',
   `Cannot reach the files of the server (${why}). Go online, and let proxies pass /sync/files/.`,
 );
+
+const foreignAnswer = (status: number): OxbowError =>
+  unavailable(`HTTP status ${status} from something other than Oxbow`);
+
+function refusalIn({ status, bytes }: FileHttpAnswer): OxbowError {
+  const { code, message, from } = jsonOf(bytes);
+  const isOwn = typeof code === 'string' && Reflect.get(FILE_STATUS, code) === status
+    && (from === 'oxbow' || !isCommonCode(code));
+  return isOwn ? new OxbowError(code, String(message)) : foreignAnswer(status);
+}
 
 function noTicket(code = 'not connected'): OxbowError {
   if (code.startsWith('history-')) {

@@ -119,7 +119,12 @@ export class Uploads {
       for (const chunk of queue) sent.bytes -= pieceBytes(id, chunk, chunkBytes);
       progress(place, { sentBytes: sent.bytes });
       if (state === 'stored') this.#confirmed.add(place);
-      if (state === 'stored' || queue.join() === before) return;
+      if (state === 'stored' || (queue.length === 0 && before === '')) return;
+      if (queue.join() === before) {
+        // Whoever has confirmed these chunks, they were no progress.
+        sent.chunks = 0;
+        throw unavailable('chunks were confirmed, but have not arrived');
+      }
       before = queue.join();
       const lane = (): Task<void> => this.#sendFrom(queue, copy, list, sent);
       yield* all(Array.from({ length: CHUNKS_AT_ONCE }, lane));
