@@ -25,6 +25,8 @@ test.runIf(chromium)('the closest cached route stands in for a failing server, b
   const load = (path: string) => run(`loadPage(new Request('${path}')).then((response) => response.text())`);
   const keep = (user: string) => run(`keepPages('${user}', ['/*', '/todos/:id', '/todos/new', '/'])`);
 
+  // Of these, only the cache that an older release has made for Ann is ours.
+  await page.evaluate("Promise.all(['pages-cache', 'pages-ann'].map(async (name) => (await caches.open(name)).put('/', new Response(name))))");
   expect([await keep('ann'), await load('/todos/7')]).toEqual([undefined, '200 /todos/7']);
   status = STALLS;
   expect(await load('/todos/7')).toBe('200 /todos/_');
@@ -34,4 +36,6 @@ test.runIf(chromium)('the closest cached route stands in for a failing server, b
   expect(await Promise.all(['/todos/7/', '/todos/new', '/todos/7/edit', '/?utm_source=pwa'].map(load)))
     .toEqual(['200 /todos/_', '200 /todos/new', '200 /_', '200 /']);
   expect([await keep('ben'), await load('/')]).toEqual(['page-unavailable', '502 /']);
+  await run('forgetPages()');
+  expect(await page.evaluate('caches.keys()')).toEqual(['pages-cache']);
 });

@@ -18,9 +18,11 @@ export function openFiles<A extends AppDefinition>(
   return page.ask((host) => {
     if (host.files === undefined) {
       const { chunks } = host.config.storage;
+      const { kind, loss } = host.storage;
+      const hasNoStorage = kind === 'memory' && loss?.code === 'store-unavailable';
       // A replica that has fallen back to memory does not hold the lock of its folder.
-      const store = typeof chunks === 'string' ? indexedDbChunks(chunks)
-        : chunks && host.storage.kind !== 'memory' ? chunks : recordChunks(host);
+      const store = typeof chunks === 'string' && !hasNoStorage ? indexedDbChunks(chunks)
+        : typeof chunks === 'object' && kind !== 'memory' ? chunks : recordChunks(host);
       startFiles(host, { store, http, sha256, hmac, newPeerFiles }, wishes);
     }
     return () => host.files?.stop();

@@ -1,6 +1,6 @@
 /** The steps of a logout that are the same in every app with cached pages. */
 import type { UnsentWork } from '../stored-spaces/unsent-work.js';
-import { forgetPages } from './page-store.js';
+import { forgetPagesWith } from './page-store.js';
 
 /** The options of {@link clearDevice}. By default, both show a dialog of the browser in English. */
 export interface ClearDeviceOptions {
@@ -37,6 +37,6 @@ export async function clearDevice(
     if (!(await confirmLoss(result))) return false;
     await client.signOut(user, { discard: true }).catch(onError);
   }
-  await forgetPages().catch(onError);
+  await forgetPagesWith(user).catch(onError);
   return true;
 }

@@ -3,7 +3,7 @@
  * rows, so each user has a cache of their own, which the usual caching recipes don't give them.
  */
 import { OxbowError } from '../../protocol/data/error.js';
-import { PREFIX } from './page-owner.js';
+import { olderNameOf, PREFIX } from './page-owner.js';
 
 /** How long the network may take before a cached page is shown instead. */
 const NETWORK_WAIT_MS = 5_000;
@@ -24,7 +24,7 @@ const NETWORK_WAIT_MS = 5_000;
  */
 export async function keepPages(user: string, routes: readonly string[]): Promise<void> {
   if (typeof caches === 'undefined') return;
-  for (const name of await cacheNames()) if (name !== PREFIX + user) await caches.delete(name);
+  for (const name of await cacheNames(user)) if (name !== PREFIX + user) await caches.delete(name);
   // If the user logs out during the downloads, they go into a cache that is already deleted.
   const cache = await caches.open(PREFIX + user);
   if (!navigator.onLine) return;
@@ -40,6 +40,7 @@ async function download(cache: Cache, route: URL): Promise<void> {
   const path = route.pathname.split('/').map((part) => (isVariable(part) ? '_' : part)).join('/');
   try {
     const response = await fetch(path, { cache: 'no-store', headers: { accept: 'text/html, */*' } });
+    if (response.redirected || !response.ok) await response.body?.cancel();
     // A redirect usually leads to the login page, which must not replace the app.
     if (response.redirected) throw new Error(`It redirects to ${response.url}`);
     if (!response.ok) throw new Error(`Its status is ${response.status}`);
@@ -69,7 +70,9 @@ export async function loadPage(request: Request): Promise<Response> {
     const response = await fetch(request, { ...fresh, signal: late.signal });
     // A page can also stall halfway, and then it would be too late to use the cached one.
     if (/html|json/.test(response.headers.get('content-type') ?? '')) await response.clone().blob();
-    return response.status < 502 ? response : cached;
+    if (response.status < 502) return response;
+    late.abort();
+    return cached;
   } catch {
     return cached;
   } finally {
@@ -89,13 +92,25 @@ async function cachedPageFor(address: string): Promise<Response | undefined> {
 }
 
 /** Deletes the cached pages of all users. Call it on your login page. */
-export async function forgetPages(): Promise<void> {
-  if (typeof caches === 'undefined') return;
-  for (const name of await cacheNames()) await caches.delete(name);
+export function forgetPages(): Promise<void> {
+  return forgetPagesWith();
 }
 
-const cacheNames = async (): Promise<string[]> =>
-  (await caches.keys()).filter((name) => name.startsWith(PREFIX));
+/** Also deletes the pages that an older release has cached for this user. */
+export async function forgetPagesWith(user?: string): Promise<void> {
+  for (const name of await cacheNames(user)) await caches.delete(name);
+}
+
+async function cacheNames(user?: string): Promise<string[]> {
+  try {
+    const names = await globalThis.caches?.keys() ?? [];
+    return names.filter((name) => name.startsWith(PREFIX) || (user && name === olderNameOf(user)));
+  } catch (cause) {
+    // A page that may store nothing has no caches.
+    if (Object(cause).name === 'SecurityError') return [];
+    throw cause;
+  }
+}
 
 const segmentsOf = (url: string): string[] =>
   new URL(url).pathname.replace(/%../g, (escape) => escape.toUpperCase()).split('/').filter(Boolean);
