@@ -27,6 +27,8 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
     /** The attempts that are under way, or the one that has opened. */
     const attempts = new Map<ConnectOverHttp, () => void>();
     const untried = muteSockets > 1 ? [http, socket] : [socket, http];
+    const isRace = muteSockets <= 1 && !isSocketProven;
+    isSocketProven = false;
     muteSockets = Math.min(muteSockets, 1);
     let failure: string | undefined;
 
@@ -71,8 +73,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
       }));
     };
 
-    const stopTimer = isSocketProven ? undefined : clock.after(limits.socketPatienceMs, tryNext);
-    isSocketProven = false;
+    const stopTimer = isRace ? clock.after(limits.socketPatienceMs, tryNext) : undefined;
     tryNext();
     return () => abandon();
   };

@@ -1,0 +1,126 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import * as limits from '../../protocol/data/limits.js';
+import { seededRandom } from '../../replica/primitives/backoff.js';
+import { systemClock } from '../system-clock.js';
+import { withFallback, type Connect } from './fallback.js';
+import type { Link } from './transport.js';
+import { untilSocketWorks } from './until-socket-works.js';
+
+const BEHAVIOURS = ['works', 'slow', 'refused', 'hangs', 'mute'] as const;
+type Behaviour = typeof BEHAVIOURS[number];
+/** Enough for a probe that hangs, the longest pause, and two mute sockets. */
+const SETTLED_MS = 3 * limits.socketProbeMsMax;
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** One kind of link. An open link echoes frames, and ends if its network stops working. */
+function wire(via: 'websocket' | 'http') {
+  const state = { behaviour: 'works' as Behaviour, attempts: 0, open: new Set<() => void>() };
+  const connect: Connect = (events) => {
+    const { behaviour } = state;
+    state.attempts++;
+    const later = (delayMs: number, task: () => void) => setTimeout(() => state.open.has(end) && task(), delayMs);
+    const end = (): void => void later(1, () => state.open.delete(end) && events.closed(via));
+    state.open.add(end);
+    const link: Link = {
+      via, close: end, send: (frame) => behaviour === 'mute' || later(50, () => events.received(frame)),
+    };
+    if (behaviour === 'refused') end();
+    else if (behaviour !== 'hangs') later(behaviour === 'slow' ? 2 * limits.socketPatienceMs : 50, () => events.opened(link));
+    return () => state.open.delete(end);
+  };
+  const become = (behaviour: Behaviour): void => {
+    state.behaviour = behaviour;
+    if (behaviour !== 'works') for (const end of state.open) end();
+  };
+  return { state, connect, become };
+}
+
+/** Keeps a link up as a session does, and checks the order of each attempt's events. */
+function client() {
+  const socket = wire('websocket');
+  const http = wire('http');
+  const connect = withFallback(socket.connect, untilSocketWorks(http.connect, socket.connect, systemClock), systemClock);
+  const seen: { via?: string | undefined; attempts: number; stop?: () => void } = { attempts: 0 };
+  const attempt = (): void => {
+    let link: Link | undefined;
+    let isOver = false;
+    seen.attempts++;
+    const again = (): void => {
+      seen.stop?.();
+      const pause = setTimeout(attempt, 1_000);
+      seen.stop = () => clearTimeout(pause);
+    };
+    const deadline = setTimeout(again, limits.connectTimeoutMs);
+    const abandon = connect({
+      opened(opened) {
+        expect([isOver, link]).toEqual([false, undefined]);
+        (link = opened).send('hello');
+      },
+      received() {
+        expect(isOver).toBe(false);
+        clearTimeout(deadline);
+        seen.via = link?.via;
+      },
+      closed() {
+        expect(isOver).toBe(false);
+        again();
+      },
+    }, 'wss://a.example/sync');
+    seen.stop = () => {
+      isOver = true;
+      seen.via = undefined;
+      clearTimeout(deadline);
+      abandon();
+    };
+  };
+  return { socket, http, seen, start: attempt };
+}
+
+describe('the choice between a socket and HTTP', () => {
+  it('never tries HTTP while sockets work', () => {
+    const { socket, http, seen, start } = client();
+    start();
+    vi.advanceTimersByTime(SETTLED_MS);
+    for (const end of socket.state.open) end();
+    vi.advanceTimersByTime(SETTLED_MS);
+    expect([seen.via, http.state.attempts]).toEqual(['websocket', 0]);
+  });
+
+  it('leaves HTTP within seconds if the socket has failed only because the server was starting', () => {
+    const { socket, seen, start } = client();
+    socket.become('refused');
+    start();
+    vi.advanceTimersByTime(200);
+    socket.become('works');
+    expect(seen.via).toBe('http');
+    vi.advanceTimersByTime(6_000);
+    expect(seen.via).toBe('websocket');
+  });
+
+  it('settles on the best link after any changes of the network, and leaves nothing open', () => {
+    for (let seed = 1; seed <= 100; seed++) {
+      const random = seededRandom(seed);
+      const pick = (): Behaviour => BEHAVIOURS[Math.floor(random() * BEHAVIOURS.length)] ?? 'works';
+      const carries = ({ state }: ReturnType<typeof wire>): boolean => ['works', 'slow'].includes(state.behaviour);
+      const { socket, http, seen, start } = client();
+      start();
+      for (let change = 0; change < 6; change++) {
+        vi.advanceTimersByTime(random() ** 3 * SETTLED_MS);
+        socket.become(pick());
+        http.become(pick());
+      }
+      vi.advanceTimersByTime(SETTLED_MS);
+      const { attempts } = seen;
+      vi.advanceTimersByTime(SETTLED_MS);
+      const best = carries(socket) ? 'websocket' : carries(http) ? 'http' : undefined;
+      const world = `seed ${seed}: socket ${socket.state.behaviour}, HTTP ${http.state.behaviour}`;
+      expect(seen.via, world).toBe(best);
+      if (best !== undefined) expect(seen.attempts, world).toBe(attempts);
+      seen.stop?.();
+      vi.advanceTimersByTime(limits.connectTimeoutMs);
+      expect([socket.state.open.size, http.state.open.size, vi.getTimerCount()], world).toEqual([0, 0, 0]);
+    }
+  });
+});
