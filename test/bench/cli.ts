@@ -13,6 +13,7 @@ import { measureCluster } from './cluster.js';
 import { measureCore } from './core.js';
 import { measureEndToEnd } from './end-to-end.js';
 import { measureEngines } from './engines.js';
+import { measureFallback } from './fallback.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFastChanges } from './fast-changes.js';
 import { measureFiles } from './files.js';
@@ -62,6 +63,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'end-to-end': (flags) =>
     documented('end-to-end', (options) => measureEndToEnd({ ...flags, ...options }))(flags),
   bytes: documented('bytes', measureBytes),
+  fallback: documented('fallback', measureFallback),
   commit: inTurn(partsOfCommit),
   ...partsOfCommit,
   backends: inTurn(partsOfBackends),
@@ -115,7 +117,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

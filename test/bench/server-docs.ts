@@ -120,6 +120,14 @@ export const TABLES = {
       ofBytes('behind the router of a cluster with partitions', 'routed', figure),
       ofBytes('on PostgreSQL', 'postgres', figure),
     ]),
+  fallback: [[
+    ['one write with one reader', 'HTTP', 'WebSocket', 'ratio'],
+    ...([
+      ['until the author has the commit, ms', 'commit_ms'], ['until the reader shows it, ms', 'reader_ms'],
+      ["the server's main thread, µs", 'main_us'],
+    ] as const).map(([title, figure]): [string, ...Cell[]] =>
+      [title, `http.${figure}`, `websocket.${figure}`, [`http.${figure}`, `websocket.${figure}`]]),
+  ]],
   storm: [[
     ['devices that arrive at once', 'until all are in sync, s', 'processor time for each, ms', 'health check, ms', 'heap, MB'],
     ofStorm('1,000 return to 100 teams with 30 commits each', 'young'),
