@@ -384,3 +384,22 @@ describe('blanks where the standard forbids them', () => {
     expect(result.events[0]?.notes).toBe('a; b = c');
   });
 });
+
+describe('an event that repeats and has a RECURRENCE-ID', () => {
+  const weekly = (id: string) => event('DTSTART:20260302T090000Z', 'DURATION:PT1H', 'RRULE:FREQ=WEEKLY;COUNT=4', `RECURRENCE-ID:${id}`);
+
+  it('is the series if that is its own start, and no other event is', () => {
+    const result = read(weekly('20260302T090000Z'));
+    expect(starts(result, 'x').map((start) => start.slice(5, 10))).toEqual(['03-02', '03-09', '03-16', '03-23']);
+    expect(result.problems).toEqual([]);
+  });
+
+  it.each([
+    ['it names another date', weekly('20260301T090000Z')],
+    ['the series is in the file, too', `${weekly('20260302T090000Z')}\n${event('DTSTART:20260302T090000Z', 'DURATION:PT1H', 'RRULE:FREQ=DAILY;COUNT=1')}`],
+  ])('has its rule listed as a problem if %s', (_, text) => {
+    const result = read(text);
+    expect(result.events).toHaveLength(1);
+    expect(result.problems).toMatchObject([{ line: 2, reason: expect.stringContaining('repetition') }]);
+  });
+});

@@ -143,6 +143,19 @@ function byUid(events: readonly ParsedEvent[]): (readonly ParsedEvent[])[] {
   return [...found.values()];
 }
 
+/**
+ * Some programs give a series a RECURRENCE-ID that names its own start. If no event is without one,
+ * and only the versions of one event repeat, then that event is the series.
+ */
+function withSeriesOf(same: readonly ParsedEvent[]): readonly ParsedEvent[] {
+  if (same.some(({ replaces }) => replaces === undefined)) return same;
+  const repeating = same.filter(isSeries);
+  const times = repeating.flatMap(({ start, replaces = start }) => [start, replaces].map(instantOf));
+  if (new Set(times).size !== 1) return same;
+  return same.map((event) =>
+    (isSeries(event) ? { ...event, replaces: undefined, isForLater: false, unsaid: [] } : event));
+}
+
 const refused = (reason: string): ReadResult =>
   ({ events: [], calledOff: [], unknownZones: [], problems: [{ line: 1, reason }] });
 
@@ -162,6 +175,7 @@ export function readCalendar(file: string | Uint8Array, options: ReadOptions): R
   const zones = readZones(blocks, options, problems);
   const { events: parsed, unknownZones, lost } = readEvents(blocks, zones, problems);
   const found = byUid(parsed)
+    .map(withSeriesOf)
     .flatMap((same) => eventsOf(same, lost.get(same[0]?.uid ?? '') ?? [], options, problems))
     .sort((a, b) => a.event.line - b.event.line);
   const eventsWhere = (isOff: boolean): CalendarEvent[] =>
@@ -266,6 +280,8 @@ function eventsOf(
   }
   const changes = [...versions].flatMap(([original, events]): Change[] => {
     const newest = newestOf(events, problems);
+    if (newest && isSeries(newest) && repetitionOf(newest) !== (first && repetitionOf(first)))
+      problems.push({ line: newest.line, reason: RULE_IGNORED });
     const event = newest && completed({ original, event: newest }, first, problems);
     return event === undefined ? [] : [{ original, event }];
   });
@@ -311,6 +327,12 @@ function eventsOf(
   }));
 }
 
+/** Some programs copy the series' rule into each changed date, and then nothing is left out. */
+const repetitionOf = ({ rules, extra }: ParsedEvent): string =>
+  JSON.stringify([rules.map(({ text, until }) => [text, until]), extra.map(instantOf)]);
+
+const RULE_IGNORED = 'This event changes a date of a series, but also has a repetition of its own, '
+  + 'which is left out';
 const LATER_UNKNOWN = 'This event also changes all later dates of a series. They are left out, '
   + 'because the series is not in the file';
 
