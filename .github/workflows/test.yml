@@ -25,12 +25,12 @@ jobs:
         include:
           - { os: ubuntu-latest, command: npm run check }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           # Some tests read the history of the repository.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v5
         with:
           node-version-file: .nvmrc
           cache: npm
