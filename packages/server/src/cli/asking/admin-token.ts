@@ -24,6 +24,7 @@ export function adminToken({ clusterSecretFile, adminTokenFile }: ProofFlags): s
   }
   throw new OxbowError(
     'config-invalid',
-    'Cannot prove that you may: give --cluster-secret-file or --admin-token-file, as to serve.',
+    'This command needs admin rights on the server. Pass --admin-token-file or --cluster-secret-file, ' +
+      'with the same file that you gave to `oxbow serve`.',
   );
 }
