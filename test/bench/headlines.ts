@@ -33,7 +33,7 @@ const ETCD = { section: 'Beside etcd', others: ['etcd'] };
 
 const HEADLINES: readonly Headline[] = [
   { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, runs: { Hocuspocus: [2, 3.1, 3.3] }, isInReadme: true },
-  { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, isInReadme: true },
+  { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, runs: { Hocuspocus: [1.5, 1.9] }, isInReadme: true },
   { what: 'the same at a light load', row: 'the same with only', ...SYNC, runs: { Hocuspocus: [2, 2.9] } },
   { what: 'memory of the server', row: 'their memory', ...SYNC },
   { what: 'bytes of a first load, with the default settings', row: 'first load', ...SYNC, isExact: true },
@@ -42,7 +42,7 @@ const HEADLINES: readonly Headline[] = [
   { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to open one day out of 50,000 rows', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], isInReadme: true },
-  { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], isInReadme: true },
+  { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], runs: { 'Yjs (y-indexeddb)': [1.9, 3.3] }, isInReadme: true },
   { what: 'weight of a first page', section: BROWSER, row: 'Weight of a first page', others: ['Replicache', 'RxDB (Dexie)'], isExact: true },
   { what: 'processor time per commit, 1 writer', row: '1 writer: processor', ...ETCD },
   { what: 'processor time per commit, 64 writers', row: '64 writers: processor', ...ETCD },

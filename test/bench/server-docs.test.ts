@@ -41,11 +41,11 @@ test('a time within the noise is level, but a weight with the same ratio is not'
   const summary = withHeadlines(`<!-- headlines --><!-- end -->
 ## Sync servers
 | | Oxbow | Zero | Hocuspocus |
-| processor time | 120 | 150 | 100 |
+| their memory | 120 | 150 | 100 |
 | weight of the client | 120 | 150 | 100 |
 
 `);
-  expect(summary).toContain('clients](#sync-servers) |  | 0.8 × Zero, 1.2 × Hocuspocus |  |');
+  expect(summary).toContain('server](#sync-servers) |  | 0.8 × Zero, 1.2 × Hocuspocus |  |');
   expect(summary).toContain('client](#sync-servers) | 0.8 × Zero |  | 1.2 × Hocuspocus |');
 });
 
