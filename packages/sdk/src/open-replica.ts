@@ -101,7 +101,7 @@ export async function openReplica<A extends AppDefinition>(
   options: OpenOptions<A>,
 ): Promise<Replica<A>> {
   mustHaveBuiltIns();
-  const usage = 'openReplica({ app, storage, sync: [server(url)] })';
+  const usage = explain('openReplica({ app, storage, sync: [server(url)] })');
   mustBeOptions(options, usage);
   const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
   const { dev = isDevelopment() } = options;

@@ -192,7 +192,7 @@ export class Space<A extends AppDefinition> {
    * ```
    */
   async read<R>(fn: (tx: ReadTx<A>) => R, options: ReadOptions = {}): Promise<R> {
-    const usage = 'space.read((tx) => …, { timeoutMs })';
+    const usage = explain('space.read((tx) => …, { timeoutMs })');
     mustBeFunction(fn, usage);
     mustBeOptions(options, usage);
     const { timeoutMs = 5_000 } = options;

@@ -16,6 +16,7 @@ import {
   type Ack, type BarrierMessage, type Message, type ReplicaId, type SpaceId,
   type SpaceMessage, type UpdateId, type Welcome,
 } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import { kindNamedIn, type FrameKind } from '../protocol/wire/frames.js';
 import { SLICES } from '../protocol/wire/message.js';
 import { seededRandom } from './primitives/backoff.js';
@@ -735,7 +736,7 @@ implements SessionOwner, SyncLinkOwner {
 
   #mustBeOpen(space: SpaceId): OpenSpace<A> {
     const open = this.spaces.get(space);
-    invariant(open, 'the space is open');
+    invariant(open, explain('the space is open'));
     return open;
   }
 

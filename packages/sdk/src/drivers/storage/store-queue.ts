@@ -32,7 +32,7 @@ export function refusal(ops: readonly StoreOp[]): OxbowError | undefined {
 /** The error of a write that was requested with `unless`, if the store has that key. */
 export const keyTaken = (key: string, cause?: unknown): OxbowError => new OxbowError(
   'store-key-taken',
-  `The store has ${JSON.stringify(key)}, so nothing was written.`,
+  explain(() => `The store has ${JSON.stringify(key)}, so nothing was written.`),
   { cause },
 );
 
@@ -150,8 +150,8 @@ export class StoreQueue {
   #busy(): OxbowError {
     return new OxbowError(
       'store-busy',
-      `The store '${this.#name}' has ${limits.storeJobsMax} jobs waiting. ` +
-        'Wait for some of them.',
+      explain(() => `The store '${this.#name}' has ${limits.storeJobsMax} jobs waiting. ` +
+        'Wait for some of them.'),
     );
   }
 }

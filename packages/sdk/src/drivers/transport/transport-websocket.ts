@@ -133,9 +133,9 @@ function mustBeSome(urls: readonly string[]): readonly [string, ...string[]] {
   const [first, ...others] = urls;
   const isFew = urls.length <= limits.addressesMax;
   if (first !== undefined && isFew && bad === undefined) return [first, ...others];
-  const problem = bad === undefined
+  const problem = explain(() => (bad === undefined
     ? `A server has 1 to ${limits.addressesMax} addresses, not ${urls.length}.`
-    : `'${withoutQuery(bad)}' is not the address of a server.`;
+    : `'${withoutQuery(bad)}' is not the address of a server.`));
   throw new OxbowError('bad-server-url', explain(() => `${problem} Use a ws: or wss: URL.`));
 }
 

@@ -1,5 +1,6 @@
 /** The implementation of `tx.<table>`. Its type for apps is `TableTx` (inference.ts). */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
@@ -59,7 +60,7 @@ export class TableAccess {
     if (old === undefined) {
       throw new OxbowError(
         'row-missing',
-        `Cannot update '${name}': there is no row with the key ${String(key)}. Use put(), or check has() first.`,
+        explain(() => `Cannot update '${name}': there is no row with the key ${String(key)}. Use put(), or check has() first.`),
       );
     }
     this.#part.mustBeMigrated(text, old);
@@ -86,7 +87,7 @@ export class TableAccess {
     const { shape } = this.#part;
     const index = shape.indexes.find((candidate) => candidate.name === name);
     if (index === undefined) {
-      throw new OxbowError('bad-query', `Table '${shape.name}' has no index '${name}'.`);
+      throw new OxbowError('bad-query', explain(() => `Table '${shape.name}' has no index '${name}'.`));
     }
     this.#part.mustHaveNoFailedRow();
     const { fields, list } = index;
@@ -97,7 +98,7 @@ export class TableAccess {
     const { shape: { name, writer }, transaction } = this.#part;
     transaction.stepToWrite();
     if (writer === undefined || writer === transaction.call?.update.name) return;
-    throw new OxbowError('table-mirrored', `Cannot write to '${name}': a database owns it. Write there.`);
+    throw new OxbowError('table-mirrored', explain(() => `Cannot write to '${name}': a database owns it. Write there.`));
   }
 
   #store(input: object, update?: Patched): void {

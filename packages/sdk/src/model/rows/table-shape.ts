@@ -3,7 +3,6 @@
  * index key of a row. Client and server share this code.
  */
 import { OxbowError } from '../../protocol/index.js';
-import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { afterPlace, fieldText, indexKey, keyText, partText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
@@ -189,7 +188,7 @@ function checkEntries(table: string, index: string, list: ListPart, row: Row): v
   if (former !== undefined && new Set(former).size <= modelLimits.entriesPerRowMax) return;
   throw new OxbowError(
     'bad-key',
-    explain(() => `A row of '${table}' has ${size} entries in index '${index}', at most ${max}. ` +
-      'Split it into several rows.'),
+    `A row of '${table}' has ${size} entries in index '${index}', at most ${max}. ` +
+      'Split it into several rows.',
   );
 }

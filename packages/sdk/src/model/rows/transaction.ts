@@ -7,6 +7,7 @@
  * not count.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
@@ -172,7 +173,7 @@ export class Transaction {
     if (this.isWriting) return;
     throw new OxbowError(
       'tx-read-only',
-      'Cannot write in a query, check or authorize. Write in apply, merge or server.after.',
+      explain('Cannot write in a query, check or authorize. Write in apply, merge or server.after.'),
     );
   }
 
@@ -219,7 +220,7 @@ export class Transaction {
     if (this.call !== undefined) return this.call;
     throw new OxbowError(
       'tx-query',
-      'A query has no tx.now, tx.user, tx.id or tx.random. Pass in the values that it needs.',
+      explain('A query has no tx.now, tx.user, tx.id or tx.random. Pass in the values that it needs.'),
     );
   }
 
@@ -279,5 +280,5 @@ export class Transaction {
 const ended = (): OxbowError =>
   new OxbowError(
     'tx-ended',
-    'A transaction was used after its end. Take what you need while it runs.',
+    explain('A transaction was used after its end. Take what you need while it runs.'),
   );

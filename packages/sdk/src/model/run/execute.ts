@@ -8,6 +8,7 @@
  * updates after it.
  */
 import { calledAt, errorMessage, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { Outcome, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import type {
@@ -189,7 +190,7 @@ function tryEach(run: Run, alternatives: readonly Value[]): Outcome | undefined 
 
 export function alternativesIn(result: readonly Value[]): readonly Value[] {
   const offered: unknown = mustBeDone(result);
-  if (!Array.isArray(offered)) throw misbehaved('alternatives must return a list of arguments');
+  if (!Array.isArray(offered)) throw misbehaved(explain('alternatives must return a list of arguments'));
   if (offered.length > modelLimits.alternativesMax) {
     throw new OxbowError(
       'limit-exceeded',
@@ -255,7 +256,7 @@ function refusal<C>(
   if (verdict === false) return name === 'check' ? CHECK_FAILED : FORBIDDEN;
   if (verdict instanceof Rejection) return verdict;
   mustBeDone(verdict);
-  throw misbehaved(`${name} must return true, false or reject(…)`);
+  throw misbehaved(explain(() => `${name} must return true, false or reject(…)`));
 }
 
 const misbehaved = (what: string): OxbowError => new OxbowError('bad-mutation', `${what}.`);

@@ -5,6 +5,7 @@
  * text.
  */
 import { isForbiddenKey, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { isDate, isMap, isRecord, isSet } from '../../protocol/data/any-realm.js';
 import { badInstance, badValue } from '../../protocol/data/value.js';
@@ -159,7 +160,7 @@ function weigh(chars: number): void {
   if (units > modelLimits.valueUnitsMax) {
     throw new OxbowError(
       'value-too-large',
-      `A value is too large: more than ${modelLimits.valueUnitsMax} chars. Split it over several rows.`,
+      explain(() => `A value is too large: more than ${modelLimits.valueUnitsMax} chars. Split it over several rows.`),
     );
   }
 }

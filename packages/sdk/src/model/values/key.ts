@@ -196,7 +196,7 @@ const bits = new DataView(new ArrayBuffer(8));
  * them, because the text that follows a number always sorts below every digit.
  */
 function numberDigits(value: number): string {
-  if (Number.isNaN(value)) throw badKey('NaN or an invalid date');
+  if (Number.isNaN(value)) throw badKey(explain('NaN or an invalid date'));
   // Adding 0 turns -0 into 0, because both are the same key.
   bits.setFloat64(0, value + 0);
   let high = bits.getUint32(0);

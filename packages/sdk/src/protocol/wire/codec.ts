@@ -66,7 +66,7 @@ function readMessage(value: unknown, kinds?: ReadonlySet<Message['kind']>): Mess
   // reason: the value may be anything; the default branch refuses unknown kinds.
   const kind = fields.kind as Message['kind'];
   if (kinds?.has(kind) === false) {
-    throw new OxbowError('unexpected-message', 'Such a message is not expected now.');
+    throw new OxbowError('unexpected-message', explain('Such a message is not expected now.'));
   }
   switch (kind) {
     case 'updates':

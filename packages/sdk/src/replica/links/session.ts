@@ -12,6 +12,7 @@ import {
   SMALL_MESSAGES,
   type Ack, type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { QUIET } from '../../protocol/wire/message.js';
 import { Addresses } from './addresses.js';
@@ -521,7 +522,7 @@ export class Session {
         this.#onWelcome(message, now);
         return false;
       case 'hello':
-        this.refuse(unexpected('A server must not send a hello.'), now);
+        this.refuse(unexpected(explain('A server must not send a hello.')), now);
         return false;
       case 'fail':
         if (message.space !== undefined) return this.isLive;
@@ -656,7 +657,7 @@ export class Session {
   #onWelcome(welcome: Welcome, now: number): void {
     if (this.#state.kind !== 'greeting') {
       // A second welcome is no mistake: some networks duplicate frames.
-      if (this.#state.kind !== 'live') this.refuse(unexpected('A welcome without a hello.'), now);
+      if (this.#state.kind !== 'live') this.refuse(unexpected(explain('A welcome without a hello.')), now);
       else if (welcome.renewal !== undefined) {
         this.#renewal = welcome.renewal;
         this.#askToken();
@@ -689,7 +690,7 @@ export class Session {
 
   #isForSpaces(message: Message, now: number): boolean {
     if (this.isLive) return true;
-    this.refuse(unexpected(`'${message.kind}' before the welcome.`), now);
+    this.refuse(unexpected(explain(() => `'${message.kind}' before the welcome.`)), now);
     return false;
   }
 
@@ -833,7 +834,7 @@ const tooLargeForProxy = (): OxbowError => new OxbowError(
 );
 
 const unexpected = (problem: string): OxbowError =>
-  new OxbowError('unexpected-message', `${problem} Update the other side.`);
+  new OxbowError('unexpected-message', explain(() => `${problem} Update the other side.`));
 
 /**
  * How long to wait after a refusal. The server names a time if the reason will pass by itself. For

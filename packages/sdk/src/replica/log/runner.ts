@@ -11,6 +11,7 @@ import type {
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';
 import type { RowMigrations } from './row-migrations.js';
@@ -69,7 +70,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     if (!isRunning) return;
     throw new OxbowError(
       `${what}-in-query`,
-      `Cannot ${what} within a query or a mutation. Use the tx that you are given, or do it afterwards.`,
+      explain(() => `Cannot ${what} within a query or a mutation. Use the tx that you are given, or do it afterwards.`),
     );
   }
 

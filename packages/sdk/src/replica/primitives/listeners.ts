@@ -3,6 +3,7 @@
  * are still called.
  */
 import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 
 export type Report = (error: OxbowError) => void;
 
@@ -41,6 +42,6 @@ function callOne(fn: () => void, report: Report): void {
   try {
     fn();
   } catch (cause) {
-    report(new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}`, { cause }));
+    report(new OxbowError('listener-failed', explain(() => `A subscriber threw: ${errorMessage(cause)}`), { cause }));
   }
 }

@@ -6,6 +6,7 @@
 import { neededBy } from '../../model/index.js';
 import type { ReadSet } from '../../model/index.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import { needsMax } from '../../protocol/data/limits.js';
 import type { Effect, Needs, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
@@ -92,8 +93,8 @@ export function needsOf(
   if (needed.size > needsMax) {
     throw new OxbowError(
       'too-many-needed',
-      `This depends on ${needed.size} updates that are not committed yet. The limit is ` +
-        `${needsMax}. Sync first.`,
+      explain(() => `This depends on ${needed.size} updates that are not committed yet. The limit is ` +
+        `${needsMax}. Sync first.`),
     );
   }
   const seqs: Record<ReplicaId, number[]> = {};

@@ -12,6 +12,7 @@ import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../mode
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import { calledAt } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LastCommits, LedgerLine, Mark, Outcome,
@@ -308,7 +309,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   retry(id: UpdateId, args: Value, now: number): Receipt {
     const record = this.#state.conflicts.get(id);
     if (record === undefined) {
-      throw new OxbowError('conflict-unknown', 'This conflict is no longer in the list. Call the mutation again.');
+      throw new OxbowError('conflict-unknown', explain('This conflict is no longer in the list. Call the mutation again.'));
     }
     const again = args === undefined ? this.#state.runner.migrate(record) : args;
     const done = record.changed && sameValue(again, this.askedFor(record)) && this.receipt(id);

@@ -7,6 +7,7 @@ import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
@@ -82,7 +83,7 @@ export function mustHaveRoom(
   { layers: { log }, ids }: Pick<SpaceState<AppDefinition>, 'layers' | 'ids'>, count: number,
 ): void {
   if (log.countOf(ids.replica) + count <= limits.ownPendingMax) return;
-  throw misuse('too-many-pending', `More than ${limits.ownPendingMax} updates wait. Sync first.`);
+  throw misuse('too-many-pending', explain(() => `More than ${limits.ownPendingMax} updates wait. Sync first.`));
 }
 
 /**
