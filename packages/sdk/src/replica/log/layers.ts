@@ -149,6 +149,7 @@ export function isCalm(layers: Layers, above: Touches): boolean {
 export function run(
   layers: Layers, entry: LogEntry, reader: Reader, others?: NamedSpaces,
 ): Execution {
+  layers.log.reruns += 1;
   entry.refusal = refusalOf(layers, entry);
   return layers.runner.run(entry, reader, others);
 }

@@ -251,6 +251,8 @@ export class TentativeLog {
    * depend on other updates.
    */
   readonly watched = new Set<LogEntry>();
+  /** Grows whenever an update runs, except for the first run of a new own one. */
+  reruns = 0;
   /** The updates of each replica, by sequence number. */
   readonly #held = new Map<ReplicaId, Held>();
   /** The updates that have got new ids, by their first ones. */

@@ -7,7 +7,7 @@
  * readers there. An id that is only copied brings no file along, for the same reason.
  */
 import { OxbowError, type FileId, type SpaceId } from '../../../protocol/index.js';
-import type { LogEntry } from '../../../replica/log/log.js';
+import type { LogEntry, TentativeLog } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { lacksRight } from '../../../replica/primitives/stall.js';
 import { UNNAMED_MS } from './cache.js';
@@ -43,8 +43,8 @@ export class Moves {
   readonly #parts: MoveParts;
   /** The executions of updates that were looked at. */
   readonly #seen = new WeakSet<object>();
-  /** The sum of the commit numbers of the open spaces at the last look. */
-  #commits = 0;
+  /** How often each log had run an update again at the last look. */
+  readonly #reruns = new WeakMap<TentativeLog, number>();
   readonly #running = new Set<string>();
   /** The places of the moves for which an update waits. They do not wait for pending updates. */
   readonly #urgent = new Set<string>();
@@ -60,14 +60,13 @@ export class Moves {
   noteUpdates(): void {
     const { joint, spaces } = this.#parts.machine;
     if (joint === undefined) return;
-    let commits = 0;
-    for (const { replica } of spaces.values()) commits += replica.csn;
-    // After a commit, any update may have run again with other rows.
-    const isRebased = commits !== this.#commits;
-    this.#commits = commits;
     const found: (readonly [SpaceId, LogEntry])[] = [];
     for (const { space, replica } of spaces.values()) {
-      const log = replica.insides.state.layers.log.all;
+      const { log: tentative } = replica.insides.state.layers;
+      // An update that has run again may have other rows, wherever it is in the log.
+      const isRebased = this.#reruns.get(tentative) !== tentative.reruns;
+      this.#reruns.set(tentative, tentative.reruns);
+      const log = tentative.all;
       const known = isRebased ? -1 : log.findLastIndex((entry) => this.#seen.has(entry.execution));
       for (const entry of log.slice(known + 1)) {
         const { execution, isAwaited, isPart } = entry;
