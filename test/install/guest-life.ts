@@ -69,7 +69,7 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
   const annAsGuest = await guestOf(ann.context());
   await follow(ann, 'Create an account');
   await shoot(ann, 'guest-sign-up');
-  await ann.getByLabel('Name').fill('Ann');
+  await ann.getByLabel('Name', { exact: true }).fill('Ann');
   await submit(ann, 'ann@example.com', 'Create an account');
   for (const page of [ann, annsTab]) await mustShow(page, 'Ann · Online');
   await expect.poll(() => stores(ann)).toEqual([annAsGuest?.id]);
@@ -81,7 +81,6 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
 
   await signInAndCloseEarly(app, origin, laptop, annAsGuest?.id);
   await leaveEarly(app, origin);
-  await tryOverPlainHttp(app, origin);
 
   // Neither her ID nor her secret gets anybody her ID, not even after she has deleted her account.
   async function idAfterSignUp(email: string, secret = ''): Promise<string> {
@@ -100,6 +99,7 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
   ids.push(await idAfterSignUp('c@example.com', annAsGuest?.secret));
   expect(ids).not.toContain(annAsGuest?.id);
   await laptop.context().close();
+  await tryOverPlainHttp(app, origin);
   await server.stop();
 }
 

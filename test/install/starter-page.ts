@@ -69,7 +69,7 @@ export async function becomeGuest(page: Page): Promise<Page> {
 export async function createAccount(page: Page, name: string, email: string): Promise<void> {
   // A guest has a link instead of the button.
   if (!page.url().includes('#invitation')) await page.getByText('Create an account', { exact: true }).click();
-  await page.getByLabel('Name').fill(name);
+  await page.getByLabel('Name', { exact: true }).fill(name);
   await submit(page, email, 'Create an account');
 }
 
@@ -136,6 +136,8 @@ export const stored = (page: Page): Promise<string> => page.evaluate(async () =>
   });
   const values: unknown[] = [];
   for (const { name = '' } of await indexedDB.databases()) {
+    // Over plain HTTP, the SDK uses an empty database as a lock.
+    if (name.startsWith('lock:')) continue;
     const database = await done(indexedDB.open(name));
     for (const store of Array.from(database.objectStoreNames)) {
       values.push(await done(database.transaction(store).objectStore(store).getAll()));
