@@ -28,7 +28,7 @@ describe.concurrent('a release', () => {
     await fails(['a', 'b', 'c'].map(() => 'mirror-row-refused'));
     await has('amount, note', 'a9 c9 d1!');
     await deploy(appOf(2, step));
-    await has('amount, note', 'a9! c1! d1!');
+    await has('product, amount, note', 'a19! c29! d11!');
     await fails([]);
   });
 
@@ -59,14 +59,6 @@ describe.concurrent('a release', () => {
     await edit([order('d')]);
     await start(writing({ row: ({ product, amount }) => ({ product, amount, note: 'Ann' }) }));
     await has('amount, note', 'a2Bob b2Ann c1Ann d1Ann');
-  });
-
-  test('rewrites no row because `row` reads the clock', async (context) => {
-    const clock = () => ({ product: Math.floor(performance.now() / 1_000), note: new Date() });
-    const { start, edit, sees } = await copied(context, writing({ row: (one) => ({ ...clock(), amount: one.amount }) }));
-    await edit([order('d')]);
-    await start(writing({ row: ({ amount }) => ({ ...clock(), amount }) }));
-    await sees('d1');
   });
 });
 

@@ -32,10 +32,37 @@ describe.concurrent('a release', () => {
     await has('remark', 'a b! c! d!');
   });
 
-  test.for(['`row`', 'a migration'])('that changes a column by %s takes only the edits of copied fields for edits', async (how, context) => {
-    const { sql, start, deploy, edit, shopOf, has, fails } = await copied(context);
+  test.for([
+    ['computes differently', '', { amount: 5 }, 'amount', 'a9 c5'],
+    ['adds to `row`', "update orders set note = 'ours' where id = 'a'", { note: undefined }, 'note', 'aours c'],
+    ['fills for the first time', "update orders set note = 'ours' where id = 'a'", { note: '!' }, 'note', 'aours c!'],
+  ] as const)("keeps and reports the team's value in a column that it %s", async ([, text, more, column, rows], context) => {
+    const { stage, sql, start, has, fails, status } = await copied(context);
+    await sql(TEAM + text);
+    await start(writing({ row: ({ product, amount }) => ({ product, amount, ...more }) }));
+    await fails(['mirror-rows-differ']);
+    await has(column, rows);
+    context.expect((await status()).failures[0]?.message).toMatch(`keeps its values of ${column} in 1 of the rows of 'shop/1', such as "a",`);
+    await context.expect.poll(() => stage.reports.map(({ error }) => error.code)).toContain('mirror-rows-differ');
+    await sql(REQUEST);
+    await has('amount', 'amount' in more ? 'a5 b5 c5' : 'a1 b1 c1');
+    await fails([]);
+  });
+
+  test.for(['edited', 'moved'])('that hands a column over keeps its value in the only row of a space, which was %s meanwhile', async (how, context) => {
+    const noting = writing({ row: ({ product, amount }) => ({ product, amount, note: '!' }) });
+    const { start, edit, move, has, fails } = await copied(context, noting);
+    await edit(how === 'edited' ? [order('a', 2)] : [], ['b', 'c']);
+    if (how === 'moved') await move('a', 'shop/1', 'shop/2');
+    await start(writing({}));
+    await has('amount, space, note', how === 'edited' ? 'a2shop/1!' : 'a1shop/2!');
+    await fails(['mirror-rows-differ']);
+  });
+
+  test.for(['`row`', 'a migration'])('that changes a column by %s during edits leaves what the team has changed, and reports its deleted rows', async (how, context) => {
+    const { sql, start, deploy, edit, shopOf, has, fails, status } = await copied(context);
     const starred = (product: number, stars: number) => ['a', 'b'].map((id) => ({ ...order(id), product, stars }));
-    await sql(`${TEAM} delete from orders where id = 'c'`);
+    await sql(TEAM);
     await edit([...starred(1, 1), order('c', 2)]);
     if (how === 'a migration') {
       await deploy(appOf(2, (row) => ({ ...row, product: 7 })));
@@ -43,7 +70,8 @@ describe.concurrent('a release', () => {
     }
     await start(writing(how === '`row`' ? { row: ({ amount }) => ({ product: 7, amount }) } : {}));
     await has('product, amount', 'a79 c72');
-    await fails([]);
+    await fails(['mirror-rows-differ']);
+    context.expect((await status()).failures[0]?.message).toMatch(/orders lacks 1 .* "b"\./);
   });
 
   test("keeps the team's value if `row` returns the same one in another form", async (context) => {

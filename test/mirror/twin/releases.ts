@@ -16,6 +16,8 @@ export interface Release {
   readonly fields: readonly string[];
   readonly tax: number;
   readonly copiesAssignee: boolean;
+  /** The team has filled `note` before it first enters `row`. */
+  readonly copiesNote: boolean;
   readonly copiesLabels: boolean;
   /** Which of two source texts `row` has. */
   readonly isReworded: boolean;
@@ -25,7 +27,7 @@ export const ODD_TICKETS = ['t1', 't2', 't3'];
 
 export const FIRST_RELEASE: Release = {
   steps: [], isFaulty: false, table: 'tickets', titleColumn: 'title', fields: [], tax: 0,
-  copiesAssignee: true, copiesLabels: false, isReworded: false,
+  copiesAssignee: true, copiesNote: false, copiesLabels: false, isReworded: false,
 };
 
 /** Returns the release with the SQL that the team runs for it. */
@@ -41,18 +43,26 @@ export function nextRelease(random: Random, old: Release): { release: Release; s
   maybe({ steps: [...release.steps, (row) => (Number(row.cents) % 2 === 0 ? { ...row, cents: Number(row.cents) * 10 } : row)] });
   maybe({ titleColumn }, `alter table ${old.table} rename ${old.titleColumn} to ${titleColumn};`);
   maybe({ table }, `alter table ${old.table} rename to ${table};`);
-  maybe({ copiesAssignee: false });
+  maybe({ copiesAssignee: !old.copiesAssignee });
+  if (random.chance(0.6)) release = { ...release, copiesNote: !old.copiesNote };
   maybe({ copiesLabels: !old.copiesLabels });
   maybe({ isReworded: !old.isReworded, tax: old.tax + random.int(0, 1) });
+  // The manual asks for a new version or source text whenever `row` returns other columns.
+  const hasOtherColumns = (['titleColumn', 'copiesAssignee', 'copiesNote'] as const).some((name) => release[name] !== old[name]);
+  if (hasOtherColumns && isSameVersion(release, old)) release = { ...release, isReworded: !old.isReworded };
   const isFaulty = old === FIRST_RELEASE && release.steps.length > 0 && random.chance(0.5);
   return { release: { ...release, isFaulty }, sql };
 }
+
+export const isSameVersion = (a: Release, b: Release): boolean =>
+  a.steps.length === b.steps.length && a.isReworded === b.isReworded;
 
 export const columnsAt = (release: Release, ticket: Row): Readonly<Record<string, unknown>> => ({
   [release.titleColumn]: ticket.title,
   cents: Number(ticket.cents) + release.tax,
   ...Object.fromEntries(release.fields.map((field) => [field, ticket[field] ?? null])),
   ...(release.copiesAssignee && ticket.assignee !== null && { assignee: ticket.assignee }),
+  ...(release.copiesNote && { note: `about ${ticket.title}` }),
 });
 
 export function deploymentOf(release: Release) {
@@ -60,9 +70,7 @@ export function deploymentOf(release: Release) {
     if (release.isFaulty && ODD_TICKETS.includes(old.id)) throw new Error('an odd ticket');
     return step(old);
   }));
-  const row = release.isReworded
-    ? (one: Row) => ({ ...columnsAt(release, one), copied_at: new Date() })
-    : (ticket: Row) => ({ ...columnsAt(release, ticket), copied_at: new Date() });
+  const row = release.isReworded ? (one: Row) => columnsAt(release, one) : (ticket: Row) => columnsAt(release, ticket);
   const common = { key: 'id', spaceColumn: 'space' };
   const options: MirrorOptions<typeof app> = {
     ...OPTIONS,

@@ -91,7 +91,7 @@ export function schemaFrom(random: Random): string {
     create table invoices (${key()}, order_id text ${to('orders')});
     create table beats (id text primary key, space text, count int);
     create table audit (operation text, id text, revision int, transaction bigint default txid_current(), at serial);
-    create table tickets (id text primary key, space text, title text, cents int, assignee text, copied_at timestamptz);
+    create table tickets (id text primary key, space text, title text, cents int, assignee text, note text);
     create table labels (id text primary key, space text);
     create table ticket_audit (was jsonb, becomes jsonb);
 

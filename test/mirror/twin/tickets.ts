@@ -2,18 +2,22 @@
  * The rows that devices and the team both work on around a release. A trigger keeps each write of
  * the mirror with the old and the new row, and this checks them against the rule: without a commit
  * of a device or a confirmation, the mirror deletes no row, brings none back, and sets no column
- * whose computed value is unchanged.
+ * whose computed value is unchanged. And a release replaces no value of the team, but reports it.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type pg from 'pg';
 import type { Random } from '../../sim/world/random.js';
 import { after, type Rows } from './plain-backend.js';
-import { columnsAt, FIRST_RELEASE, ODD_TICKETS, type Release } from './releases.js';
+import { columnsAt, FIRST_RELEASE, isSameVersion, ODD_TICKETS, type Release } from './releases.js';
 import { SPACES, type Write } from './schema.js';
 import type { Placed } from './steps.js';
 
 type Columns = Readonly<Record<string, unknown>>;
 
 const ARCHIVE = 'archive/0';
+
+const isTeams = (name: string, value: unknown): boolean =>
+  value === 'ours' || value === -1 || (value === null && name.startsWith('title'));
 
 export class Tickets {
   release = FIRST_RELEASE;
@@ -30,6 +34,7 @@ export class Tickets {
   readonly #strayed = new Set<string>();
   /** The rows in which devices have changed a field that is not copied. */
   readonly #starred = new Set<string>();
+  readonly #moved = new Set<string>();
   #isTrimmed = false;
   #count = 0;
 
@@ -43,6 +48,7 @@ export class Tickets {
     this.trace.push(JSON.stringify(writes));
     await this.send(writes);
     this.#edits.set(write.id, 'kept');
+    if (write.from !== write.to) this.#moved.add(write.id);
     this.#rows = after(this.#rows, write.to === ARCHIVE ? [{ table: 'tickets', id: write.id }] : writes);
     if (write.to === ARCHIVE || (write.to === undefined && this.#strayed.has(write.id))) this.#untraceable.add(write.id);
   }
@@ -77,6 +83,7 @@ export class Tickets {
     const { table, titleColumn } = this.release;
     for (const id of this.#rows.keys()) {
       const sets = [`${titleColumn} = 'ours'`, `${titleColumn} = null`, "assignee = 'ours'", "cents = -1, assignee = 'ours'", 'id = id'];
+      if (this.random.chance(0.5)) await this.sessions.mirrored.query(`update ${table} set note = 'ours' where id = '${id}'`);
       const text = `${this.random.pick([`delete from ${table}`, ...sets.map((set) => `update ${table} set ${set}`)])} where id = '${id}'`;
       this.trace.push(text);
       await this.sessions.mirrored.query(text);
@@ -109,16 +116,24 @@ export class Tickets {
     return new Map(rows.map((row) => [String(row.id), row]));
   }
 
-  /** Checks the reports of rows that the table lacks, and dismisses them as an operator would. */
+  /** Checks the reports of rows that differ, and dismisses them as an operator would. */
   async dismissReports(): Promise<string[]> {
     const { rows } = await this.sessions.mirrored.query<{ message: string }>(
       "delete from mirror_twin.failure where code = 'mirror-rows-differ' and tab = 'tickets' returning message");
     const stored = await this.#stored();
-    return [...this.#rows.keys()].flatMap((id) => {
-      const isReported = rows.some(({ message }) => message.includes(`"${id}"`));
-      if (!isReported) return !stored.has(id) && this.#edits.has(id) ? [`the edit of ${id} is neither copied nor reported`] : [];
-      const mayBeEdited = this.#isTrimmed && Object.keys(this.#changedOf(id)).length > 0;
-      return stored.has(id) || !mayBeEdited ? [`${id} is reported without a reason`] : [];
+    return [...this.#rows].flatMap(([id, { row: ticket }]) => {
+      const says = (words: string) => rows.some(({ message }) => message.includes(words) && message.includes(`"${id}"`));
+      const row = stored.get(id);
+      if (says(' lacks ')) {
+        const old = this.#copied.get(id);
+        const differs = !isDeepStrictEqual(old && columnsAt(old.release, old.row), columnsAt(this.release, ticket));
+        const isUnclear = this.#isTrimmed || (!this.#hasSameVersion(id) && (this.#edits.has(id) || this.#starred.has(id)));
+        return row === undefined && differs && isUnclear ? [] : [`${id} is reported without a reason`];
+      }
+      if (row === undefined) return this.#edits.has(id) ? [`the edit of ${id} is neither copied nor reported`] : [];
+      // An assignee that returns to `row` has not changed meanwhile.
+      const spared = Object.entries(this.#changedOf(id)).filter(([name, value]) => name !== 'assignee' && row[name] !== value);
+      return spared.length > 0 && !says('keeps its values') ? [`${id} keeps the team's ${spared[0]?.[0]} without a report`] : [];
     });
   }
 
@@ -143,17 +158,29 @@ export class Tickets {
     return Object.fromEntries(Object.entries(is).filter(([name, value]) => was[name] !== value));
   }
 
+  #hasSameVersion(id: string): boolean {
+    return isSameVersion(this.#copied.get(id)?.release ?? this.release, this.release);
+  }
+
+  /** True if a commit has edited the row without a release, or has brought it to its space. */
+  #isPlainEdit(id: string): boolean {
+    const hasArrived = this.#rows.get(id)?.space !== this.#copied.get(id)?.space;
+    return this.#edits.get(id) === 'kept' && (this.#hasSameVersion(id) || hasArrived);
+  }
+
   /** What the mirror has yet to do. */
   async missing(): Promise<string[]> {
     const stored = await this.#stored();
     const missing = [...stored.keys()].filter((id) => !this.#rows.has(id) && !this.#untraceable.has(id))
       .map((id) => `${id} is not deleted`);
     for (const [id, { row: ticket }] of this.#rows) {
-      const [row, isEdited] = [stored.get(id), this.#edits.get(id) === 'kept'];
+      const row = stored.get(id);
+      const isEdited = this.#isPlainEdit(id);
       if (row === undefined && isEdited) missing.push(`${id} is not inserted`);
       const due = { ...this.#changedOf(id), ...(isEdited && columnsAt(this.release, ticket)) };
       for (const [name, value] of row ? Object.entries(due) : []) {
-        if (row?.[name] !== value) missing.push(`${id} has the ${name} ${String(row?.[name])} instead of ${String(value)}`);
+        const maySpare = !isEdited && !this.#hasSameVersion(id) && isTeams(name, row?.[name]);
+        if (row?.[name] !== value && !maySpare) missing.push(`${id} has the ${name} ${String(row?.[name])} instead of ${String(value)}`);
       }
     }
     return missing;
@@ -173,8 +200,11 @@ export class Tickets {
         if (!isEdited) faults.push(`the mirror has brought back ${id}`);
       } else {
         if (was.assignee === 'ours' && becomes.assignee === null) faults.push(`the mirror has reset the team's assignee of ${id}`);
-        const needless = Object.keys(was).filter((name) => was[name] !== becomes[name] && !(name in this.#changedOf(id)))
-          .filter((name) => name !== 'copied_at' || !this.#starred.has(id));
+        const needless = Object.keys(was).filter((name) => was[name] !== becomes[name] && !(name in this.#changedOf(id)));
+        const replaced = Object.keys(was).filter((name) => was[name] !== becomes[name] && isTeams(name, was[name]));
+        const mayReplace = this.#moved.has(id) || (isEdited && this.#hasSameVersion(id));
+        if (!mayReplace && replaced.length > 0) faults.push(`a release has replaced the team's ${replaced.join()} of ${id}`);
+        if (!mayReplace && !this.release.copiesNote && was.note !== becomes.note) faults.push(`a release has reset the note of ${id}`);
         if (!isEdited && needless.length > 0) faults.push(`the mirror has set ${needless.join()} of ${id} without an edit`);
       }
     }
@@ -184,6 +214,7 @@ export class Tickets {
     this.#edits.clear();
     this.#strayed.clear();
     this.#starred.clear();
+    this.#moved.clear();
     this.#isTrimmed = false;
     return faults;
   }

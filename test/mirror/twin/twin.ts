@@ -211,7 +211,7 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
         [...await tickets.keepingSpaces(), ...tickets.unmigrated]));
       differences.push(...await tickets.faults());
     };
-    expected.push(/^mirror-rows-kept.*'tickets'/, /^mirror-rows-differ: (tickets|issues) lacks/);
+    expected.push(/^mirror-rows-kept.*'tickets'/, /^mirror-rows-differ: ((tickets|issues) lacks|After a release, (tickets|issues))/);
     await tickets.add(16);
     await audit();
     for (let left = 2; left > 0 && !hasDiverged; left--) {

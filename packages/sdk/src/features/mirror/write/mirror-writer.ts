@@ -38,7 +38,6 @@ import { describe, flawOf } from './sql/target-columns.js';
 import { isConflict } from './sql/target.js';
 import { UNKNOWN, type LastWrite, type Tombstones } from './rows/tombstones.js';
 import { Turns } from './turns.js';
-import { VolatileColumns } from './rows/volatile-columns.js';
 import { RowLocator, type SpacesWith } from './rows/row-locator.js';
 import { blaming, NeedsReview, Writing } from './sql/writing.js';
 
@@ -90,7 +89,6 @@ export class MirrorWriter {
   readonly #turns = new Turns();
   readonly #deleted = new Set<string>();
   readonly #states = new Map<string, SpaceState>();
-  readonly #volatile: VolatileColumns;
   #stepping: Promise<number> | undefined;
   #deferred: Promise<DeferredWrites> | undefined;
   #movedAt = -Infinity;
@@ -101,7 +99,6 @@ export class MirrorWriter {
     this.#feed = feed;
     this.#spacesWith = (spaces, table, keys) =>
       spacesWith(spaces.filter((space) => !this.#is('emptying', space)), table, keys);
-    this.#volatile = new VolatileColumns(run.home.clock);
     this.#tables = new Map(entriesOf(run.options.write));
   }
 
@@ -393,10 +390,8 @@ export class MirrorWriter {
     const verdict = await this.#transact(job, writes.map(({ id }) => id), async (transaction) => {
       const { db } = transaction;
       const standing = await standingOf(db, schema, space, originOf(run, change.history));
-      const found = await review({
-        ...transaction, run, progress, evidence, deferred, standing,
-        volatile: this.#volatile, signal: job.call.signal,
-      }, works);
+      const found = await review(
+        { ...transaction, run, progress, evidence, deferred, standing }, works);
       if (found.kind === 'current') {
         const isConfirmed = standing === 'confirmed';
         const passed = isConfirmed ? [] : await this.#passedThrough(job, transaction.writing);
@@ -462,7 +457,7 @@ export class MirrorWriter {
     // Only all rows of the space can end a doubt, or use up a confirmation.
     const isSettled = kind === 'rows' && !(this.#is('emptying', space) && waiting.length > 0);
     const ids = writes.map(({ id }) => id);
-    const outcome = await this.#transact(job, ids, async ({ db, records, writing }) => {
+    const done = await this.#transact(job, ids, async ({ db, records, writing }) => {
       await db.query('set constraints all deferred');
       let left: LeftOut[] = [];
       if (how === 'whole') await writing.write(works, this.#replayOf(job, writes));
@@ -478,11 +473,12 @@ export class MirrorWriter {
       };
       await deferred.store(db, space, outcome);
       this.#remember(writes.filter(({ row }) => row === null));
-      return outcome;
+      return { outcome, notices: writing.notices };
     });
+    for (const notice of done.notices) home.report(notice);
     // After a timeout, a later call has the space.
     throwIfAborted(call.signal);
-    deferred.stored(space, outcome, writes.length);
+    deferred.stored(space, done.outcome, writes.length);
     tombstones.wrote(space, safe);
     for (const name of waiting) tombstones.add(space, name, home.clock.now());
     for (const one of tombstones.of(space)) one.isStored = true;

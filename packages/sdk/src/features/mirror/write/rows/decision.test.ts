@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { decide, type PresentRow, type RowRecord } from './decision.js';
 
-const before: RowRecord = { key: 'k', source: 'old', version: '1', columns: { a: '1', b: '2' }, former: { z: '9' } };
+const before: RowRecord = { key: 'k', source: 'old', version: '1', columns: { a: '1', b: '2' } };
 const [skip, record] = [{ action: 'skip' }, { action: 'record' }];
-const write = (cause: string, set: string, { fill = '', reset = '' } = {}) =>
-  ({ action: 'write', cause, set: [...set], fill: [...fill], reset: [...reset] });
+const write = (cause: string, set: string, { offered = '', reset = '', doubted = '' } = {}) =>
+  ({ action: 'write', cause, set: [...set], offered: [...offered], reset: [...reset], doubted: [...doubted] });
 
 describe('a row that its space has', () => {
   const [source, version] = ['new', '2'];
@@ -14,25 +14,25 @@ describe('a row that its space has', () => {
     ['gets another value on another day', 'none', { columns: { a: '3', b: '2' } }, skip],
     ['was edited in a field that is not copied', 'edit', { source }, record],
     ['was edited', 'edit', { source, columns: { a: '3', b: '2' } }, write('edit', 'ab')],
-    ['has lost a column by an edit', 'edit', { source, version, columns: { a: '1' } }, write('edit', 'a', { reset: 'b' })],
+    ['has lost a column by an edit', 'edit', { source, columns: { a: '1' } }, write('edit', 'a', { reset: 'b' })],
     ['has changed by a trimmed commit', 'none', { source, columns: { a: '3', b: '2' } }, write('unknown', 'a')],
     ['has lost a column by a trimmed commit', 'none', { source, columns: { a: '1' } }, write('unknown', '', { reset: 'b' })],
-    ['may have lost a column by a release', 'none', { source, version, columns: { a: '1' } }, record],
-    ['has got a field by a migration', 'migration', { source, version, columns: { a: '1', b: '2', c: '3' } }, write('release', 'c')],
-    ['was edited elsewhere during a release', 'unrelated', { source, version, columns: { a: '3', b: '2' } }, write('release', 'a')],
-    ['was migrated late', 'migration', { source, columns: { a: '3' } }, write('release', 'a')],
-    ['is computed differently', 'none', { version, columns: { a: '3', b: '2' } }, write('release', 'a')],
-    ['differs only in a volatile column', 'none', { version, columns: { a: '1', b: '3' } }, record],
-    ['has got a column from a helper', 'none', { columns: { a: '1', b: '2', c: '3' } }, write('release', 'c')],
+    ['has got a column by a trimmed commit', 'none', { source, columns: { a: '1', b: '2', c: '3' } }, write('unknown', '', { offered: 'c' })],
+    ['has lost a column by an edit or a release', 'edit', { source, version, columns: { a: '1' } }, write('unknown', '', { doubted: 'b' })],
+    ['has changed by an edit or a release', 'edit', { source, version, columns: { a: '3', b: '2' } }, write('unknown', '', { offered: 'a' })],
+    ['has got a field by a migration', 'migration', { source, version, columns: { a: '1', b: '2', c: '3' } }, write('release', '', { offered: 'c' })],
+    ['was migrated late', 'migration', { source, columns: { a: '3' } }, write('release', '', { offered: 'a' })],
+    ['is computed differently', 'none', { version, columns: { a: '3', b: '2' } }, write('release', '', { offered: 'a' })],
+    ['has lost a column by a release', 'none', { version, columns: { a: '1' } }, record],
+    ['has got a column from a helper', 'none', { columns: { a: '1', b: '2', c: '3' } }, write('release', '', { offered: 'c' })],
     ['has lost a column through a helper', 'none', { columns: { a: '1' } }, record],
-    ['has a renamed column', 'none', { version, columns: { a: '1', c: '2' } }, write('release', '', { fill: 'c' })],
-    ['has a former column again', 'none', { version, columns: { a: '1', b: '2', z: '9' } }, write('release', '', { fill: 'z' })],
+    ['has a renamed column', 'none', { columns: { a: '1', c: '2' } }, write('release', '', { offered: 'c' })],
   ])('%s', (_, evidence, now, decision) => {
-    expect(decide({ kind: 'present', evidence, before, now: { ...before, ...now }, volatile: ['b'] })).toEqual(decision);
+    expect(decide({ kind: 'present', evidence, before, now: { ...before, ...now } })).toEqual(decision);
   });
 
   test.each([['is new', undefined], ['is requested', { ...before, source: undefined }]])('is written whole if it %s', (_, recorded) => {
-    expect(decide({ kind: 'present', evidence: 'none', before: recorded, now: before, volatile: [] })).toEqual(write('edit', 'ab'));
+    expect(decide({ kind: 'present', evidence: 'none', before: recorded, now: before })).toEqual(write('edit', 'ab'));
   });
 });
 

@@ -6,17 +6,13 @@
  * 1. No row is deleted.
  * 2. No row is inserted a second time.
  * 3. No column is set whose computed value is unchanged.
+ *
+ * And a release replaces only values that the mirror has written, even if it comes with an edit.
  */
 import type { KeyText } from '../../../../protocol/index.js';
 
 /** By the names of their columns. */
 export type Hashes = Readonly<Record<string, string>>;
-
-/** The fields that `row` has read, and the hash of their values (inputs.ts). */
-export interface Inputs {
-  readonly fields: readonly string[];
-  readonly hash: string;
-}
 
 /** The columns of the table `oid` that have got a value, by their numbers (filled-columns.ts). */
 export interface Filled {
@@ -37,22 +33,16 @@ export interface RowRecord {
   readonly stored?: Hashes | undefined;
   /** The last values of the columns that `row` no longer returns. */
   readonly former?: Hashes | undefined;
-  readonly inputs?: Inputs | undefined;
   readonly filled?: Filled | undefined;
 }
 
 /** A row that its space has. */
 export interface PresentRow {
   readonly kind: 'present';
-  /**
-   * What has written the row since its record. An edit may also be an operator's rollback, and is
-   * `unrelated` if it has changed no field that `row` reads.
-   */
-  readonly evidence: 'edit' | 'unrelated' | 'migration' | 'none';
+  /** What has written the row since its record. An edit may also be an operator's rollback. */
+  readonly evidence: 'edit' | 'migration' | 'none';
   readonly before: RowRecord | undefined;
   readonly now: RowRecord;
-  /** The columns that get another value with each call of `row`. */
-  readonly volatile: readonly string[];
 }
 
 /** A row that its space no longer has. */
@@ -72,13 +62,18 @@ export interface AbsentRow {
 
 export interface Write {
   readonly action: 'write';
-  /** Only an `edit` inserts a row. The cause is `unknown` if the server has trimmed the commit. */
+  /**
+   * Only an `edit` inserts a row. The cause is `unknown` if the server has trimmed the commit, or
+   * if an edit has come together with a release.
+   */
   readonly cause: 'edit' | 'release' | 'unknown';
   readonly set: readonly string[];
-  /** These columns only look new, so they are set only if they have yet to get this value. */
-  readonly fill: readonly string[];
+  /** These are set only where they replace no value of the team, and are reported otherwise. */
+  readonly offered: readonly string[];
   /** These get their default, but only if they still have the value that the mirror has written. */
   readonly reset: readonly string[];
+  /** These would be reset, but a release may have handed them to the team. So they are reported. */
+  readonly doubted: readonly string[];
 }
 
 /** `record` updates only the record, and `skip` not even that. */
@@ -98,30 +93,38 @@ export function decide(row: PresentRow | AbsentRow): PresentDecision | AbsentDec
     return { action: row.canMove || row.evidence === 'tombstone' ? 'await' : 'delete' };
   }
 
-  const { evidence, before, now, volatile } = row;
+  const { evidence, before, now } = row;
   const all = Object.keys(now.columns);
-  const lost = lostColumns(before, all);
-  const whole: Write = { action: 'write', cause: 'edit', set: all, fill: [], reset: lost };
+  const dropped = droppedByEdit(before, all, now.version);
+  const whole: Write = { action: 'write', cause: 'edit', set: all, offered: [], ...dropped };
   if (before?.source === undefined) return whole;
 
   const changed = all.filter((name) => now.columns[name] !== before.columns[name]);
-  const added = changed.filter((name) => before.columns[name] === undefined);
+  const lost = lostColumns(before, all);
   const isSameRow = before.source === now.source;
   const isSameVersion = before.version === now.version;
+  const hasSameColumns = lost.length === 0 && all.length === Object.keys(before.columns).length;
   // Between releases, other values can only come from outside the row, such as from today's date.
-  if (isSameRow && isSameVersion && added.length + lost.length === 0) return { action: 'skip' };
-  if (changed.length + lost.length === 0) return { action: 'record' };
-  if (!isSameRow && evidence === 'edit') return whole;
-  if (!isSameRow && evidence === 'none' && isSameVersion) {
-    return { action: 'write', cause: 'unknown', set: changed, fill: [], reset: lost };
+  if (isSameRow && isSameVersion && hasSameColumns) return { action: 'skip' };
+  if (isSameRow || evidence === 'migration') {
+    if (changed.length === 0) return { action: 'record' };
+    return { action: 'write', cause: 'release', set: [], offered: changed, reset: [], doubted: [] };
   }
+  if (changed.length + lost.length === 0) return { action: 'record' };
+  if (!isSameVersion) return { ...whole, cause: 'unknown', set: [], offered: changed };
+  if (evidence === 'edit') return whole;
+  // Without the commit, a new column may just as well come from a function that `row` calls.
+  const offered = changed.filter((name) => before.columns[name] === undefined);
+  const set = changed.filter((name) => !offered.includes(name));
+  return { ...whole, cause: 'unknown', set, offered };
+}
 
-  // A column that was renamed, or left to the team for a while, only looks new.
-  const fill = added.filter((name) => now.columns[name] === before.former?.[name]
-    || lost.some((old) => now.columns[name] === before.columns[old]));
-  const set = changed.filter((name) => !(added.includes(name) ? fill : volatile).includes(name));
-  return set.length + fill.length === 0
-    ? { action: 'record' } : { action: 'write', cause: 'release', set, fill, reset: [] };
+/** What becomes of the columns that `row` no longer returns for an edited row. */
+export function droppedByEdit(
+  before: RowRecord | undefined, present: readonly string[], version: string | undefined,
+): Pick<Write, 'reset' | 'doubted'> {
+  const lost = lostColumns(before, present);
+  return before?.version === version ? { reset: lost, doubted: [] } : { reset: [], doubted: lost };
 }
 
 /** The recorded columns that are not among the `present` ones. */

@@ -61,7 +61,7 @@ export function recordOf(entry: Entry, version: string): RowRecord {
   return { key: keyText(entry.key), version, ...hashes };
 }
 
-export const hashesOf = ({ json }: Entry): Hashes => Object.fromEntries(
+const hashesOf = ({ json }: Entry): Hashes => Object.fromEntries(
   // reason: an entry's JSON is an object.
   Object.entries(JSON.parse(json) as object).map(([name, value]) => [name, hashOf(value)]));
 

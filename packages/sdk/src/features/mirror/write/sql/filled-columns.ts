@@ -15,17 +15,16 @@ export function filledAfter(
   const known = before?.filled?.oid === oid ? before.filled.names : undefined;
   const names = columns.filter(({ name }) => !reset.includes(name)).flatMap(({ name, number }) => {
     const hasValue = returns.includes(name) || (!known && before?.columns[name] !== undefined);
-    const filledAs = hasValue ? name : known?.[number];
-    return filledAs === undefined ? [] : [[number, filledAs] as const];
+    const lastName = hasValue ? name : known?.[number];
+    return lastName === undefined ? [] : [[number, lastName] as const];
   });
   return { oid, names: Object.fromEntries(names) };
 }
 
-/** The hash of the last value that was computed for this very column, under whatever name. */
-export function lastHashOf(
+/** The name under which the mirror has last filled this very column, if it ever has. */
+export function filledAs(
   description: Description, name: string, record: RowRecord,
 ): string | undefined {
   const column = description.columns.find((one) => one.name === name);
-  const filledAs = column && filledAfter(description, record).names[column.number];
-  return filledAs === undefined ? undefined : record.columns[filledAs] ?? record.former?.[filledAs];
+  return column && filledAfter(description, record).names[column.number];
 }

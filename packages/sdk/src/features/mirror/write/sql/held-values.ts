@@ -25,4 +25,8 @@ export function hasHash(value: HeldValue, hash: string | undefined): boolean {
 }
 
 export const isAsWritten = (value: HeldValue, name: string, record: RowRecord): boolean =>
-  hasHash(value, record.stored?.[name] ?? record.columns[name]);
+  hasHash(value, record.stored?.[name] ?? lastHashOf(name, record));
+
+/** The hash of the last value that `row` has returned under this name. */
+export const lastHashOf = (name: string, record: RowRecord): string | undefined =>
+  record.columns[name] ?? record.former?.[name];

@@ -16,10 +16,10 @@ import { columnsOf } from '../../base/options.js';
 import {
   flawOf, parkingValues, type Column, type Description, type ForeignKey,
 } from './target-columns.js';
-import { lostColumns, type RowRecord, type Write } from '../rows/decision.js';
-import { filledAfter, lastHashOf } from './filled-columns.js';
-import { hasHash, isAsWritten, storedHashOf, type HeldValue } from './held-values.js';
-import { inputsOf } from '../rows/inputs.js';
+import type { Presence } from '../rows/classification.js';
+import { droppedByEdit, type RowRecord, type Write } from '../rows/decision.js';
+import { filledAfter, filledAs } from './filled-columns.js';
+import { hasHash, isAsWritten, lastHashOf, storedHashOf, type HeldValue } from './held-values.js';
 import { isInDoubt, type Standing } from '../rows/kept-rows.js';
 import { recordAfter, recordOf, type Records } from '../rows/records.js';
 import type { RowLocator } from '../rows/row-locator.js';
@@ -65,9 +65,6 @@ interface Found {
   readonly counted: string | null;
 }
 
-/** How the table has an entry's row. One that is `missing` is in no other space either. */
-export type Presence = 'equal' | 'unequal' | 'missing';
-
 /** Rows that block each other are tried again so often, in alternating order. */
 const PASSES_MAX = 8;
 const LOCK = 'for no key update of held nowait';
@@ -105,9 +102,9 @@ export class Target {
   readonly #outdated = new Set<Entry>();
   /** The entries that take over a row of another space, and what is due given its record there. */
   readonly #arrivals = new Map<Entry, Due & { readonly from: string }>();
-  /** Those columns of `fill` and `reset` that have no value of the team. */
+  /** Those columns of `offered` and `reset` that have no value of the team. */
   readonly #replaceable = new Map<Entry, readonly string[]>();
-  /** Columns that keep the team's edit, because the new value equals the old one once cast. */
+  /** Those columns of `offered` and `doubted` that keep a value which differs from Oxbow. */
   readonly #spared = new Map<Entry, readonly string[]>();
   readonly #inserted = new Set<Entry>();
   readonly #parked = new Set<Entry>();
@@ -133,8 +130,14 @@ export class Target {
 
   /** The columns that an update sets. */
   #dueColumns(entry: Entry): string[] {
-    return [...this.#dueOf(entry).set, ...this.#replaceable.get(entry) ?? []]
-      .filter((name) => !this.#spared.get(entry)?.includes(name));
+    return [...this.#dueOf(entry).set, ...this.#replaceable.get(entry) ?? []];
+  }
+
+  /** Call this when the work is written. */
+  get spared(): { keys: Key[]; columns: string[] } {
+    const rows = [...this.#spared].filter(([, names]) => names.length > 0);
+    const columns = [...new Set(rows.flatMap(([, names]) => names))];
+    return { keys: rows.map(([{ key }]) => key), columns };
   }
 
   /** Call this when the work is written. */
@@ -156,8 +159,7 @@ export class Target {
       const { before, reset } = this.#dueOf(entry);
       const filled = filledAfter(
         this.#parts, this.#inserted.has(entry) ? undefined : before, entry.columns, reset);
-      const inputs = inputsOf(work, entry);
-      return recordAfter(before, { ...now, inputs, filled }, Object.fromEntries(stored));
+      return recordAfter(before, { ...now, filled }, Object.fromEntries(stored));
     }));
   }
 
@@ -511,61 +513,53 @@ export class Target {
     }
     for (const entry of added) this.#inserted.add(entry);
     const unparked = [...existing.keys()].filter((entry) => !this.#parked.has(entry));
-    await this.#findReplaceable(unparked);
-    await this.#findSpared(unparked.filter((entry) => this.#dueOf(entry).cause === 'release'));
+    await this.#findReplaceable(unparked, existing);
     const edited = [...existing.keys()].filter((entry) =>
       this.#dueColumns(entry).some((name) => existing.get(entry)?.includes(name)));
     return { added, edited };
   }
 
-  async #findReplaceable(entries: readonly Entry[]): Promise<void> {
-    const namesOf = (entry: Entry) => [...this.#dueOf(entry).fill, ...this.#dueOf(entry).reset];
-    const found = await this.#valuesOf(entries, namesOf, 'held', LOCK);
+  /** `differing` has the columns in which each row of the table differs from its entry. */
+  async #findReplaceable(
+    entries: readonly Entry[], differing: ReadonlyMap<Entry, readonly string[]>,
+  ): Promise<void> {
+    const found = await this.#valuesOf(entries, (entry) => {
+      const { offered, reset, doubted } = this.#dueOf(entry);
+      return [...offered, ...reset, ...doubted];
+    }, LOCK);
     for (const [entry, values] of found) {
-      const { fill, before } = this.#dueOf(entry);
-      invariant(before !== undefined, 'only a recorded row has columns to fill or reset');
+      const { offered, reset, before } = this.#dueOf(entry);
+      invariant(before !== undefined, 'only a recorded row has columns to offer or reset');
       const { columns } = recordOf(entry, this.#parts.version);
-      const lacksValue = (name: string, [, , isBlank]: HeldValue): boolean => {
-        const last = lastHashOf(this.#parts, name, before);
-        return last === undefined ? isBlank : last !== columns[name];
-      };
-      const replaceable = values.filter(([name, value]) =>
-        (fill.includes(name) ? lacksValue(name, value) : isAsWritten(value, name, before)));
-      this.#replaceable.set(entry, replaceable.map(([name]) => name));
+      const replaceable: string[] = [];
+      const spared: string[] = [];
+      for (const [name, value] of values) {
+        const [, , isBlank] = value;
+        const lastName = filledAs(this.#parts, name, before);
+        const isOurs = lastName !== undefined && isAsWritten(value, lastName, before);
+        if (offered.includes(name)) {
+          // A column that was renamed, or left to the team for a while, only looks new.
+          if (lastName !== undefined && lastHashOf(lastName, before) === columns[name]) continue;
+          if (isOurs || (lastName === undefined && isBlank)) replaceable.push(name);
+          else if (differing.get(entry)?.includes(name)) spared.push(name);
+        } else if (isOurs && reset.includes(name)) replaceable.push(name);
+        else if (isOurs && !isBlank) spared.push(name);
+      }
+      this.#replaceable.set(entry, replaceable);
+      this.#spared.set(entry, spared);
     }
   }
 
-  /** Only the column's type can tell that a release which turns 5 into "5" changes nothing. */
-  async #findSpared(entries: readonly Entry[]): Promise<void> {
-    const recordedOf = (entry: Entry): string[] => {
-      const { set, before } = this.#dueOf(entry);
-      return set.filter((name) => before?.columns[name] !== undefined);
-    };
-    const alike = new Map<Entry, string[]>();
-    for (const [entry, values] of await this.#valuesOf(entries, recordedOf, 'given')) {
-      const { before } = this.#dueOf(entry);
-      const same = values.filter(([name, value]) => before && isAsWritten(value, name, before));
-      alike.set(entry, same.map(([name]) => name));
-    }
-    const found = await this.#valuesOf(entries, (entry) => alike.get(entry) ?? [], 'held', LOCK);
-    for (const [entry, values] of found) {
-      const { before } = this.#dueOf(entry);
-      const edited = values.filter(([name, value]) => before && !isAsWritten(value, name, before));
-      this.#spared.set(entry, edited.map(([name]) => name));
-    }
-  }
-
-  /** Reads the stored (`held`) or incoming (`given`) values, except for the key and space. */
+  /** Reads the values that the table has, except for the key and space. */
   async #valuesOf(
-    given: readonly Entry[], namesOf: (entry: Entry) => readonly string[],
-    side: 'held' | 'given' = 'held', lock = '',
+    given: readonly Entry[], namesOf: (entry: Entry) => readonly string[], lock = '',
   ): Promise<Map<Entry, [string, HeldValue][]>> {
     const { table, spaceColumn } = this.work.table;
     const entries = given.filter((entry) => namesOf(entry).length > 0);
     const names = this.#existing([...new Set(entries.flatMap(namesOf))])
       .filter((name) => name !== spaceColumn && !this.#keys.includes(name));
     const pairs = names.map((name) => {
-      const [column, value] = [this.#column(name), `${side}.${quoted(name)}`];
+      const [column, value] = [this.#column(name), `held.${quoted(name)}`];
       const blank = column?.hasConstantDefault === true ? `(${column.default})::${column.type}` : 'null';
       return `json_build_array(${literal(name)}, json_build_array(
         ${value}, ${value}::text, (${value} is null or ${value}::text = ${blank}::text) is true))`;
@@ -574,7 +568,7 @@ export class Target {
     await this.#bisect(names.length === 0 ? [] : entries, async (part) => {
       const found = await rowsOf<{ at: string; json: string }>(this.#parts.db, `
         select "given at"::text as at, to_json(array[${pairs.join()}])::text as json
-        from ${this.#given([...this.#keys, ...side === 'given' ? names : []])} join ${table} held on ${this.#hasKey} ${lock}`, [jsonOf(part)]);
+        from ${this.#given(this.#keys)} join ${table} held on ${this.#hasKey} ${lock}`, [jsonOf(part)]);
       for (const { at, json } of found) {
         const entry = part[Number(at) - 1];
         invariant(entry !== undefined, 'the statement returns the positions that it was given');
@@ -587,13 +581,13 @@ export class Target {
   }
 
   async #noteArrivals(from: string, entries: readonly Entry[]): Promise<void> {
-    const { records, work } = this.#parts;
+    const { records, work, version } = this.#parts;
     const recorded = await records.ofRows({ ...work, space: from }, entries.map(({ key }) => key));
     for (const entry of entries) {
       const [due, before] = [this.#dueOf(entry), recorded.get(keyText(entry.key))];
       if (due.cause !== 'edit') continue;
-      const reset = lostColumns(before, entry.columns);
-      this.#arrivals.set(entry, { ...due, from, before, reset });
+      const dropped = droppedByEdit(before, entry.columns, version);
+      this.#arrivals.set(entry, { ...due, ...dropped, from, before });
     }
   }
 

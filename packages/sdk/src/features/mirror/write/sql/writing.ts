@@ -11,6 +11,7 @@
  * - `parked`: like `reordered`, but rows in a cycle take an unused value in between.
  */
 import { keyText } from '../../../../model/index.js';
+import type { OxbowError } from '../../../../protocol/index.js';
 import { mustNotCascade } from './cascades.js';
 import { formsOf, Refusal, rowNameOf, type Entry, type Work } from '../rows/changes.js';
 import {
@@ -20,9 +21,9 @@ import { entriesOf, isInPattern } from '../../base/options.js';
 import type { Run } from '../../base/run.js';
 import type { RowRecord } from '../rows/decision.js';
 import type { Evidence } from '../rows/evidence.js';
-import { inputsOf } from '../rows/inputs.js';
 import type { Standing } from '../rows/kept-rows.js';
 import { recordAfter, recordOf, versionOf, type Records } from '../rows/records.js';
+import { noteDifference } from '../rows/reports.js';
 import { filledAfter } from './filled-columns.js';
 import { describe, type Description } from './target-columns.js';
 import { isConflict, runTogether, Target, type Due, type Statement } from './target.js';
@@ -33,7 +34,7 @@ type Way = 'by table' | 'together' | 'reordered' | 'parked';
 /** A longer replay takes seconds, which a space that is stuck would spend again and again. */
 const FEW_COMMITS = 200;
 
-/** A row has lost a column, and only the space's other rows can show whether a release did that. */
+/** A release may have come with an edit, and only a review of the whole space reports that. */
 export class NeedsReview extends Error {}
 
 export interface WritingParts {
@@ -51,6 +52,8 @@ export interface WritingParts {
 }
 
 export class Writing {
+  /** What to report once the transaction has committed. */
+  readonly notices: OxbowError[] = [];
   readonly #parts: WritingParts;
   readonly #described = new Map<string, Description>();
   readonly #standings = new Map<string, Standing>();
@@ -94,11 +97,13 @@ export class Writing {
   /** Undoes `write` if the database refuses it, and returns why. */
   async tried([first]: readonly Work[], write: () => Promise<void>): Promise<Refusal | undefined> {
     const { db } = this.#parts;
+    const noticed = this.notices.length;
     const failure = first && await attempt(db, () => blaming(first, async () => {
       await write();
       // The detail of a deferred constraint names its row.
       await db.query('set constraints all immediate; set constraints all deferred');
     }), (error) => error instanceof Refusal, 'way');
+    if (failure !== undefined) this.notices.length = noticed;
     return failure?.error instanceof Refusal ? failure.error : undefined;
   }
 
@@ -123,7 +128,12 @@ export class Writing {
     if (way === 'reordered' || way === 'parked') {
       await each(targets, (target) => target.upsertInAnyOrder(way === 'parked'));
     }
-    for (const target of targets) await target.record();
+    for (const target of targets) {
+      await target.record();
+      const values = { kind: 'values', ...target.spared } as const;
+      if (values.keys.length === 0) continue;
+      this.notices.push(await noteDifference(db, run.database.schema, target.work, values));
+    }
   }
 
   /** Leaves out the rows that have not changed since the mirror last wrote them. */
@@ -140,8 +150,8 @@ export class Writing {
         if (decision.action === 'write') due.set(entry, { ...decision, before });
         if (decision.action === 'record') alike.push(await this.recordAsItIs(work, entry, before));
       }
-      const resets = [...due.values()].some(({ reset }) => reset.length > 0);
-      if (resets && !isReviewed) throw new NeedsReview();
+      const isUnclear = [...due.values()].some(({ cause, reset }) => cause === 'unknown' || reset.length > 0);
+      if (isUnclear && !isReviewed) throw new NeedsReview();
       await records.putRows(work, alike);
       if (due.size + work.deleted.length === 0) continue;
       const rest = { ...work, kept: [...due.keys()] };
@@ -154,7 +164,7 @@ export class Writing {
   async recordAsItIs(work: Work, entry: Entry, before?: RowRecord): Promise<RowRecord> {
     const now = recordOf(entry, versionOf(this.#parts.run, work));
     const filled = filledAfter(await blaming(work, () => this.#describe(work)), before ?? now);
-    return recordAfter(before, { ...now, filled, inputs: inputsOf(work, entry) });
+    return recordAfter(before, { ...now, filled });
   }
 
   /** The feed gives no earlier rows, so `state` remembers the forms of their keys. */
