@@ -8,6 +8,9 @@ const [sdk, server] = ['packages/sdk/src', 'packages/server/src'];
 const AS_BEFORE = 'a recovery brings the rows back as they were';
 const TOLD = 'lost work returns, or its author is told';
 const ERASED = 'no erased data comes back from a device';
+const DROPS_NEWEST = {
+  file: `${sdk}/replica/identity/history-change.ts`, find: 'user, kept: own,', put: 'user, kept: own.slice(0, -1),',
+};
 const after = (disaster: Partial<Disaster>): Scene => ({ recovery: { ...CALM, ...disaster } });
 
 export const RECOVERY_BUGS: readonly PlantedBug[] = [
@@ -38,6 +41,16 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     put: 'if (!returns) return [];',
   },
   {
+    name: 'newest-commit-not-recovered',
+    what: 'a device drops its newest lost commit in a recovery, and only counts it',
+    breaks: STAYS, home: after({}), ...DROPS_NEWEST,
+  },
+  {
+    name: 'newest-commit-only-counted',
+    what: 'a device drops its newest lost commit after a plain restore, and only counts it',
+    breaks: STAYS, home: { servers: 1, browsers: 0, combined: 1, features: ['restore'] }, ...DROPS_NEWEST,
+  },
+  {
     name: 'unseen-commit-forgotten',
     what: 'a device forgets an update whose commit it has skipped',
     breaks: TOLD, home: after({ keptEntries: 6, isDeaf: true }),
@@ -60,6 +73,22 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
     file: `${server}/space/actor.ts`,
     find: 'lost.at < (this.#outcomes.erased?.at ?? 0)',
     put: 'false',
+  },
+  {
+    name: 'undone-work-recovered',
+    what: 'a recovery takes an update that an earlier restore has undone',
+    breaks: 'what a plain restore has undone stays undone', home: after({ hasSleeper: true }),
+    file: `${server}/space/admission.ts`,
+    find: 'this.#parts.isUndone(update, user)',
+    put: 'false',
+  },
+  {
+    name: 'undone-work-awaited',
+    what: 'pending work waits for a commit that an earlier restore has undone',
+    breaks: 'nobody waits for what a plain restore has undone', home: after({ hasSleeper: true }),
+    file: `${server}/space/ledger/recovered.ts`,
+    find: ' || hasUndone(this.#history, commit.history)',
+    put: '',
   },
   {
     name: 'second-restore-doubles',

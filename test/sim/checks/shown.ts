@@ -14,7 +14,7 @@ export const STAYS = 'a confirmed result stays';
 export const FOLLOWS = 'an update follows what its author saw';
 const GONE = 'its device is gone, or has forgotten the space';
 const ERASED = 'its commit was erased';
-const COUNTED = 'its author was told how many updates were lost';
+const COUNTED = 'its device no longer kept it, and said how many updates were lost';
 const UNVERIFIED = 'its author was told that it could not be compared';
 
 /** A space as one device shows it. */
@@ -60,6 +60,8 @@ export class ShownChecks {
   readonly #unverified = new Set<string>();
   /** For each device, the reported losses that have not excused a missing update yet. */
   readonly #counted = new Map<string, number>();
+  /** By history, and then by device: the number of the oldest own commit that it last kept. */
+  readonly #keptFrom = new Map<readonly CommitEntry[], Map<string, number>>();
   readonly #partsOf: (entry: CommitEntry) => readonly Effect[];
 
   /** `partsOf` returns what the update of a commit has written to other spaces. */
@@ -94,6 +96,9 @@ export class ShownChecks {
     const [csn, conflicts] = [replica.csn, replica.conflicts()];
     this.#looked.set(replica, { commits, csn, conflicts });
     this.#seen.set(`${device} ${space}`, (this.#seen.get(`${device} ${space}`) ?? new Map()).set(commits, csn));
+    if (before?.commits !== commits || before.csn !== csn) {
+      this.#keptFrom.set(commits, (this.#keptFrom.get(commits) ?? new Map()).set(device, oldestKept(replica, commits)));
+    }
     for (const entry of commits.slice(before?.commits === commits ? before.csn : 0, csn)) {
       const made = this.#in(space).get(nameIn(entry));
       if (made?.device !== device) continue;
@@ -149,7 +154,7 @@ export class ShownChecks {
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
       else if (isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
-      else if (final === undefined && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
+      else if (final === undefined && this.#wasTooOld(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
     for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
@@ -160,6 +165,11 @@ export class ShownChecks {
       }
     }
     coverage[FOLLOWS].examined += this.#in(space).size;
+  }
+
+  /** A device gives up its oldest commits first, so it may lack none after one that it keeps. */
+  #wasTooOld({ device, confirmed }: Made, entry: CommitEntry): boolean {
+    return [...confirmed].every(([commits, one]) => one !== entry || entry.csn < (this.#keptFrom.get(commits)?.get(device) ?? 0));
   }
 
   #takeCounted(device: string): boolean {
@@ -243,6 +253,11 @@ export class ShownChecks {
     this.#made.set(space, all);
     return all;
   }
+}
+
+function oldestKept({ insides: { state } }: Screen['replica'], commits: readonly CommitEntry[]): number {
+  const isOwn = ({ id, csn }: CommitEntry): boolean => state.ids.wasOurs(id.replica) && commits[csn - 1]?.id.replica === id.replica;
+  return Math.min(...[state.recoverableCommits, state.kept.entries()].map((all) => all.find(isOwn)?.csn ?? Infinity));
 }
 
 interface Reversal {
