@@ -103,7 +103,7 @@ test.concurrent('the shop takes an order offline, books it, and has a price chan
   await once(erp, 'listening');
   onTestFinished(() => void erp.close());
   const { rows, backend, url: OXBOW_URL } = await serve(
-    context, cwd, { 'shop/*': 'all', 'jobs/erp': 'all', 'feeds/mirror-erp': 'all' },
+    context, cwd, { 'shop/*': 'all', 'jobs/erp': 'all', 'feeds/*': 'all' },
     // reason: the server listens on a port.
     { DATABASE_URL: url, ERP_URL: `http://127.0.0.1:${(erp.address() as AddressInfo).port}` });
   await expect.poll(() => rows('shop/1', 'stock')).toHaveLength(1);
@@ -113,6 +113,7 @@ test.concurrent('the shop takes an order offline, books it, and has a price chan
   await expect.poll(() => query(url, 'select * from orders')).toMatchObject([{ product_id: 7, amount: 2, oxbow_space: 'shop/1' }]);
   await expect.poll(() => rows('shop/1', 'request')).toMatchObject([{ state: 'done' }]);
   await expect.poll(() => rows('shop/1', 'product')).toMatchObject([{ cents: 950 }]);
+  await expect.poll(() => query(url, 'select oxbow_space, state from price_requests')).toEqual([{ oxbow_space: 'shop/1', state: 'done' }]);
   await query(url, 'update stock set count = count - 2; insert into bookings select id, 1 from orders');
   await expect.poll(() => rows('shop/1', 'booking')).toHaveLength(1);
   expect(await rows('shop/1', 'stock')).toEqual([{ product: 7, count: 1 }]);
