@@ -31,8 +31,11 @@ export function mistakeOf(error: unknown): Mistake {
   return { message, place: { file, line, column }, detail };
 }
 
+/** The calls below Node's loader of modules are Oxbow's own. */
+const BELOW_LOADER = /\n\s+at [^\n]*node:internal\/modules\/esm\/.*/su;
+
 const traceOf = (error: unknown): Pick<Mistake, 'detail'> => ({
-  detail: (error instanceof Error ? error.stack ?? '' : '').split('\n')
+  detail: (error instanceof Error ? error.stack ?? '' : '').replace(BELOW_LOADER, '').split('\n')
     .filter((line) => /^\s+at /u.test(line) && !/[( ]node:/u.test(line)).join('\n'),
 });
 

@@ -39,7 +39,7 @@ export async function compileApp(file: string): Promise<AppDefinition> {
     return await loadSource(file, new WatchedFiles());
   } catch (cause) {
     const problem = textOf({ ...mistakeOf(cause), message: errorMessage(cause) });
-    throw new OxbowError(cause instanceof OxbowError ? cause.code : 'app-invalid', problem, { cause });
+    throw new OxbowError(cause instanceof OxbowError ? cause.code : 'app-invalid', problem);
   }
 }
 
