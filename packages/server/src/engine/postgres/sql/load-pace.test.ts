@@ -6,7 +6,7 @@ import { LoadPace } from './load-pace.js';
 beforeEach(() => { vi.useFakeTimers({ toFake: ['performance'] }); });
 afterEach(() => { vi.useRealTimers(); });
 
-/** Each round of the event loop takes a millisecond. Returns how long the second statement waits. */
+/** A round of the event loop takes 1 ms here. Returns how long the second statement waits. */
 async function restAfter(statementMs: number, connections: number): Promise<number> {
   const pace = new LoadPace();
   await pace.run(async () => vi.advanceTimersByTime(statementMs));
