@@ -70,7 +70,7 @@ export const TOOLS: readonly string[] = [
 
 /** The long tests of the example apps, the starter and the manual. */
 export const EXAMPLES: readonly string[] = [
-  'test/e2e/{by-hand,calendar-*,cluster-demo,fast-changes.browser,framework-examples,inspections,inspector,recipes}.long.test.ts',
+  'test/e2e/{by-hand,calendar-*,cluster-demo,fast-changes.browser,forms.browser,framework-examples,inspections,inspector,recipes}.long.test.ts',
   'test/install/{creating.postgres,demo,quick-start,releases,tutorial}.long.test.ts',
   'test/docs/*.long.test.ts',
 ];

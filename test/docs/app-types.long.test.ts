@@ -9,7 +9,7 @@ import { appGuideFiles, exampleFilesOf, writeExamples } from './app-guides.js';
 const BUILT_ELSEWHERE = ['vite.config.ts'];
 
 test('the examples of the guides to writing an app have no type errors', () => {
-  const ownApps = ['fast-changes', 'presence', 'examples/spaces', 'upgrades'].flatMap((page) =>
+  const ownApps = ['fast-changes', 'forms', 'presence', 'examples/spaces', 'upgrades'].flatMap((page) =>
     exampleFilesOf(page).map((file) => ({ ...file, name: `${page}/${file.name}` })));
   const files = [...appGuideFiles, ...ownApps].filter(({ name }) => !BUILT_ELSEWHERE.includes(name));
   const folder = writeExamples(files);
