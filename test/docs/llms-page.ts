@@ -2,10 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
-const RULES = `- An app is one module, which the page and the server both load: \`defineApp({ name, version, tables, mutations })\`.
+const RULES = `- Before you write a mutation or a form, read [Common mistakes](docs/common-mistakes.md).
+- An app is one module, which the page and the server both load: \`defineApp({ name, version, tables, mutations })\`.
 - Write only through \`space.mutate.<name>(args)\`. It takes effect at once, and returns a receipt.
 - A mutation runs again, on the device and on the server. So it is synchronous, and uses neither the clock, nor
-  \`Math.random\`, nor \`fetch\`. Use \`tx.now\`, \`tx.user\` and \`tx.id()\`, or pass such values as arguments.
+  \`Math.random\`, nor \`fetch\`. Use \`tx.now\` and \`tx.user\`, or pass such values as arguments.
+- The page chooses the ID of a new row, with \`v4\` from \`uuid\`, and passes it as an argument.
 - A rule that must hold is a mutation's \`check\`. If it fails, \`alternatives\` are tried, and then \`merge\` runs.
 - A space is synced whole, and rights are given for a whole space.
 - In a page, use \`defineClient({ app, url, tokenUrl })\`, and the hooks \`useReplica\`, \`useSpace\` and \`useLive\`.
