@@ -11,3 +11,4 @@ export {
   FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
 } from './rows/failed-rows.js';
 export { canRunFaithfully } from './run/newer-update.js';
+export { withCopies } from './run/query.js';

@@ -134,4 +134,5 @@ function rowText({ table, key, row }: WrittenRow, withValue: boolean): string {
 }
 
 /** Users choose these texts, and must not be able to imitate another column or `(server)`. */
-const quoted = (text: string): string => (/^[\w.@:/|+-]+$/u.test(text) ? text : JSON.stringify(text));
+const quoted = (text: string): string =>
+  (/^[\w.@:/|+-]+$/u.test(text) ? text : JSON.stringify(text));

@@ -1,6 +1,7 @@
 /** In production, nothing that the app changes in place reaches the stored rows or the update. */
 import { describe, expect, it } from 'vitest';
-import { defineApp, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { defineApp, execute, mutation, observe, reject, table, Tables, unchecked, type Tx } from '../index.js';
+import { withCopies } from './query.js';
 import { query } from '../define/query.js';
 import { answerQuery } from './named-query.js';
 import { CALL } from '../testing/item-app.js';
@@ -10,6 +11,7 @@ const stored = () => ({
 });
 type Event = ReturnType<typeof stored>;
 const tables = { event: table<Event>()({ key: 'id', indexes: { byTitle: ['title'] } }) };
+type EventTx = Tx<typeof tables>;
 
 function spoil(event: Event): Event {
   event.title = 'Supper';
@@ -27,7 +29,7 @@ function rowsOf(app: ConstructorParameters<typeof Tables>[0]): Tables {
 }
 
 describe.each(['server', 'client'] as const)('on a %s in production', (side) => {
-  function run(apply: (tx: any, args: any) => unknown, args: unknown = null) {
+  function run(apply: (tx: EventTx, args: Event) => unknown, args: unknown = null) {
     const app = defineApp({ name: 'a', version: 1, tables, mutations: { m: mutation({ args: unchecked(), apply: apply as never }) } });
     const rows = rowsOf(app);
     const update = { ...CALL.update, name: 'm', version: 1, args };
@@ -36,11 +38,11 @@ describe.each(['server', 'client'] as const)('on a %s in production', (side) => 
     return { outcome, written: effects.map(({ row }) => row) };
   }
 
-  it.each<[string, (tx: any) => Event]>([
-    ['get', (tx) => tx.event.get('e')],
-    ['all', (tx) => tx.event.all()[0]],
-    ['an index', (tx) => tx.event.index('byTitle').first()],
-    ['an iterator', (tx) => [...tx.event.scan()][0]],
+  it.each<[string, (tx: EventTx) => Event]>([
+    ['get', (tx) => tx.event.get('e') as Event],
+    ['all', (tx) => tx.event.all()[0] as Event],
+    ['an index', (tx) => tx.event.index('byTitle').first() as Event],
+    ['an iterator', (tx) => [...tx.event.scan()][0] as Event],
   ])('a row from %s is stored only if the mutation writes it', (_, read) => {
     expect(run((tx) => (spoil(read(tx)), reject('full')))).toMatchObject({ outcome: { code: 'full' }, written: [] });
     expect(run((tx) => void spoil(read(tx)))).toEqual({ outcome: { kind: 'applied' }, written: [] });
@@ -49,11 +51,11 @@ describe.each(['server', 'client'] as const)('on a %s in production', (side) => 
   });
 
   it('a mutation gets the same object each time that it reads a row', () => {
-    expect(run((tx) => (tx.event.all().includes(tx.event.get('e')) ? undefined : reject('other'))).outcome).toEqual({ kind: 'applied' });
+    expect(run((tx) => (tx.event.all().includes(tx.event.get('e') as Event) ? undefined : reject('other'))).outcome).toEqual({ kind: 'applied' });
   });
 
   it('a row cannot be changed behind its schema after it was written', () => {
-    expect(run((tx) => (tx.event.put(stored()), void spoil(tx.event.get('e')))).written).toEqual([stored()]);
+    expect(run((tx) => (tx.event.put(stored()), void spoil(tx.event.get('e') as Event))).written).toEqual([stored()]);
   });
 
   it('the next run of an update gets the arguments as they were', () => {
@@ -64,9 +66,16 @@ describe.each(['server', 'client'] as const)('on a %s in production', (side) => 
 });
 
 it('a named query cannot change the rows of the server', () => {
-  const queries = { q: query({ run: (tx: any) => spoil(tx.event.get('e')).title }) };
+  const queries = { q: query({ run: (tx: EventTx) => spoil(tx.event.get('e') as Event).title }) };
   const app = defineApp({ name: 'a', version: 1, tables, mutations: {}, queries });
   const rows = rowsOf(app);
   expect(answerQuery(app, rows, { name: 'q', args: undefined, space: 's', user: 'ann', dev: false }).ok).toBe(true);
+  expect(rows.row('event', 'e' as never)).toEqual(stored());
+});
+
+it('an access rule cannot change them either', () => {
+  const app = defineApp({ name: 'a', version: 1, tables, mutations: {} });
+  const rows = rowsOf(app);
+  expect(observe(app, rows, (tx) => spoil(Object(withCopies(tx)).event.get('e'))).ok).toBe(true);
   expect(rows.row('event', 'e' as never)).toEqual(stored());
 });

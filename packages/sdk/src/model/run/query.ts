@@ -3,7 +3,7 @@ import type { AppDefinition } from '../define/definition.js';
 import type { App, ReadTx } from '../define/inference.js';
 import { Transaction } from '../rows/transaction.js';
 import type { Reader, ReadSet } from '../rows/reader.js';
-import type { TxCore } from '../rows/tx.js';
+import { TxCore } from '../rows/tx.js';
 
 export interface QueryRun<R> {
   readonly result: R;
@@ -38,14 +38,12 @@ export type Observed<R> =
 
 /**
  * Like `runQuery`, but returns an error of `fn` instead of throwing it, together with what `fn` had
- * read before. When these rows change, it is worth running `fn` again. For `givesCopies`, see
- * `Transaction`.
+ * read before. When these rows change, it is worth running `fn` again.
  */
 export function observe<R>(
-  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false, givesCopies = false,
+  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false,
 ): Observed<R> {
   const transaction = new Transaction(reader, undefined, dev);
-  transaction.givesCopies = givesCopies;
   try {
     return { ok: true, result: fn(new app.Tx(transaction)), reads: transaction.reads() };
   } catch (error) {
@@ -53,4 +51,10 @@ export function observe<R>(
   } finally {
     transaction.end();
   }
+}
+
+/** Makes a query hand out copies in production, because a server's rows must stay as they are. */
+export function withCopies(tx: TxCore): TxCore {
+  TxCore.transaction(tx).givesCopies = true;
+  return tx;
 }
