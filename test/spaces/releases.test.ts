@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 const Job = z.object({ id: z.string(), title: z.string().optional() });
-type AnyJob = { id: string } & Partial<Record<'title' | 'code' | 'labels' | 'tags' | 'note' | 'time', unknown>>;
+type AnyJob = { id: string; title?: string | undefined } & Partial<Record<'code' | 'labels' | 'tags' | 'note' | 'time', unknown>>;
 
 interface Release {
   readonly fields?: object;
@@ -228,7 +228,7 @@ describe('a row whose step fails', () => {
     await stage.restart({ app: corrected });
     expect([await resultOf(rename), await resultOf(form)]).toEqual(['applied', 'row-not-migrated']);
     expect(await jobs()).toEqual([{ id: 'a', title: 'Roof', tags: ['x', 'y'], rank: 0 }]);
-    expect(await resultOf(team.conflicts[0]?.retry({ id: 'a', tags: ['z'] }))).toBe('applied');
+    expect(await resultOf(team.conflicts[0]?.retry(Object({ id: 'a', tags: ['z'] })))).toBe('applied');
   });
 
   test('cannot be copied to another space, where the corrected step would miss it', async () => {
