@@ -142,15 +142,16 @@ describe('a series from Monday to Friday', () => {
     expect(noticesOf(ann)).toMatchObject([{ headline: '“Stand-up” was not moved' }]);
   });
 
-  it('follows the later change if two people move it at once', async () => {
+  it('keeps the first change if two people move it at once, and tells the other person', async () => {
     const { ann, ben } = await withSeries();
     goOffline(ann, ben);
     // Ann moves Monday’s date to one day later, and Ben moves Wednesday’s to one day earlier.
     save(ann, draftOn(ann, 0), onTuesday, MONDAY);
     save(ben, draftOn(ben, 2), onTuesday, MONDAY);
-    await settle(ann, ben);
-    expect(weekOf(ann)).toEqual(['Mon', 'Tue', 'Wed', 'Thu'].map((day) => `${day} 9 Stand-up`));
-    expect(noticesOf(ben)).toEqual([]);
+    await settle(ann);
+    await settle(ben, ann);
+    expect(weekOf(ann)).toEqual(['Tue', 'Wed', 'Thu', 'Fri', 'Sat'].map((day) => `${day} 9 Stand-up`));
+    expect(noticesOf(ben)).toMatchObject([{ headline: expect.stringMatching(/“Stand-up”.*not moved/) }]);
   });
 
   it('keeps the date that a colleague has changed when its move is undone', async () => {
@@ -163,5 +164,63 @@ describe('a series from Monday to Friday', () => {
     expect(ann.undo()).toMatchObject({ refused: undefined, except: 'Ben has changed it since.' });
     await settle(ann);
     expect(weekOf(ann)).toEqual(['Mon 9', 'Tue 9', 'Wed 15', 'Thu 9', 'Fri 9'].map((time) => `${time} Stand-up`));
+  });
+});
+
+describe('a change that is made offline while a colleague changes the same thing', () => {
+  type Change = (person: Session, id: string) => unknown;
+  const { room } = slotOn(0, 9);
+  const cancel: Change = (person, id) => person.cancel(id);
+  const cancelSeries: Change = (person, id) => person.cancelSeries([id]);
+  const writeNotes: Change = (person, id) => person.edit({ id, notes: `By ${person.me}` });
+  const moveTo = (hour: number): Change => (person, id) => person.move({ id, ...slotOn(0, hour) });
+  const renameRoom: Change = (person) => person.editRoom({ id: 'spare', name: `Room of ${person.me}` });
+  const invite: Change = (person, id) => person.invite(id, ['cem']);
+  const both = (...changes: Change[]): Change => (person, id) => changes.forEach((change) => change(person, id));
+  const moveNextDoor: Change = (person, id) => person.move({ id, ...slotOn(0, 9), room: 'spare' });
+
+  async function apart(hers: Change, his: Change, isUndone: boolean) {
+    const { ann, ben } = await newTeam();
+    const booking = { ...bookingAt('Sync', 0, ann.me), ...slotOn(0, 9) };
+    ann.book(booking);
+    ann.addRoom({ ...STARTER_ROOMS.find(({ id }) => id === room) ?? expect.unreachable(), id: 'spare', name: 'Spare' });
+    await settle(ann, ben);
+    goOffline(ann);
+    ann.steps.group({ words: 'Changed' }, () => hers(ann, booking.id));
+    if (isUndone) expect(ann.undo()).toMatchObject({ refused: undefined });
+    his(ben, booking.id);
+    await settle(ben);
+    const shown = () => [ben.rooms(), ben.bookingsBetween(MONDAY, slotOn(7, 0).start)
+      .map(({ title, notes, room: where, start, people }) => ({ title, notes, where, start, people }))];
+    const before = shown();
+    await settle(ann, ben);
+    expect(shown()).toEqual(before);
+    return ann;
+  }
+
+  it.for<[string, Change, Change]>([
+    ['a cancellation, beside new notes', cancel, writeNotes],
+    ['a cancellation, beside a move', cancel, moveTo(11)],
+    ['a cancellation, beside a cancellation', cancel, cancel],
+    ['the cancellation of a series, beside new notes', cancelSeries, writeNotes],
+    ['new notes', writeNotes, writeNotes],
+    ['a move', moveTo(10), moveTo(11)],
+    ['a new room and then a new time, beside a new time', both(moveNextDoor, (person, id) =>
+      person.move({ id, ...slotOn(0, 10), room: 'spare' })), moveTo(11)],
+    ['an invitation', invite, invite],
+    ['a new name of a room', renameRoom, renameRoom],
+    ['the removal of a room, beside a new name', (person) => person.removeRoom('spare'), renameRoom],
+  ])('leaves their work alone if it is undone: %s', async ([, hers, his]) => {
+    const ann = await apart(hers, his, true);
+    expect(ann.team.conflicts.filter(({ changed }) => changed)).toEqual([]);
+  });
+
+  it('is refused with a notice that repeats what was typed', async () => {
+    const ann = await apart(writeNotes, writeNotes, false);
+    expect(noticesOf(ann)).toMatchObject([{ text: `Ben has changed it since. You wrote: By ${ann.me}` }]);
+  });
+
+  it('needs no notice if both have done the same', async () => {
+    expect(noticesOf(await apart(invite, invite, false))).toEqual([]);
   });
 });

@@ -59,6 +59,7 @@ import type {
   BlockedBy, Booking, BookSeriesInput, Busy, ChangedSince, Slot, StillBooked, Wish,
 } from './shapes.js';
 import { calendarOf } from './calendar-of.js';
+import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
 import { isSameName } from './starter.js';
 
 const tables = {
@@ -229,6 +230,32 @@ function changedSince(by?: string | null) {
   return reject('changed-since', detail);
 }
 
+/** Returns the reason if a move or an edit would replace a change that its author has not seen. */
+function refuseUnseen(tx: Lookup, was: Booking, asked: Seeing, parts = partsIn(asked)) {
+  const by = unseenHand(was, tx.user, asked.seen, parts);
+  return by === undefined ? undefined : changedSince(by);
+}
+
+/** The same for a cancellation, whose undo would also bring back a booking that is gone already. */
+function refuseCancel(tx: Lookup, ids: readonly string[], asked: Seeing) {
+  if (asked.seen === undefined) return undefined;
+  const bookings = ids.flatMap((id) => tx.booking.get(id) ?? []);
+  if (bookings.length === 0) return reject('done-already');
+  const refusal = bookings.map((was) => refuseUnseen(tx, was, asked, PARTS)).find(Boolean);
+  return refusal ?? (bookings.length < ids.length ? changedSince() : undefined);
+}
+
+/** Returns the reason if a change with `exactly` finds some guests as it wants them already. */
+function refuseGuests(
+  tx: Lookup, { id, people, exactly }: { id: string; people: readonly string[]; exactly?: true },
+  wants: 'in' | 'out',
+) {
+  const there = tx.booking.get(id)?.people ?? [];
+  const done = people.filter((one) => there.includes(one) === (wants === 'in'));
+  if (exactly !== true || done.length === 0) return undefined;
+  return done.length === people.length ? reject('done-already') : changedSince();
+}
+
 /**
  * Returns the reason if nothing can be booked under this id, or undefined if the id is free. When
  * somebody else cancels a booking, a note for its owner is stored under the booking's id, and a new
@@ -364,9 +391,11 @@ export const calendar = defineApp({
      */
     removeRoom: mutation({
       args: RemoveRoomArgs,
-      check: (tx, a) => comingIn(tx, a.id, tx.now) === 0,
+      check: (tx, a) => isAsLeft(tx.room.get(a.id), a.expected) && comingIn(tx, a.id, tx.now) === 0,
       apply: (tx, a) => tx.room.delete(a.id),
       merge: (tx, a) => {
+        const was = tx.room.get(a.id);
+        if (!isAsLeft(was, a.expected)) return was ? changedSince() : reject('done-already');
         const detail: StillBooked = { count: comingIn(tx, a.id, tx.now) };
         return reject('room-booked', detail);
       },
@@ -436,11 +465,12 @@ export const calendar = defineApp({
       check: (tx, a) => {
         const was = tx.booking.get(a.id);
         if (was === undefined || !isWhereLeft(tx, a.id, a.expected)) return false;
+        if (refuseUnseen(tx, was, a)) return false;
         const to = movedTo(was, a);
         if (!namesAll(was, a) || !arePeopleFree(tx, to)) return false;
         return isRoomFree(tx, to, a.id) || givingWay(tx, was, to, a.moveId) !== undefined;
       },
-      apply: (tx, { id, orElse: _, expected: __, people: ___, moveId, ...to }) => {
+      apply: (tx, { id, orElse: _, expected: __, people: ___, seen: ____, moveId, ...to }) => {
         const was = tx.booking.get(id);
         if (was === undefined) return;
         const changedAt = to.inFile?.changedAt ?? tx.now;
@@ -451,7 +481,8 @@ export const calendar = defineApp({
           tx.booking.update(other.id, { room, start, end, changedAt });
         }
         noteMove(tx, was, { ...was, ...to });
-        const changedBy = { ...was.changedBy, place: tx.user };
+        const hands = Object.fromEntries(partsIn(to).map((part) => [part, tx.user]));
+        const changedBy = { ...was.changedBy, ...hands, place: tx.user };
         tx.booking.update(id, { ...to, moveId, changedAt, changedBy });
         engage(tx, { ...was, ...to });
       },
@@ -464,13 +495,12 @@ export const calendar = defineApp({
         if (was === undefined) return reject('booking-gone', { id: a.id });
         if (!isWhereLeft(tx, a.id, a.expected)) return changedSince(was.changedBy?.place);
         if (!namesAll(was, a)) return changedSince();
-        return refuse(tx, movedTo(was, a), a.id);
+        return refuseUnseen(tx, was, a) ?? refuse(tx, movedTo(was, a), a.id);
       },
       // The user may undo the move before the server has decided which of the user's choices the
       // booking gets. So the undo accepts the booking in any of these places.
-      inverse: (
-        _, { before, asked: { id, orElse, expected: __, inFile: ___, moveId, ...first } },
-      ) => {
+      inverse: (_, { before, asked }) => {
+        const { id, orElse, expected: __, inFile: ___, seen: ____, moveId, ...first } = asked;
         const was = before.booking.get(id);
         if (was === undefined) return undefined;
         const expected = [first, ...orElse.map((wish) => ({ ...first, ...wish }))];
@@ -488,9 +518,10 @@ export const calendar = defineApp({
       spaces: calendarsOf,
       check: (tx, a) => {
         const was = tx.booking.get(a.id);
-        return was !== undefined && isAsLeft(was, a.expected) && namesAll(was, a);
+        return was !== undefined && isAsLeft(was, a.expected) && namesAll(was, a)
+          && !refuseUnseen(tx, was, a);
       },
-      apply: (tx, { id, expected: _, inFile, people: __, ...patch }) => {
+      apply: (tx, { id, expected: _, inFile, people: __, seen: ___, ...patch }) => {
         const was = tx.booking.get(id);
         const by = {
           ...(patch.title === undefined ? {} : { title: tx.user }),
@@ -503,13 +534,15 @@ export const calendar = defineApp({
         const { title } = patch;
         if (was !== undefined && title !== undefined) engage(tx, { ...was, title });
       },
-      merge: (tx, { id, expected: { title } = {} }) => {
+      merge: (tx, a) => {
+        const { id, expected: { title } = {} } = a;
         const was = tx.booking.get(id);
         if (was === undefined) return reject('booking-gone', { id });
         const isRenamed = title !== undefined && title !== was.title;
-        return changedSince(isRenamed ? was.changedBy?.title : was.changedBy?.notes);
+        return refuseUnseen(tx, was, a)
+          ?? changedSince(isRenamed ? was.changedBy?.title : was.changedBy?.notes);
       },
-      inverse: ({ id, expected: _, inFile: __, people, ...patch }, { before }) => {
+      inverse: ({ id, expected: _, inFile: __, seen: ___, people, ...patch }, { before }) => {
         const was = before.booking.get(id);
         if (was === undefined) return undefined;
         const title = patch.title === undefined ? {} : { title: was.title };
@@ -525,7 +558,7 @@ export const calendar = defineApp({
       spaces: ({ by, people }) => calendarsOf({ people: [by, ...people] }),
       check: (tx, a) => {
         const was = tx.booking.get(a.id);
-        if (was?.by !== a.by) return false;
+        if (was?.by !== a.by || refuseGuests(tx, a, 'in')) return false;
         const people = joining(was, a.people);
         const count = (was.people ?? []).length + people.length;
         return count <= PEOPLE_MAX && arePeopleFree(tx, { ...was, people });
@@ -541,6 +574,8 @@ export const calendar = defineApp({
         const was = tx.booking.get(a.id);
         if (was === undefined) return reject('booking-gone', { id: a.id });
         if (was.by !== a.by) return changedSince();
+        const refusal = refuseGuests(tx, a, 'in');
+        if (refusal) return refusal;
         const detail: Busy = { people: busyIn(tx, { ...was, people: joining(was, a.people) }) };
         return detail.people.length > 0
           ? reject('people-busy', detail) : reject('too-many-people', { most: PEOPLE_MAX });
@@ -559,7 +594,7 @@ export const calendar = defineApp({
     uninvite: mutation({
       args: PeopleArgs,
       spaces: ({ by, people }) => calendarsOf({ people: [by, ...people] }),
-      check: (tx, a) => (tx.booking.get(a.id)?.by ?? a.by) === a.by,
+      check: (tx, a) => (tx.booking.get(a.id)?.by ?? a.by) === a.by && !refuseGuests(tx, a, 'out'),
       apply: (tx, a) => {
         const was = tx.booking.get(a.id);
         if (was?.people === undefined) return;
@@ -570,7 +605,7 @@ export const calendar = defineApp({
         const leaving = isMeeting ? people.filter((one) => !left.includes(one)) : people;
         for (const space of calendarsOf({ people: leaving })) tx.in(space).engagement.delete(a.id);
       },
-      merge: () => changedSince(),
+      merge: (tx, a) => refuseGuests(tx, a, 'out') ?? changedSince(),
       inverse: ({ id, by, people }, { before }) => {
         const there = before.booking.get(id)?.people ?? [];
         const removed = people.filter((one) => one !== by && there.includes(one));
@@ -580,8 +615,8 @@ export const calendar = defineApp({
     }),
 
     /**
-     * If somebody else has cancelled the booking meanwhile, the user has what they wanted. So this
-     * is no conflict.
+     * If somebody else has cancelled the booking meanwhile, the user has what they wanted. So the
+     * page shows no notice for `done-already`.
      */
     cancel: mutation({
       version: 2,
@@ -591,13 +626,16 @@ export const calendar = defineApp({
       check: (tx, a) => {
         const was = tx.booking.get(a.id);
         if (was !== undefined && !namesAll(was, a)) return false;
+        if (refuseCancel(tx, [a.id], a)) return false;
+        // Booking it again would invite the people whom somebody else has removed.
+        if (a.seen && was && !namesAll(a, was)) return false;
         return a.unlessChanged !== true || otherHand(tx, [a.id]) === undefined;
       },
       apply: (tx, { id }) => {
         deleteOldAgenda(tx);
         cancel(tx, id);
       },
-      merge: (tx, { id }) => changedSince(otherHand(tx, [id])),
+      merge: (tx, a) => refuseCancel(tx, [a.id], a) ?? changedSince(otherHand(tx, [a.id])),
       /** Books the booking again. The server allows this only to the person who had made it. */
       inverse: ({ id }, { before }) => {
         const was = before.booking.get(id);
@@ -626,14 +664,14 @@ export const calendar = defineApp({
 
     cancelSeries: mutation({
       args: CancelSeriesArgs,
-      check: (tx, a) =>
+      check: (tx, a) => !refuseCancel(tx, a.ids, a) &&
         !a.ids.some((id) => tx.booking.get(id)?.people !== undefined) &&
         (a.unlessChanged !== true || otherHand(tx, a.ids) === undefined),
       apply: (tx, { ids }) => {
         deleteOldAgenda(tx);
         for (const id of ids) cancel(tx, id);
       },
-      merge: (tx, { ids }) => changedSince(otherHand(tx, ids)),
+      merge: (tx, a) => refuseCancel(tx, a.ids, a) ?? changedSince(otherHand(tx, a.ids)),
       inverse: (_, { before }) => {
         const were = before.booking.all();
         return were.length === 0 ? undefined : { name: 'bookSeries', args: seriesArgs(were) };

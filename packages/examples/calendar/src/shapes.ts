@@ -96,10 +96,12 @@ export type InFile = z.infer<typeof InFile>;
 
 /**
  * The user who has last changed each part of a booking, or null if that user was not signed in.
- * `place` stands for the room and the time.
+ * `place` stands for whichever of `room` and `time` was changed last.
  */
 const ChangedBy = z.object({
   place: z.exactOptional(Id.nullable()),
+  room: z.exactOptional(Id.nullable()),
+  time: z.exactOptional(Id.nullable()),
   title: z.exactOptional(Id.nullable()),
   notes: z.exactOptional(Id.nullable()),
 });
@@ -314,11 +316,11 @@ const RoomPatch = z.object({
   capacity: z.exactOptional(RoomRow.shape.capacity),
 });
 /**
- * `expected`, here and below, is used to undo a change: the values that the change had written. If
- * the row has other values now, somebody has changed it since, and the undo is refused.
+ * `expected`, here and below, has the values that a change means to replace. If the row has other
+ * values now, somebody has changed it since, and the change is refused.
  */
 export const EditRoomArgs = RoomPatch.extend({ id: Id, expected: z.exactOptional(RoomPatch) });
-export const RemoveRoomArgs = z.object({ id: Id });
+export const RemoveRoomArgs = z.object({ id: Id, expected: z.exactOptional(RoomPatch) });
 export const AddPersonArgs = PersonRow;
 /** Fields of a booking that the mutations set by themselves. They are not among the arguments. */
 const kept = { createdAt: true, changedAt: true, changedBy: true, moveId: true } as const;
@@ -354,12 +356,14 @@ export const BookSeriesArgs = z.object({
  * it since.
  */
 const unlessChanged = z.exactOptional(z.literal(true));
+/** The changes of other people that the user has seen (seen.ts). An undo does not have it. */
+const seen = z.exactOptional(z.array(z.int()).max(8 * SERIES_MAX));
 /**
  * `ids` are the dates that the user has seen, so that dates which were added later are not
  * cancelled.
  */
 export const CancelSeriesArgs =
-  z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), unlessChanged });
+  z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), unlessChanged, seen });
 /**
  * Everybody who takes part in the booking, as the author of the update knows it. A mutation must
  * name in advance whose calendars it writes to.
@@ -367,10 +371,15 @@ export const CancelSeriesArgs =
 const everybody = z.exactOptional(People);
 /**
  * The arguments of `invite` and `uninvite`. `people` are those who join or leave, and `by` is the
- * person who made the booking.
+ * person who made the booking. With `exactly`, none of them may have joined or left already,
+ * because an undo would then take back what somebody else did.
  */
-export const PeopleArgs =
-  z.object({ id: Id, by: Id, people: z.array(Id).min(1).max(PEOPLE_MAX) });
+export const PeopleArgs = z.object({
+  id: Id,
+  by: Id,
+  people: z.array(Id).min(1).max(PEOPLE_MAX),
+  exactly: z.exactOptional(z.literal(true)),
+});
 export const BeginMoveArgs = z.object({ moveId: Id, ids: z.array(Id).max(SERIES_MAX) });
 /**
  * A part that is not named stays as it is, because somebody else may have changed it meanwhile.
@@ -383,6 +392,7 @@ export const MoveArgs = Wish.extend({
   inFile: z.exactOptional(InFile),
   moveId: z.optional(Id),
   expected: z.exactOptional(z.array(Wish).max(WISHES_MAX + 1)),
+  seen,
   people: everybody,
 }).superRefine(checkTimes);
 const Words = z.object({ title: z.exactOptional(Title), notes: z.exactOptional(Notes) });
@@ -390,10 +400,11 @@ const Words = z.object({ title: z.exactOptional(Title), notes: z.exactOptional(N
 export const EditArgs = Words.extend({
   id: Id,
   expected: z.exactOptional(Words),
+  seen,
   inFile: z.exactOptional(WordsInFile),
   people: everybody,
 });
-export const CancelArgs = z.object({ id: Id, unlessChanged, people: everybody });
+export const CancelArgs = z.object({ id: Id, unlessChanged, seen, people: everybody });
 export const DismissCancelledArgs = z.object({ id: Id });
 export const DismissInvitationArgs = z.object({ id: Id });
 /**

@@ -11,7 +11,7 @@ import { attempt, type Opened } from './attempt.js';
 import { bookingOf, mishapsOf, type Mishap } from './passages.js';
 import {
   cancelledId, cancelledOf, invitationsIn, invitedId, movedId, movedOf, namesOf, noticeId,
-  withPeople,
+  withPeople, withSeen,
 } from './reading.js';
 import { outlookOfAll, type Outlook, type Repeated, type Session } from './session.js';
 
@@ -110,8 +110,8 @@ function moveBack(opened: Opened, { was, booking }: MovedBooking): Asking {
   const { id, room } = was;
   return {
     words: `${quoted(booking.title)} moved back`,
-    ask: () => attempt(opened, () =>
-      opened.team.mutate.move(withPeople(opened.team, { id, room, ...bookable(was) }))),
+    ask: () => attempt(opened, () => opened.team.mutate
+      .move(withSeen(opened, withPeople(opened.team, { id, room, ...bookable(was) })))),
   };
 }
 

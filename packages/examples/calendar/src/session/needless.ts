@@ -5,11 +5,12 @@
  *   refused, only the last one matters, because it shows where the booking should have gone.
  * - If a file was imported twice and the room was taken both times, one notice is enough.
  * - If the booking is in the calendar by now, no notice is needed.
+ * - Nor is one needed if somebody else has made the same change first.
  */
 interface Refusable {
   readonly name: string;
   readonly args: object;
-  readonly outcome: { readonly kind: string };
+  readonly outcome: { readonly kind: string; readonly code?: string };
 }
 
 /** `conflicts` must be sorted, oldest first. */
@@ -22,7 +23,7 @@ export function needlessOf<C extends Refusable>(
     const id = 'id' in args ? String(args.id) : '';
     const what = `${name} ${id}`;
     const isTold = told.has(what) && (name === 'move' || name === 'book');
-    const isDone = name === 'book' && isBooked(id);
+    const isDone = outcome.code === 'done-already' || (name === 'book' && isBooked(id));
     told.add(what);
     return isTold || isDone;
   });

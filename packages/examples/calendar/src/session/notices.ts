@@ -131,6 +131,8 @@ interface AskedArgs {
   readonly orElse?: readonly Partial<Slot>[];
   /** Everybody who takes part. In `invite` and `uninvite`, only the people who join or leave. */
   readonly people?: readonly string[];
+  /** An undo does not have it. */
+  readonly seen?: unknown;
 }
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -139,6 +141,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'too-late': 'Someone has changed it since.',
   'room-booked': 'That room still has bookings.',
   'changed-since': 'It has been changed since.',
+  'done-already': 'That has been done already.',
   'room-unknown': 'That room no longer exists.',
   'booking-gone': 'Someone has cancelled this booking in the meantime.',
   'booking-exists': 'This booking is already in the calendar.',
@@ -385,7 +388,9 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
     };
   }
   if (facts.changed !== undefined) {
-    const text = 'It had to be sent again, and other changes came first. Please check the calendar.';
+    const cause = facts.changed === 'undo'
+      ? 'Your undo may have replaced a newer change.' : 'It had to be sent again, and other changes came first.';
+    const text = `${cause} Please check the calendar.`;
     return { ...common, kind: 'refused', got: undefined, headline: `${name} may have changed`, text };
   }
   if (facts.outcome.kind === 'unknown') {
@@ -422,8 +427,8 @@ function invitedBy({ name }: ConflictFacts, { people }: AskedArgs): readonly str
  * If an edit was refused, repeats what the user had typed, so that it is not lost. An undo has no
  * typed text.
  */
-function writtenText({ name, outcome }: ConflictFacts, { title, notes }: AskedArgs): string {
-  if (name !== 'edit' || outcome.code === 'changed-since') return '';
+function writtenText({ name, outcome }: ConflictFacts, { title, notes, seen }: AskedArgs): string {
+  if (name !== 'edit' || (outcome.code === 'changed-since' && seen === undefined)) return '';
   const written = [title, notes].filter((text) => text !== undefined && text !== '');
   return written.length === 0 ? '' : ` You wrote: ${written.join(' – ')}`;
 }

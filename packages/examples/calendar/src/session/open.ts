@@ -19,7 +19,7 @@ import { needlessOf } from './needless.js';
 import { pointingStore } from './pointing.js';
 import {
   allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
-  type Calendar, type Team,
+  withSeen, type Calendar, type Team,
 } from './reading.js';
 import { newIn } from './relocation.js';
 import { outlookOfAll, type Decider, type Outlook, type Session, type Turning } from './session.js';
@@ -159,17 +159,29 @@ function cancelAll(opened: Opened, ids: readonly string[]): Outlook {
     team.query((tx) => tx.booking.get(id)?.people !== undefined);
   const others = ids.filter((id) => !isMeeting(id));
   const outlooks = ids.filter(isMeeting).map((id) =>
-    attempt(opened, () => team.mutate.cancel(withPeople(team, { id }))));
-  if (others.length > 0)
-    outlooks.push(attempt(opened, () => team.mutate.cancelSeries({ ids: others })));
+    attempt(opened, () => team.mutate.cancel(withSeen(opened, withPeople(team, { id })))));
+  if (others.length > 0) {
+    const args = withSeen(opened, { ids: others });
+    outlooks.push(attempt(opened, () => team.mutate.cancelSeries(args)));
+  }
   return outlookOfAll(outlooks);
 }
 
 function sessionOf(opened: Opened): Omit<Session, 'close'> {
   const { replica, team, own, me, decider, steps } = opened;
   const { mutate } = team;
-  const withAuthor = (id: string, people: readonly string[]) =>
-    ({ id, by: team.query((tx) => tx.booking.get(id)?.by) ?? me, people: [...people] });
+  const asSeen = <A extends { readonly id: string }>(args: A) =>
+    withSeen(opened, withPeople(team, args));
+  /** Uses `exactly`, unless the device shows some of the people as the change wants them. */
+  const ofGuests = (id: string, people: readonly string[], areThere: boolean) => {
+    const { by = me, people: there = [] } = team.query((tx) => tx.booking.get(id)) ?? {};
+    const isExact = people.every((one) => there.includes(one) === areThere);
+    return { id, by, people: [...people], ...(isExact && { exactly: true as const }) };
+  };
+  /** The present values of the room's fields that `change` names, or of all of them. */
+  const expectedOf = (id: string, change?: object) => Object.fromEntries(
+    Object.entries(team.query((tx) => tx.room.get(id)) ?? {})
+      .filter(([field]) => field !== 'id' && (change === undefined || field in change)));
   return {
     space: team.id,
     me,
@@ -200,21 +212,22 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     book: (booking) => attempt(opened, () => mutate.book(booking)),
     bookSeries: (series) => attempt(opened, () => mutate.bookSeries(series)),
     move: (to) => attempt(opened, () =>
-      mutate.move(withPeople(team, newIn(to, standing(team, to.id))))),
+      mutate.move(asSeen(newIn(to, standing(team, to.id))))),
     beginMove: (ids) => {
       const moveId = newId();
       attempt(opened, () => mutate.beginMove({ moveId, ids: [...ids] }));
       return moveId;
     },
-    edit: (change) => attempt(opened, () => mutate.edit(withPeople(team, change))),
-    cancel: (id) => attempt(opened, () => mutate.cancel(withPeople(team, { id }))),
-    invite: (id, people) => attempt(opened, () => mutate.invite(withAuthor(id, people))),
-    uninvite: (id, people) => attempt(opened, () => mutate.uninvite(withAuthor(id, people))),
+    edit: (change) => attempt(opened, () => mutate.edit(asSeen(change))),
+    cancel: (id) => attempt(opened, () => mutate.cancel(asSeen({ id }))),
+    invite: (id, people) => attempt(opened, () => mutate.invite(ofGuests(id, people, false))),
+    uninvite: (id, people) => attempt(opened, () => mutate.uninvite(ofGuests(id, people, true))),
     series: (id, now) => team.query((tx) => seriesIn(tx, id, now)),
     cancelSeries: (ids) => cancelAll(opened, ids),
     addRoom: (room) => attempt(opened, () => mutate.addRoom(room)),
-    editRoom: (change) => attempt(opened, () => mutate.editRoom(change)),
-    removeRoom: (id) => attempt(opened, () => mutate.removeRoom({ id })),
+    editRoom: (change) => attempt(opened, () =>
+      mutate.editRoom({ ...change, expected: expectedOf(change.id, change) })),
+    removeRoom: (id) => attempt(opened, () => mutate.removeRoom({ id, expected: expectedOf(id) })),
     steps,
     undo: () => turningOf(opened, turn(team, steps, 'undo')),
     redo: () => turningOf(opened, turn(team, steps, 'redo')),

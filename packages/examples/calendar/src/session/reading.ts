@@ -2,6 +2,7 @@
 import type { Conflict, ReadTx, Space } from '@oxbow/sdk';
 import { textOf } from '@oxbow/sdk/text';
 import { agendaIdOf } from '../agenda-id.js';
+import { marksOf } from '../seen.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
 import type { Booking, Cancelled, Engagement, Moved, Person, Room } from '../shapes.js';
@@ -147,6 +148,19 @@ export function withPeople<A extends { readonly id: string }>(
 ): A & Pick<Booking, 'people'> {
   const people = team.query((tx) => tx.booking.get(args.id)?.people);
   return people === undefined ? args : { ...args, people: [...people] };
+}
+
+/**
+ * Adds the argument `seen`. An earlier change of the user may yet be refused, so the marks cover
+ * the confirmed bookings as well as those that the device shows.
+ */
+export function withSeen<A extends { readonly id: string } | { readonly ids: readonly string[] }>(
+  { team, me }: { readonly team: Team; readonly me: string }, args: A,
+): A & { seen: number[] } {
+  const ids = 'ids' in args ? args.ids : [args.id];
+  const bookings = (['tentative', 'committed'] as const)
+    .flatMap((view) => team.query((tx) => ids.flatMap((id) => tx.booking.get(id) ?? []), { view }));
+  return { ...args, seen: marksOf(bookings, me) };
 }
 
 export const noticeId = ({ id }: Conflict): string => `${id.replica}/${id.seq}`;
