@@ -31,9 +31,15 @@ export async function measureTypes(): Promise<Record<string, number>> {
       'web.instantiations': instantiations.web,
       declarations_kb: declarationBytes / 1_000,
     };
-    for (const [name, [where, code, expected]] of Object.entries(COMPLETIONS)) {
-      const rounds = Array.from({ length: ROUNDS }, () => complete(join(folder, 'packages', where), code));
-      if (!rounds.every(({ names }) => names.includes(expected))) throw new Error(`${name} does not offer ${expected}.`);
+    const completeAll = () => Object.entries(COMPLETIONS).map(([name, [where, code, expected]]) => {
+      const completion = complete(join(folder, 'packages', where), code);
+      if (!completion.names.includes(expected)) throw new Error(`${name} does not offer ${expected}.`);
+      return { name, ...completion };
+    });
+    // The first round only warms up the JIT, which would otherwise slow down the first cases.
+    const measured = Array.from({ length: 1 + ROUNDS }, completeAll).slice(1).flat();
+    for (const name of Object.keys(COMPLETIONS)) {
+      const rounds = measured.filter((round) => round.name === name);
       figures[`${name}_ms`] = median(rounds.map(({ ms }) => ms));
       figures[`${name}_instantiations`] = median(rounds.map((round) => round.instantiations));
     }

@@ -140,6 +140,8 @@ function tidy(project: ProjectReflection): void {
     }
     if (!one.isDeclaration() || one.signatures === undefined) continue;
 
+    // `table` declares its usual form last, for the sake of the compiler's messages.
+    if (one.name === 'table') one.signatures.reverse();
     // `mutation<T>()` must be declared before `mutation(options)`, but is the rarer form.
     one.signatures.sort((a, b) => Number(!a.parameters?.length) - Number(!b.parameters?.length));
     const [first, ...others] = one.signatures;

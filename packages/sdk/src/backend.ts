@@ -34,9 +34,6 @@ export type {
 } from './features/backend/reports/run-report.js';
 export type { ReportProgress } from './features/backend/reports/reporter.js';
 // The type of `coordination` mentions these, so an app's declarations must be able to name them.
-/** @hidden */
 export type { RoundRow, SavedCursors } from './features/backend/rows/cursors.js';
-/** @hidden */
 export type { Attempt, Failure, JobRow, ScheduleRow } from './features/backend/rows/jobs.js';
-/** @hidden */
 export type { CountRow, TicketRow } from './features/backend/rows/tickets.js';

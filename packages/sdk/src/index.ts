@@ -14,7 +14,6 @@ export type {
 export type { StandardSchemaV1 } from '@standard-schema/spec';
 export type { DefineMutation } from './model/define/mutation.js';
 export type { MutationOf, WordSearch } from './model/define/inference.js';
-/** @hidden */
 export type { ArgsIn, ArgsOut, CheckTxOf, TxOf } from './model/define/inference.js';
 export { OxbowError } from './protocol/index.js';
 export type {

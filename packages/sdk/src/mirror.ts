@@ -12,7 +12,5 @@ export type {
 } from './features/mirror/base/options.js';
 export type { Pool, PoolClient, SqlResult } from './features/mirror/base/database.js';
 // The result of `mirrored` mentions these, so an app's declarations must be able to name them.
-/** @hidden */
 export type { Part } from './features/mirror/base/mirrored.js';
-/** @hidden */
 export type { CountRow, TicketRow } from './features/backend/rows/tickets.js';

@@ -232,18 +232,23 @@ type WritesOf<T> = {
     : never;
 };
 
+/** @hidden */
 export type TxOf<T> = WritesOf<T> & UpdateFacts & {
   /** Gives the same tables in another space. The mutation's `spaces` must name that space. */
   in(space: string): TxOf<T>;
 };
+/** @hidden */
 export type CheckTxOf<T> = ReadsOf<T> & UpdateFacts & {
   /** Gives the same tables in another space. The mutation's `spaces` must name that space. */
   in(space: string): CheckTxOf<T>;
 };
 
-/** The arguments that a schema takes; undefined without a schema. */
+/** The arguments that a schema takes; undefined without a schema. @hidden */
 export type ArgsIn<S> = S extends StandardSchemaV1<infer In, unknown> ? In : undefined;
-/** The arguments that a schema returns: `check`, `apply` and the other functions get these. */
+/**
+ * The arguments that a schema returns: `check`, `apply` and the other functions get these.
+ * @hidden
+ */
 export type ArgsOut<S> = S extends StandardSchemaV1<unknown, infer Out> ? Out : undefined;
 
 /**

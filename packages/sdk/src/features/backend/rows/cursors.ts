@@ -9,6 +9,7 @@ import { holds, LOCK_LOST, type TicketTables } from './tickets.js';
 
 export const ROUND_ID = 'round';
 
+/** @hidden */
 export interface RoundRow {
   readonly id: typeof ROUND_ID;
   readonly number: number;
@@ -32,6 +33,7 @@ export const cursorTables = {
   }),
 };
 
+/** @hidden */
 export interface SavedCursors {
   readonly ticket: string;
   /** It is always written, because a restore may have set it back since the last call. */

@@ -18,6 +18,7 @@ export interface JobError {
   readonly message: string;
 }
 
+/** @hidden */
 export interface JobRow {
   readonly key: string;
   readonly kind: string;
@@ -33,6 +34,7 @@ export interface JobRow {
   readonly error: JobError | null;
 }
 
+/** @hidden */
 export interface ScheduleRow {
   /** The kind of its jobs. */
   readonly kind: string;
@@ -61,12 +63,13 @@ export const jobTables = {
 export type JobTables = typeof jobTables;
 type JobsTx = Pick<Tx<JobTables>, 'oxbowJob' | 'oxbowJobArgs'>;
 
-/** One attempt of a job, and when the next one is due. Null: there is no next one. */
+/** One attempt of a job, and when the next one is due. Null: there is no next one. @hidden */
 export interface Attempt<Due = number> {
   readonly key: string;
   readonly attempt: number;
   readonly dueAt: Due;
 }
+/** @hidden */
 export interface Failure extends Attempt<number | null> {
   /** Undefined: the space has no room for it. */
   readonly error?: JobError;

@@ -11,6 +11,7 @@ import { backendMutation } from './backend-mutation.js';
 
 export const LOCK_LOST = 'lock-lost';
 
+/** @hidden */
 export interface TicketRow {
   readonly id: string;
   /** The name of the lock. */
@@ -21,6 +22,7 @@ export interface TicketRow {
   readonly label: string | null;
 }
 
+/** @hidden */
 export interface CountRow {
   readonly id: string;
   readonly count: number;

@@ -12,6 +12,7 @@ export const HOME = 'feeds/mirror-';
 
 /** A null row deletes the key. */
 export type Write = readonly [table: string, key: Key, row: Row | null];
+/** @hidden */
 export type Part = readonly [space: string, writes: readonly Write[]];
 
 /**
