@@ -28,6 +28,7 @@ import { measureSignatures } from './signatures.js';
 import { measureProcesses } from './processes.js';
 import { partsOfSearch } from './search.js';
 import { measureQueries } from './queries.js';
+import { measureQueue } from './queue.js';
 import { documented } from './server-docs.js';
 import { measureStorm } from './storm.js';
 import { measureText } from './text.js';
@@ -83,6 +84,7 @@ const benches: Readonly<Record<string, Bench>> = {
   search: inTurn(partsOfSearch),
   ...partsOfSearch,
   'fast-changes': documented('fast-changes', measureFastChanges),
+  queue: documented('queue', measureQueue),
   lists: documented('lists', measureLists),
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
@@ -117,7 +119,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, mirror, neighbours, queries, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

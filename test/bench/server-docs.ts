@@ -166,6 +166,12 @@ export const TABLES = {
     ['one row that grows with each token', 'tokens', 'row.kb'],
     ['the recipe', 'tokens', 'stream.kb'],
   ]],
+  queue: [[
+    ['processor time of the device for a commit', '5,000 pending, µs', '200,000 pending, µs', 'ratio'],
+    ...([['an ordinary app', 'plain'], ['an app with mutations over several spaces', 'joint']] as const)
+      .map(([title, app]): [string, ...Cell[]] =>
+        [title, `${app}.short_us`, `${app}.long_us`, [`${app}.long_us`, `${app}.short_us`]]),
+  ]],
   'search-index': [[
     ['', 'Oxbow', 'MiniSearch', 'FlexSearch', 'ratio to MiniSearch'],
     ['number of pages', 'pages', 'pages', 'pages', ''],
