@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { inputOf } from './backup.js';
-import { compileApp } from './program/load-app.js';
+import { compileApp } from './loading/load-app.js';
 import { withProgress } from './program/progress.js';
 import { say } from './program/terminal.js';
 import { rollbackAdvice, uncheckedChanges } from './check/advice.js';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
 import { createVerifier } from '../drivers/tokens/auth.js';
 import { isOfApp, isOfAppAlone } from './program/left-behind.js';
-import { loadApp } from './program/load-app.js';
+import { loadApp } from './loading/load-app.js';
 import { explain, main } from './main.js';
 import { runCommand } from './testing/server-process.js';
 import { mintToken } from './token.js';

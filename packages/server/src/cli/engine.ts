@@ -7,7 +7,7 @@ import { DEFAULT_SCHEMA, readDatabaseUrl, type DatabaseUrl } from '../engine/pos
 import { applyViews } from '../engine/postgres/views/apply.js';
 import { viewsOf } from '../engine/postgres/views/views.js';
 import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './asking/database-flags.js';
-import { loadApp } from './program/load-app.js';
+import { loadApp } from './loading/load-app.js';
 import { complain, say } from './program/terminal.js';
 
 interface ViewsFlags extends DatabaseFlags {

@@ -16,7 +16,7 @@ import { folderOf, s3Of } from './files/store-flags.js';
 import { count, givenIn, type Values } from './flags/flag-table.js';
 import { SERVE, type ServeFlag, type ServeFlags, type TOKENS } from './flags/serve-flags.js';
 import { surviveApp } from './program/left-behind.js';
-import { loadApp } from './program/load-app.js';
+import { loadApp } from './loading/load-app.js';
 import { readBackendToken, secretsOf } from './secret-files.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';

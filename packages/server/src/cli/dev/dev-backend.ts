@@ -6,10 +6,10 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { asApp } from '../../drivers/process/app-work.js';
-import { loadModule, type Alias } from './load-source.js';
-import { isBuildFailure, mistakeOf, REBUILD_MS, textOf } from './mistake.js';
+import { loadModule, type Alias } from '../loading/load-source.js';
+import { isBuildFailure, mistakeOf, REBUILD_MS, textOf } from '../loading/mistake.js';
 import type { Terminal } from './terminal-log.js';
-import { WatchedFiles } from './watched-files.js';
+import { WatchedFiles } from '../loading/watched-files.js';
 
 /** Pages wait for the next server meanwhile. */
 const STOP_MS_MAX = 3_000;

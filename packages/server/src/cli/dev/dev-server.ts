@@ -25,13 +25,13 @@ import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
 import { finishDeletion, identityOfState } from './deleted-data.js';
 import { DevBackend } from './dev-backend.js';
-import { loadSource, type Alias } from './load-source.js';
-import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from './mistake.js';
+import { loadSource, type Alias } from '../loading/load-source.js';
+import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from '../loading/mistake.js';
 import { releaseWarnings } from './release-warnings.js';
 import { shadowOf } from './shadowed-port.js';
 import { mustFitRows } from './stored-rows.js';
 import { terminalLogger, type Terminal } from './terminal-log.js';
-import { WatchedFiles } from './watched-files.js';
+import { WatchedFiles } from '../loading/watched-files.js';
 
 /** The options of `createServer` that make sense for one server on a developer's machine. */
 export type DevServerOptions = Partial<Pick<

@@ -15,7 +15,7 @@ import { printable } from '../../drivers/process/printable.js';
 import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { DevServer, type DevServerOptions } from './dev-server.js';
-import type { Mistake } from './mistake.js';
+import type { Mistake } from '../loading/mistake.js';
 
 /**
  * The options of the Vite plugin. Most are those of `createServer`. Without `auth`, the token

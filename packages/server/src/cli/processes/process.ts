@@ -12,7 +12,7 @@ import { systemClock } from '../../drivers/process/host-clock.js';
 import { createLogger, logWritten, type Logger } from '../../drivers/process/log.js';
 import { createNode, type NodeServer } from '../../host/create-server.js';
 import { surviveApp } from '../program/left-behind.js';
-import { loadApp } from '../program/load-app.js';
+import { loadApp } from '../loading/load-app.js';
 import { complain } from '../program/terminal.js';
 import type { MetricsText, FromProcess, Relay, Task, ToProcess } from './messages.js';
 

@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { asApp } from '../../drivers/process/app-work.js';
-import { mistakeOf, textOf } from '../dev/mistake.js';
-import { WatchedFiles } from '../dev/watched-files.js';
+import { mistakeOf, textOf } from './mistake.js';
+import { WatchedFiles } from './watched-files.js';
 import { appIn, SAVE_AS_UTF8 } from './app-module.js';
 
 /**
@@ -34,7 +34,7 @@ export async function loadApp(path: string): Promise<AppDefinition> {
 
 /** Loads an app from its source. An error names the file and line. Errors: as `loadApp`. */
 export async function compileApp(file: string): Promise<AppDefinition> {
-  const { loadSource } = await import('../dev/load-source.js');
+  const { loadSource } = await import('./load-source.js');
   try {
     return await loadSource(file, new WatchedFiles());
   } catch (cause) {

@@ -1,7 +1,7 @@
 /** Describes why an app cannot be served, for a terminal and for Vite's overlay. */
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import type { BuildFailure } from 'esbuild';
-import { SAVE_AS_UTF8 } from '../program/app-module.js';
+import { SAVE_AS_UTF8 } from './app-module.js';
 
 export interface Mistake {
   readonly message: string;

@@ -13,7 +13,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { build, type Plugin } from 'esbuild';
 import { asApp } from '../../drivers/process/app-work.js';
-import { appIn } from '../program/app-module.js';
+import { appIn } from './app-module.js';
 import { isBuildFailure } from './mistake.js';
 import type { WatchedFiles } from './watched-files.js';
 
