@@ -66,8 +66,10 @@ describe.each(['server', 'client'] as const)('on a %s in production', (side) => 
 });
 
 it('a named query cannot change the rows of the server', () => {
-  const queries = { q: query({ run: (tx: EventTx) => spoil(tx.event.get('e') as Event).title }) };
-  const app = defineApp({ name: 'a', version: 1, tables, mutations: {}, queries });
+  const app = defineApp({
+    name: 'a', version: 1, tables, mutations: {},
+    queries: { q: query({ run: (tx) => spoil(tx.event.get('e') as Event).title }) },
+  });
   const rows = rowsOf(app);
   expect(answerQuery(app, rows, { name: 'q', args: undefined, space: 's', user: 'ann', dev: false }).ok).toBe(true);
   expect(rows.row('event', 'e' as never)).toEqual(stored());
