@@ -28,11 +28,9 @@ export function staleUndoOf(
 ): ConflictRecord | undefined {
   const undo = undoAtRisk(state, held);
   if (undo === undefined || entry.outcome.kind === 'rejected') return undefined;
-  const { name, args } = undo.update;
-  const isRight = found && 'name' in found && sameValue([found.name, found.args], [name, args]);
   // An undo has no effects if another undo of the same update came first.
   const isEmpty = entry.effects.length === 0;
-  if (isRight || (isEmpty && held.update.needs?.undoes)) return undefined;
+  if (isRight(undo, found) || (isEmpty && held.update.needs?.undoes)) return undefined;
   // The undo may also write a row that the update has left alone, because it was deleted already.
   const left = byRow([...entry.effects, ...undo.attempt]);
   if (!entry.parts && !mayBeChanged(state, held, left, entry.csn)) return undefined;
@@ -63,16 +61,25 @@ export const isUnharmed = (state: State, id: UpdateId): boolean =>
 
 /**
  * The undone own updates whose commits a snapshot skips, unless they cannot have replaced anything
- * new. Call it before the rows change.
+ * new. Call it before the rows change, with the `inverses` that follow from these rows.
  */
-export function skippedStaleUndos(state: State, base: ReceivedBase): LogEntry[] {
+export function skippedStaleUndos(
+  state: State, base: ReceivedBase, inverses: ReadonlyMap<LogEntry, FoundInverse> | undefined,
+): LogEntry[] {
   const ledger = new Ledger(base.ledger);
   const skipped = state.layers.log.entries
     .filter(({ own, update: { id } }) => own && id.seq <= ledger.seqOf(id.replica));
   const areOnlyOwn = base.history === state.history && base.csn === state.csn + skipped.length;
-  return skipped.filter((held) => undoAtRisk(state, held)
-    && (!areOnlyOwn || held.partsIn || mayBeChanged(state, held, byRow(held.attempt))));
+  return skipped.filter((held) => {
+    const undo = undoAtRisk(state, held);
+    if (undo === undefined) return false;
+    if (!areOnlyOwn || held.partsIn) return true;
+    return !isRight(undo, inverses?.get(held)) && mayBeChanged(state, held, byRow(held.attempt));
+  });
 }
+
+const isRight = ({ update: { name, args } }: LogEntry, found: FoundInverse | undefined): boolean =>
+  found !== undefined && 'name' in found && sameValue([found.name, found.args], [name, args]);
 
 /** The pending undo of the update, if it still stands and was made from rows. */
 function undoAtRisk(state: State, { update: { id }, parsed }: LogEntry): LogEntry | undefined {
