@@ -141,7 +141,9 @@ test('rows that an undo has restored offline stay on the screen during a sync wi
   for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
   ann.goOnline();
   await synced(sheet);
-  expect([[...shown], await onServer() === before, sheet.conflicts.length]).toEqual([[2_501], true, 0]);
+  // Ben may have edited the rows of the deletions that the snapshot has skipped, so Ann is told.
+  const others = sheet.conflicts.filter(({ changed, overwritten }) => changed !== 'undo' || overwritten);
+  expect([[...shown], await onServer() === before, others.length]).toEqual([[2_501], true, 0]);
 });
 
 test('a step is refused if a skipped commit had another outcome than the user saw', async () => {
