@@ -101,3 +101,10 @@ test('make-secrets.sh makes different secrets in a private folder, and keeps tho
   expect(statSync(secrets).mode & 0o777).toBe(0o700);
   expect(await made()).toEqual(first);
 });
+
+test('the chart routes the requests of a link over HTTP to one pod', async () => {
+  const text = await rendered('postgres', ['ingress={"enabled":true,"host":"a.example","annotations":{"a":"b"}}', 'service.type="LoadBalancer"']);
+  expect(text).toMatch(/"a":"b","nginx.ingress.kubernetes.io\/upstream-hash-by":"\$arg_poll/);
+  expect(text).toContain('sessionAffinity: ClientIP');
+  expect(await rendered('postgres', [])).not.toContain('sessionAffinity');
+});
