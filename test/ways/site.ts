@@ -22,6 +22,7 @@ import { evenlyShared } from '../postgres/tables.js';
 import { app } from '../spaces/cards-app.js';
 import { overheard } from '../spaces/overheard.js';
 import { INHERITED_FLAGS } from '../v8-flags.js';
+import { OverHttp } from './over-http.js';
 import type { Way } from './ways.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -56,6 +57,7 @@ export class Site {
   s3: { readonly server: S3Server; readonly place: Required<S3Options> } | undefined;
   #database: PostgresServer | undefined;
   #nodes: Nodes | undefined;
+  #overHttp: OverHttp | undefined;
   #test = 0;
   readonly #devices: Device[] = [];
 
@@ -97,10 +99,16 @@ export class Site {
     });
   }
 
+  /** From now on, no WebSocket of a device gets through. */
+  async blockSockets(): Promise<void> {
+    this.#overHttp = await OverHttp.start();
+  }
+
   async remove(): Promise<void> {
     if (this.#nodes !== undefined) await this.stop();
     await Promise.all([this.#database?.close(), this.s3?.server.close()]);
     rmSync(this.folder, { recursive: true, force: true });
+    await this.#overHttp?.close();
   }
 
   async beginTest(): Promise<void> {
@@ -207,7 +215,8 @@ export class Site {
     } = options;
     const user = this.own(name);
     const token = () => tokenOf(user, { ...claims, spaces: rights });
-    const plain = server(urls, { token });
+    const direct = server(urls, { token });
+    const plain = this.#overHttp?.around(direct) ?? direct;
     const transport = around?.(plain) ?? plain;
     const device = await openReplica({
       app, user, storage: memory(), onReport: () => undefined, ...rest,

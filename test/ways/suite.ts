@@ -55,13 +55,17 @@ function isInRun(topic: unknown, way: Way): boolean {
   return way.hasAllTopics === true || !ALIKE_EVERYWHERE.includes(topic);
 }
 
-export function suite(way: Way, set: 'gate' | 'extended' = 'gate'): void {
+export function suite(way: Way, set: 'gate' | 'extended' | 'over HTTP' = 'gate'): void {
   const setOf = (name: string): typeof set => (way.topicsInGate?.includes(name) === false ? 'extended' : 'gate');
-  const chosen = Object.entries(topics).filter(([name, topic]) => setOf(name) === set && isInRun(topic, way));
+  const isOverHttp = set === 'over HTTP';
+  // The topic `bytes` opens sockets of its own.
+  const chosen = Object.entries(topics)
+    .filter(([name, topic]) => (isOverHttp ? topic !== bytes : setOf(name) === set) && isInRun(topic, way));
   if (chosen.length === 0) return;
-  describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`on ${way.name}`, () => {
+  describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`${isOverHttp ? 'over HTTP ' : ''}on ${way.name}`, () => {
     const site = new Site(way);
     beforeAll(() => site.install());
+    if (isOverHttp) beforeAll(() => site.blockSockets());
     beforeEach(async ({ onTestFailed }) => {
       onTestFailed(() => void process.stderr.write(site.nodes.logs.join('\n')));
       await site.beginTest();
