@@ -27,6 +27,7 @@ const NEEDS = {
   postgres: ['postgres'],
   patroni: ['postgres', 'patroni', 'etcd'],
   nginx: ['nginx'],
+  squid: ['squid'],
   promtool: ['promtool'],
   actionlint: ['actionlint'],
   prometheus: ['prometheus', 'promtool', 'postgres', 'weed'],

@@ -15,6 +15,7 @@ import { TestAuthority } from '../../packages/server/src/drivers/testing/test-ce
 import { programPath } from '../../packages/server/src/engine/postgres/testing/private-folder.js';
 import { freePort } from '../bench/free-ports.js';
 import { PATIENT, Stage } from '../stage/stage.js';
+import { WebProxy } from '../stage/web-proxy.js';
 import { REFUSALS } from './refusals.js';
 import { post } from './shop.js';
 
@@ -25,7 +26,7 @@ const app = defineApp({
 });
 
 /** nginx also listens without TLS, because `fetch` cannot be given the test's authority. */
-async function behindNginx() {
+async function behindNginx(upstreamOf = (port: number) => `upstream oxbow { ${`server 127.0.0.1:${port};`.repeat(2)} }`) {
   const stage = await Stage.start(app, {
     server: { calls: { issuer: 'https://login.example' }, behindProxy: true, origins: ['https://shop.example'] },
   });
@@ -36,7 +37,7 @@ async function behindNginx() {
   const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/server.md', import.meta.url), 'utf8')) ?? [];
   expect(printed.match(/listen .*/g)).toEqual(['listen 443 ssl;']);
   const site = printed.replace('listen 443 ssl;', `listen 127.0.0.1:${port} ssl; listen 127.0.0.1:${plainPort};`)
-    .replaceAll('/etc/ssl/sync.example/', '').replaceAll('127.0.0.1:8787', 'nodes');
+    .replaceAll('/etc/ssl/sync.example/', '').replaceAll('127.0.0.1:8787', 'oxbow');
   // nginx leaves out a server that has failed only if the upstream has several.
   writeFileSync(stage.path('nginx.conf'), `
     daemon off; master_process off; pid nginx.pid; error_log error.log;
@@ -44,7 +45,7 @@ async function behindNginx() {
     http {
       access_log off;
       ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`).join(' ')}
-      upstream nodes { ${`server 127.0.0.1:${stage.port};`.repeat(2)} }
+      ${upstreamOf(stage.port)}
       ${site}
     }`);
   const nginx = spawn(programPath('nginx'), ['-p', stage.path(''), '-c', 'nginx.conf', '-e', 'stderr'], { stdio: 'inherit' });
@@ -100,6 +101,26 @@ it('devices, files, calls and agents work through nginx, and the routes for oper
   const batch = [1, 2].map((at) => ({ jsonrpc: '2.0', id: at, method: 'tools/call', params }));
   expect((await post(`${origin}/sync/mcp`, 'ann', batch)).body).toMatchObject([{ result }, { result }]);
   for (const path of ['/metrics', '/cluster', '/sync/../metrics']) expect((await overTls(`GET ${path}`)).status).toBe(404);
+  expect(upstreamErrors()).toEqual([]);
+});
+
+it('devices without WebSockets sync through nginx with the sticky routing of the manual', async () => {
+  const other = await Stage.start(app);
+  const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/networks.md', import.meta.url), 'utf8')) ?? [];
+  expect(printed.match(/server \S+/g)).toEqual(['server 10.0.0.1:8787;', 'server 10.0.0.2:8787;']);
+  const { origin, upstreamErrors } = await behindNginx((port) =>
+    printed.replace('10.0.0.1:8787', `127.0.0.1:${port}`).replace('10.0.0.2:8787', `127.0.0.1:${other.port}`));
+  const school = await WebProxy.to(Number(new URL(origin).port));
+  onTestFinished(() => school.close());
+  const DEVICES = 30;
+  for (let count = 0; count < DEVICES; count++) {
+    const replica = await openReplica({ app, storage: memory(), sync: [server(school.url, { token: 'ann' })] });
+    await (await replica.open('team')).mutate.note(`${count}`).until('committed');
+    expect(replica.health.links[0]?.via).toBe('http');
+    await replica.close();
+  }
+  expect(school.requests.filter((url) => url.endsWith('open'))).toHaveLength(DEVICES);
+  expect(other.log.filter(({ event }) => event === 'client-connected').length % DEVICES).not.toBe(0);
   expect(upstreamErrors()).toEqual([]);
 });
 
