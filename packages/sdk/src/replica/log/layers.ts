@@ -3,7 +3,7 @@
  * changes. This is a *rebase*. This file has the data that a rebase works on, and the run of a
  * single update. rebase.ts and joint-rebase.ts decide which updates run.
  */
-import { refusalByNeeds, sameValue } from '../../model/index.js';
+import { OUTCOME_TABLE, refusalByNeeds, sameValue } from '../../model/index.js';
 import type {
   Done, Execution, NamedSpaces, Reader, Standing, Tables,
 } from '../../model/index.js';
@@ -140,7 +140,8 @@ export const isDue = (layers: Layers, entry: LogEntry): boolean => entry.stale
  * the usual case while a queue drains, because the commits write what their updates had written.
  */
 export function isCalm(layers: Layers, above: Touches): boolean {
-  if (!above.isEmpty) return false;
+  // The server adds its own records of outcomes to some commits, and no mutation can read those.
+  if (!above.isOnlyIn(OUTCOME_TABLE)) return false;
   for (const entry of layers.log.watched) if (isDue(layers, entry)) return false;
   return true;
 }

@@ -1,6 +1,6 @@
 /** A long queue drains in linear time only if commits leave the rest of the log alone. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { defineApp, mutation, table, unchecked } from '../../model/index.js';
+import { defineApp, mutation, OUTCOME_TABLE, table, unchecked } from '../../model/index.js';
 import type { Update } from '../../protocol/index.js';
 import { committed, foreign, OneSpace } from '../testing/one-space.js';
 import { LogEntry, TentativeLog } from './log.js';
@@ -45,7 +45,9 @@ test('commits that write what was expected neither copy nor walk the pending upd
   const wholeLists = vi.spyOn(TentativeLog.prototype, 'entries', 'get');
   onTestFinished(() => { wholeLists.mockRestore(); });
   one.ownUpdates().slice(0, 300).forEach((update, i) => {
-    one.commit(applied(i + 1, update));
+    const commit = applied(i + 1, update);
+    const ofServer = { table: OUTCOME_TABLE, key: 'coverage', row: { since: 0, through: i } };
+    one.commit(i % 100 === 0 ? { ...commit, effects: [...commit.effects, ofServer] } : commit);
     one.endTurn();
     expect(one.space.awaitedCount).toBe(1000 - i);
     expect(one.space.oldestAt).toBe(update.at + 1);

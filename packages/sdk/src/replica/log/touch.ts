@@ -78,6 +78,11 @@ export class Touches {
     return this.#byTable.size === 0;
   }
 
+  /** True if no row of any other table was touched. */
+  isOnlyIn(table: string): boolean {
+    return this.#byTable.size === (this.#byTable.has(table) ? 1 : 0);
+  }
+
   /**
    * Keeps the present state of the row. Must be called before the first change of the row in this
    * batch. `oldBase`: the committed row before the batch.
