@@ -15,7 +15,7 @@ const replica = await openReplica({
 function List({ name }: { readonly name: string }): ReactNode {
   const space = useSpace(replica, name);
   const tasks = useLive(space, (tx) => tx.task.index('byRank').reverse().limit(20).all(), []);
-  const { pending } = useHealth(space.health);
+  const { pending } = useHealth(space);
   usePresence(space, HERE);
   useEffect(() => {
     if (name !== 'team') space.mutate.put(taskOf('first', 1));
