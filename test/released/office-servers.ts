@@ -18,7 +18,7 @@ export const OFFICE_SERVER: Pick<ServerOptions, 'app' | 'auth'> = {
 export const runSqliteDevice = (step: 'leave' | 'send', database: string, url = ''): Promise<string> =>
   runOnNode24('sqlite-device.ts', step, database, url);
 
-/** Runs a program of this folder under Node 24, which has `node:sqlite`. Returns what it has printed. */
+/** Runs a program of this folder under Node 24, which has `node:sqlite`. Returns its output. */
 export async function runOnNode24(name: string, ...args: readonly string[]): Promise<string> {
   const node = findNode24();
   if (node === undefined) throw new Error('Install Node 24, or set OXBOW_NODE_24 to its path.');

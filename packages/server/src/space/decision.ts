@@ -240,7 +240,8 @@ export class Decider<N extends Neighbour> {
       rows !== undefined && changesConvertedField(this.#config.app, rows, effects);
     return changes(this.#rows, decision.effects)
       || (decision.parts ?? []).some(({ actor, effects }) => changes(actor.rows, effects))
-      || [...decision.elsewhere ?? []].some(([space, { effects }]) => changes(elsewhere?.rowsOf(space), effects));
+      || [...decision.elsewhere ?? []]
+        .some(([space, { effects }]) => changes(elsewhere?.rowsOf(space), effects));
   }
 
   /** A rejected call has changed nothing, so its idempotency key stays free. */

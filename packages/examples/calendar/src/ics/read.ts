@@ -150,7 +150,8 @@ function byUid(events: readonly ParsedEvent[]): (readonly ParsedEvent[])[] {
 function withSeriesOf(same: readonly ParsedEvent[]): readonly ParsedEvent[] {
   if (same.some(({ replaces }) => replaces === undefined)) return same;
   const repeating = same.filter(isSeries);
-  const times = repeating.flatMap(({ start, replaces = start }) => [start, replaces].map(instantOf));
+  const times = repeating
+    .flatMap(({ start, replaces = start }) => [start, replaces].map(instantOf));
   if (new Set(times).size !== 1) return same;
   return same.map((event) =>
     (isSeries(event) ? { ...event, replaces: undefined, isForLater: false, unsaid: [] } : event));

@@ -17,7 +17,7 @@ export const FAILED_KEY: KeyText = keyText('failed');
 
 export type FailedRow = readonly [table: string, key: KeyText, version: number, hash: number];
 
-/** The rows that a device has failed to migrate before its server, with the table of its release. */
+/** The rows that a device has failed to migrate ahead of its server, each with its table. */
 export const hasFailedHere = new WeakMap<Row, TableShape>();
 
 export const failedRowsIn = (list: Row | null | undefined): readonly FailedRow[] =>

@@ -38,7 +38,7 @@ export class StoredValues {
     if (hasFields(value)) for (const name in value) this.#noteAll([...path, name], value[name]);
   }
 
-  /** False for a field that the schema knows but drops, such as one of another variant of a union. */
+  /** False for a field that the schema knows but drops, as in another variant of a union. */
   hasUnknown(path: readonly string[], value: Value): boolean {
     const stored = this.unknown.get(path.join('.'));
     return !!stored && (stored.has(value) || [...stored].some((one) => sameValue(one, value)));
@@ -83,8 +83,8 @@ export function rowToStore(
     return source !== undefined;
   });
   if (valid === undefined) return undefined;
-  const row: Fields = { ...Object(withStripped(valid.output, input, (...at) => !!sourceOf(...at))) };
-  const { enumFields } = valid;
+  const { output, enumFields } = valid;
+  const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sourceOf(...at))) };
   // A `put` is the schema's to change, unless a stand-in could be the cause.
   if (origin === undefined || (!edit && enumFields.size === 0)) return row;
 

@@ -134,7 +134,7 @@ export class TableAccess {
     const { shape, transaction } = this.#part;
     const replaced = this.#replacedBy(row);
     const examined = new Map<Row, StoredValues>();
-    const holding = (source: Row | undefined, ...at: Parameters<SourceOf>): StoredValues | undefined => {
+    const holding = (source: Row | undefined, ...at: Parameters<SourceOf>) => {
       if (source === undefined) return undefined;
       const stored = examined.get(source) ?? new StoredValues(schema, source);
       examined.set(source, stored);
@@ -166,11 +166,10 @@ export class TableAccess {
 
 const UNCLEAR = 'the stored row does not fit the schema, which would change fields that you did not touch. Use put()';
 
-/** True if the schema has stripped nothing, and changed no field that an update leaves untouched. */
+/** True if the schema has stripped nothing, and changed no field that a patch leaves out. */
 function keepsAll(output: Row, input: Row, update: Patched | undefined): boolean {
   for (const name in update?.old) {
-    const isKept = output[name] === input[name] || name in update.patch || sameValue(output[name], input[name]);
-    if (!isKept) return false;
+    if (!sameValue(output[name], input[name]) && !(name in update.patch)) return false;
   }
   return withStripped(output, input) === output;
 }

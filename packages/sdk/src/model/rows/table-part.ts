@@ -57,8 +57,8 @@ export class TablePart {
   mustBeMigrated(key: KeyText, row: Row): void {
     const { shape, transaction } = this;
     if (shape.steps.size === 0 || !transaction.needsMigratedRows) return;
-    const hasFailed = failedVersion(this.#failedRows(), shape.name, key, row) !== undefined;
-    if (hasFailed || hasFailedHere.get(row) === shape) throw transaction.stopAtFailedRow(shape.name);
+    const isListed = failedVersion(this.#failedRows(), shape.name, key, row) !== undefined;
+    if (isListed || hasFailedHere.get(row) === shape) throw transaction.stopAtFailedRow(shape.name);
   }
 
   /** An index has such a row under its old values, so any of its ranges may lack the row. */

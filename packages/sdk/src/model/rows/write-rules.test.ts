@@ -1,4 +1,4 @@
-/** Draws schemas, stored rows and writes, and compares each result with a model of the rules of a write. */
+/** Draws schemas, stored rows and writes, and compares each result with a model of the rules. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';

@@ -68,7 +68,8 @@ function unknownsIn(issue: StandardSchemaV1.Issue, row: Row): readonly Unknown[]
   }
   if (Array.isArray(keys)) return keys.map((key) => ({ path: [...path, String(key)] }));
   // A missing value, or one of another type, is not a further option of an enum.
-  return isUnknownField || typeof valueAt(row, path) === typeof standIn ? [{ path, standIn }] : undefined;
+  const isOption = typeof valueAt(row, path) === typeof standIn;
+  return isUnknownField || isOption ? [{ path, standIn }] : undefined;
 }
 
 /** Returns undefined unless the issue is about an enum or a union of literals. */
