@@ -23,6 +23,13 @@ async function guestOf(context: BrowserContext): Promise<{ id: string; secret: s
   return item && JSON.parse(item.value);
 }
 
+/** After its next load, the page can sign in but not sync. */
+const withholdTokens = (page: Page) => page.addInitScript(() => {
+  const send = fetch;
+  globalThis.fetch = (url, init) =>
+    (String(url).includes('/api/auth/token') ? Promise.reject(new TypeError('No network.')) : send(url, init));
+});
+
 /** Adds a job with an owner, a description and a file, and waits until the device has it all. */
 async function work(page: Page, title: string): Promise<void> {
   await add(page, title);
@@ -115,7 +122,7 @@ async function signInAndCloseEarly({ browser }: MadeApp, origin: string, laptop:
   await add(first, 'A mistake');
   await press(first, 'Remove A mistake');
   await follow(first, 'Sign in');
-  await first.routeWebSocket(/sync/, (socket) => socket.close());
+  await withholdTokens(first);
   await submit(first, 'ann@example.com', 'Sign in');
   await first.getByText('Adding your work as a guest').waitFor();
   await shoot(first, 'guest-copying');
@@ -165,7 +172,7 @@ async function leaveEarly({ browser }: MadeApp, origin: string): Promise<void> {
   await add(page, 'Never sent');
   await expect.poll(() => stored(page), PATIENT).toContain('Never sent');
   await follow(page, 'Sign in');
-  await page.routeWebSocket(/sync/, (socket) => socket.close());
+  await withholdTokens(page);
   await submit(page, 'ann@example.com', 'Sign in');
   await page.getByText('Adding your work as a guest').waitFor();
   expect(await pressAndAnswer(page, 'Sign out', 'dismiss')).toContain('the work that you did as a guest');
