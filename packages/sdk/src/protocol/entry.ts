@@ -29,5 +29,3 @@ export {
   /** @deprecated Use `tabNumberOf`. */
   tabNumberOf as seatOf,
 } from './data/tab-ids.js';
-export * from './wire/poll.js';
-export * from './wire/own-answer.js';

@@ -22,3 +22,5 @@ export {
 } from './files/ids-in-texts.js';
 export * from './wire/latest-time.js';
 export * from './wire/returning.js';
+export * from './wire/poll.js';
+export * from './wire/own-answer.js';

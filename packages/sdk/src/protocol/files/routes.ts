@@ -66,9 +66,6 @@ export const FILE_STATUS = {
 
 export type FileCode = keyof typeof FILE_STATUS;
 
-/** Gateways use these codes, too. So a refusal with one of them also has `from: 'oxbow'`. */
-export const isCommonCode = (code: string): boolean => code === 'forbidden' || code === 'bad-request';
-
 /** The address below which the routes lie, for the URL of a link. */
 export const filesUrlOf = (linkUrl: string): string =>
   `${linkUrl.replace(/^ws/, 'http').replace(/\/?(?:[?#].*)?$/, '')}/files/`;

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { OWN_ANSWER_HEADER } from '@oxbow/sdk/protocol';
+import { OWN_ANSWER_HEADER } from '@oxbow/sdk/internal';
 import { TLSSocket } from 'node:tls';
 import { limits } from '@oxbow/sdk/protocol';
 import {

@@ -1,6 +1,6 @@
 /** Writes the reply to a call to its HTTP response, and counts it in the metrics. */
 import type { ServerResponse } from 'node:http';
-import { OWN_ANSWER_HEADER } from '@oxbow/sdk/protocol';
+import { OWN_ANSWER_HEADER } from '@oxbow/sdk/internal';
 import type { ReplyText } from '../../calls/reply.js';
 import type { Outlet } from '../../calls/responder.js';
 import { socketLimits } from '../../clients/limits.js';

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import {
   isPollParts, POLL_BATCH_CHARS_MAX, PollJoiner, PollQueue, type PollAnswer, type PollUpload,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { socketLimits } from '../../clients/limits.js';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { DEFLATE_CHARS_MIN } from './deflated-frame.js';

@@ -7,7 +7,7 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { PollAnswer } from '@oxbow/sdk/protocol';
+import type { PollAnswer } from '@oxbow/sdk/internal';
 import { socketLimits } from '../../clients/limits.js';
 import { clientAddress } from './client-address.js';
 import { endResponse } from './end-response.js';

@@ -2,7 +2,8 @@
  * The client's side of the routes for files (protocol/files/routes.ts). Requests go to the node
  * with which the replica is connected, so they follow its choice of nodes, and end if that is lost.
  */
-import { FILE_STATUS, fileTarget, filesUrlOf, isCommonCode } from '../../../protocol/files/routes.js';
+import { FILE_STATUS, fileTarget, filesUrlOf } from '../../../protocol/files/routes.js';
+import { isCommonCode } from '../../../protocol/wire/own-answer.js';
 import { hexOf, pieceBytes } from '../../../protocol/files/file-id.js';
 import {
   OxbowError, type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
