@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Row } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { rowToStore, StoredValues } from '../../packages/sdk/src/model/rows/stored-values.js';
+import { rowToStore, Sources } from '../../packages/sdk/src/model/rows/stored-values.js';
 import { unrecordedParts } from '../../packages/server/src/cli/check/release-file.js';
 import { describeRelease } from '../../packages/server/src/cli/check/release.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
@@ -81,10 +81,7 @@ test.each([
 ])('a strict schema of %s excuses the untouched fields and enum values of a newer release, and nothing else', (_, schemaOf) => {
   const schema = schemaOf();
   const row = { title: 'Roof', state: 'dropped', code: 7, tags: ['x'] };
-  const written = (old: Row, patch: Row) => {
-    const stored = new StoredValues(schema, old);
-    return rowToStore(schema, { ...old, ...patch }, (...at) => (stored.hasUnknown(...at) ? stored : undefined), { stored, patch });
-  };
+  const written = (old: Row, patch: Row) => rowToStore(new Sources(schema, old), { input: { ...old, ...patch }, edit: { old, patch } });
   expect(written(row, { title: 'Rail' })).toEqual({ ...row, title: 'Rail' });
   for (const patch of [{ isAdmin: true }, { state: 'nonsense' }, { title: 'Wall' }]) expect(written(row, patch)).toBeUndefined();
   for (const odd of [{ note: null }, { title: 'Wall' }]) expect(written({ ...row, ...odd }, { state: 'done' })).toBeUndefined();

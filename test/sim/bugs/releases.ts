@@ -12,7 +12,7 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     what: 'an older release erases the fields that it does not know',
     breaks: VALUE, home,
     file: 'packages/sdk/src/model/rows/table-access.ts',
-    find: 'result.ok && keepsAll(Object(result.value), input, update)',
+    find: 'result.ok && keepsAll(output, Object(input), edit)',
     put: 'result.ok',
   },
   {
@@ -92,8 +92,8 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     what: 'a mutation computes a value from a row that has failed its step',
     breaks: 'a computed value comes from converted rows', home,
     file: 'packages/sdk/src/model/rows/table-part.ts',
-    find: 'this.mustBeMigrated(key, row);\n    if (this.shape.schema',
-    put: 'if (this.shape.schema',
+    find: 'this.mustBeMigrated(key, row);\n    if (shape.schema',
+    put: 'if (shape.schema',
   },
   {
     name: 'old-values-overwrite-converted-ones',

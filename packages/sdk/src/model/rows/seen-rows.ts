@@ -6,15 +6,10 @@
 import type { Row, Value } from '../../protocol/index.js';
 import { hasFields, itemsOf } from '../values/stripped.js';
 
-interface Index {
-  /** How many of the rows it covers. */
-  count: number;
-  readonly byContent: Map<string, Row>;
-}
-
 export class SeenRows {
   readonly rows: Row[] = [];
-  #indexes: Map<string, Index> | undefined;
+  /** For each path, an index of the first `count` rows. */
+  #indexes: Map<string, { count: number; readonly byContent: Map<string, Row> }> | undefined;
 
   /** The last row that has this value at this path. */
   lastWith(path: readonly string[], value: Value): Row | undefined {

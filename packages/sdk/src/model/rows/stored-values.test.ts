@@ -125,6 +125,12 @@ describe('a stored value that the schema refuses', () => {
   });
 });
 
+test('a put may have a stray field that could not be stored', () => {
+  const { job } = tableWith(Job, { code: 7 });
+  job.put({ id: 'a', title: 'Roof', onSave: () => undefined });
+  expect(job.get('a')).toEqual({ id: 'a', title: 'Roof' });
+});
+
 test('a put from which nothing is stripped does not depend on the stored row', () => {
   const { job, transaction } = tableWith(Job, { code: 7 });
   job.put({ id: 'a', title: 'Roof' });

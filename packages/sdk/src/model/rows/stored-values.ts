@@ -10,6 +10,7 @@ import { sameValue } from '../values/same.js';
 import type { AnySchema } from '../values/schema.js';
 import { hasFields, itemsOf, withStripped, type Fields } from '../values/stripped.js';
 import { validateExcusing, type Excused } from '../values/unknown-values.js';
+import type { SeenRows } from './seen-rows.js';
 
 export class StoredValues {
   readonly row: Row;
@@ -60,34 +61,55 @@ export class StoredValues {
   }
 }
 
-/** Returns the stored row from which a write has this unknown value, if there is one. */
-export type SourceOf = (path: readonly string[], value: Value) => StoredValues | undefined;
+/** The rows whose values a write may pass along. The schema runs only on those that it does. */
+export class Sources {
+  hasUsedOld = false;
+  readonly #examined = new Map<Row, StoredValues>();
+
+  constructor(readonly schema: AnySchema, readonly old?: Row, readonly seen?: SeenRows) {}
+
+  examine(row: Row): StoredValues {
+    const stored = this.#examined.get(row) ?? new StoredValues(this.schema, row);
+    this.#examined.set(row, stored);
+    return stored;
+  }
+
+  /** Returns the row that has this unknown value, if there is one. */
+  of(path: readonly string[], value: Value): Row | undefined {
+    if (this.old && this.examine(this.old).hasUnknown(path, value)) {
+      this.hasUsedOld = true;
+      return this.old;
+    }
+    const other = this.seen?.lastWith(path, value);
+    return other && this.examine(other).hasUnknown(path, value) ? other : undefined;
+  }
+}
 
 /** The stored row and the patch of an `update`. */
-export interface Edit {
-  readonly stored: StoredValues;
-  readonly patch: Row;
-}
+export type Edit = Readonly<Record<'old' | 'patch', Row>>;
 
 /**
  * Returns the schema's output with the stored values that `input` passes along. Returns undefined
  * if the write breaks a rule, or if it is unclear what the schema would make of it.
  */
 export function rowToStore(
-  schema: AnySchema, input: Row, sourceOf: SourceOf, edit: Edit | undefined,
+  sources: Sources, write: { input: Row; output?: Fields | undefined; edit?: Edit | undefined },
 ): Row | undefined {
-  let origin = edit?.stored;
-  const valid = validateExcusing(schema, input, (path, value) => {
-    const source = sourceOf(path, value);
-    origin ??= source;
-    return source !== undefined;
-  });
+  const { input, edit } = write;
+  let originRow = edit?.old;
+  const valid = write.output ? { output: write.output, enumFields: new Map<string, Value>() }
+    : validateExcusing(sources.schema, input, (path, value) => {
+      const source = sources.of(path, value);
+      originRow ??= source;
+      return source !== undefined;
+    });
   if (valid === undefined) return undefined;
   const { output, enumFields } = valid;
-  const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sourceOf(...at))) };
+  const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sources.of(...at))) };
   // A `put` is the schema's to change, unless a stand-in could be the cause.
-  if (origin === undefined || (!edit && enumFields.size === 0)) return row;
+  if (originRow === undefined || (!edit && enumFields.size === 0)) return row;
 
+  const origin = sources.examine(originRow);
   // Defaults are filled in, unless they may be derived from a stand-in.
   for (const name of Object.keys({ ...origin.row, ...(enumFields.size > 0 && row) })) {
     const old = origin.row[name];

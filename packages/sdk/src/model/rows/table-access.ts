@@ -6,23 +6,16 @@ import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { PRIMARY } from './reader.js';
-import { Scan } from './scan.js';
-import type { ScanIndex } from './scan.js';
+import { Scan, type ScanIndex } from './scan.js';
 import { sameValue } from '../values/same.js';
-import { issuesText, validate, type AnySchema } from '../values/schema.js';
-import { rowToStore, StoredValues, type SourceOf } from './stored-values.js';
-import { withStripped, type Fields } from '../values/stripped.js';
+import { issuesText, validate } from '../values/schema.js';
+import { rowToStore, Sources, type Edit } from './stored-values.js';
+import { hasFields, withStripped, type Fields } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
-import { checkIndexed, keyOfRow } from './table-shape.js';
-import type { TableShape } from './table-shape.js';
+import { checkIndexed, keyOfRow, type TableShape } from './table-shape.js';
 import type { Transaction } from './transaction.js';
 
 const BY_KEY: ScanIndex = { name: PRIMARY, parts: 1 };
-
-interface Patched {
-  readonly old: Row;
-  readonly patch: Row;
-}
 
 export class TableAccess {
   readonly #part: TablePart;
@@ -38,9 +31,7 @@ export class TableAccess {
   get(key: Value): Row | undefined {
     const text = keyText(key);
     const row = this.#part.row(text);
-    if (row === undefined) return undefined;
-    this.#part.handOut(text, row);
-    return this.#part.transaction.forApp(row);
+    return row && this.#part.handOut(text, row);
   }
 
   has(key: Value): boolean {
@@ -101,9 +92,9 @@ export class TableAccess {
     throw new OxbowError('table-mirrored', explain(() => `Cannot write to '${name}': a database owns it. Write there.`));
   }
 
-  #store(input: object, update?: Patched): void {
+  #store(input: object, edit?: Edit): void {
     const { shape, transaction } = this.#part;
-    const row = asRow(copyValue(this.#valid(Object(input), update), transaction.dev), shape.name);
+    const row = asRow(copyValue(this.#valid(input, edit), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
     checkIndexed(shape, row, () => this.#part.row(key));
@@ -112,39 +103,23 @@ export class TableAccess {
   }
 
   /** Returns the schema's output, except that stored values which the write passes along stay. */
-  #valid(input: Row, update: Patched | undefined): Value {
-    const { shape: { name, schema }, transaction } = this.#part;
+  #valid(input: Value, edit: Edit | undefined): Value {
+    const { shape, transaction } = this.#part;
+    const { name, schema } = shape;
     if (schema === undefined) return input;
     const result = validate(schema, input);
-    if (result.ok && keepsAll(Object(result.value), input, update)) return result.value;
+    const output = result.ok ? Object(result.value) : undefined;
+    if (result.ok && keepsAll(output, Object(input), edit)) return result.value;
     if (!result.ok && transaction.call?.isBehind === true) return input;
 
-    const edit = update && { stored: new StoredValues(schema, update.old), patch: update.patch };
-    const sourceOf: SourceOf = edit
-      ? (path, value) => (edit.stored.hasUnknown(path, value) ? edit.stored : undefined)
-      : this.#sourcesOfPut(schema, result.ok ? result.value : input);
-    const row = rowToStore(schema, input, sourceOf, edit);
+    // A `put` may pass along values of the row that it replaces, and of those that it has read.
+    const old = edit?.old ?? this.#replacedBy(output ?? input);
+    const sources = new Sources(schema, old, edit ? undefined : transaction.seenIn(name));
+    const row = hasFields(input) ? rowToStore(sources, { input, output, edit }) : output;
+    if (old && sources.hasUsedOld) this.#part.mustBeMigrated(keyOfRow(shape, old), old);
     if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : issuesText(result.issues));
-    transaction.hasSparedValues ||= !result.ok || !sameValue(row, result.value);
+    transaction.hasSparedValues ||= !sameValue(row, output);
     return row;
-  }
-
-  /** A `put` may pass along values of the row that it replaces, and of those that it has read. */
-  #sourcesOfPut(schema: AnySchema, row: Value): SourceOf {
-    const { shape, transaction } = this.#part;
-    const replaced = this.#replacedBy(row);
-    const examined = new Map<Row, StoredValues>();
-    const holding = (source: Row | undefined, ...at: Parameters<SourceOf>) => {
-      if (source === undefined) return undefined;
-      const stored = examined.get(source) ?? new StoredValues(schema, source);
-      examined.set(source, stored);
-      return stored.hasUnknown(...at) ? stored : undefined;
-    };
-    return (...at) => {
-      const own = holding(replaced, ...at);
-      if (own) this.#part.mustBeMigrated(keyOfRow(shape, own.row), own.row);
-      return own ?? holding(transaction.seenIn(shape.name)?.lastWith(...at), ...at);
-    };
   }
 
   #replacedBy(row: Value): Row | undefined {
@@ -167,9 +142,9 @@ export class TableAccess {
 const UNCLEAR = 'the stored row does not fit the schema, which would change fields that you did not touch. Use put()';
 
 /** True if the schema has stripped nothing, and changed no field that a patch leaves out. */
-function keepsAll(output: Row, input: Row, update: Patched | undefined): boolean {
-  for (const name in update?.old) {
-    if (!sameValue(output[name], input[name]) && !(name in update.patch)) return false;
+function keepsAll(output: Row, input: Row, edit: Edit | undefined): boolean {
+  for (const name in edit?.old) {
+    if (!sameValue(output[name], input[name]) && !(name in edit.patch)) return false;
   }
   return withStripped(output, input) === output;
 }

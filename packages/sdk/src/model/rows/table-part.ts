@@ -47,10 +47,12 @@ export class TablePart {
     return this.transaction.dev ? freezeValue(row) : row;
   }
 
-  /** Call it for each row that the app gets. Errors: `row-not-migrated`. */
-  handOut(key: KeyText, row: Row): void {
+  /** Returns the row as the app gets it. Errors: `row-not-migrated`. */
+  handOut(key: KeyText, row: Row): Row {
+    const { shape, transaction } = this;
     this.mustBeMigrated(key, row);
-    if (this.shape.schema !== undefined) this.transaction.noteSeen(this.shape.name, row);
+    if (shape.schema && transaction.isWriting) transaction.seenIn(shape.name).rows.push(row);
+    return transaction.forApp(row);
   }
 
   /** An update may delete or replace a row whose step has failed, but never use its values. */

@@ -113,13 +113,6 @@ export class Transaction {
     this.#chance = undefined;
   }
 
-  /** Call it for each row that the app gets, because a `put` may move or copy that row. */
-  noteSeen(table: string, row: Row): void {
-    if (!this.isWriting) return;
-    const seen = this.seenIn(table) ?? new SeenRows();
-    if (seen.rows.push(row) === 1) (this.#home.#seen ??= new Map()).set(table, seen);
-  }
-
   /** The row as the app gets it. It is the same object each time, so the app can compare rows. */
   forApp(row: Row): Row {
     if (this.dev || !this.givesCopies) return row;
@@ -129,8 +122,12 @@ export class Transaction {
     return copy;
   }
 
-  seenIn(table: string): SeenRows | undefined {
-    return this.#home.#seen?.get(table);
+  /** The rows of this table that a `put` may move or copy. */
+  seenIn(table: string): SeenRows {
+    const all = (this.#home.#seen ??= new Map<string, SeenRows>());
+    const seen = all.get(table) ?? new SeenRows();
+    all.set(table, seen);
+    return seen;
   }
 
   get isWriting(): boolean {
