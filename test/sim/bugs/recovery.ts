@@ -43,7 +43,7 @@ export const RECOVERY_BUGS: readonly PlantedBug[] = [
   {
     name: 'newest-commit-not-recovered',
     what: 'a device drops its newest lost commit in a recovery, and only counts it',
-    breaks: STAYS, home: after({}), ...DROPS_NEWEST,
+    breaks: TOLD, home: after({ straggler: 'late' }), ...DROPS_NEWEST,
   },
   {
     name: 'newest-commit-only-counted',
