@@ -106,6 +106,22 @@ describe('a rollback', () => {
     expect(stage.reports).toEqual([]);
   });
 
+  test('keeps newer values that a backend transaction edits or moves', async () => {
+    const fields = { note: z.enum(['low']), time: z.coerce.number() };
+    const wider = release(3, { migrate, fields: { code: z.number(), note: z.enum(['low', 'high']), time: z.number().nullable() } });
+    const job = { id: 'a', code: 7, note: 'high', time: null };
+    const { stage } = await startWith(wider, [job]);
+    const app = release(2, { migrate, fields });
+    await stage.restart({ app });
+    const backend = await stage.device('backend', { app });
+    await backend.transact(['team', 'archive'], { id: 'move' }, (tx) => {
+      tx.in('team').job.update('a', { title: 'Roof' });
+      tx.in('archive').job.put({ ...tx.in('team').job.get('a'), id: 'b' });
+    });
+    const rows = await backend.read(['team', 'archive'], (tx) => [tx.in('team').job.get('a'), tx.in('archive').job.get('b')]);
+    expect(rows).toEqual([{ ...job, title: 'Roof' }, { ...job, id: 'b', title: 'Roof' }]);
+  });
+
   test('reports an update that must wait, which the user can discard and later retry', async () => {
     const { stage, first } = await startWith(newer, []);
     await stage.stop();

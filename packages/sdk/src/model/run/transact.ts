@@ -29,6 +29,9 @@ import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from '../define/rejection.js';
 import { mustBeDone } from '../values/synchronous.js';
 import { TableAccess } from '../rows/table-access.js';
+import type { TableShape } from '../rows/table-shape.js';
+import { issuesText, validate } from '../values/schema.js';
+import { validateExcusing } from '../values/unknown-values.js';
 import { hasRun, idElsewhere, remembering } from './transacted-ids.js';
 import { Transaction } from '../rows/transaction.js';
 import { TxCore, txClass } from '../rows/tx.js';
@@ -268,10 +271,18 @@ function writeRows(
   for (const [table, key, row] of writes) {
     const shape = app.shapes.get(table);
     if (shape === undefined) throw new OxbowError('bad-row', `There is no table '${table}'.`);
-    const access = new TableAccess(transaction, shape);
+    // The backend has applied the schema, and knew which stored values its writes pass along. A
+    // second pass would strip or coerce those, so here the schema only judges the row.
+    const access = new TableAccess(transaction, { ...shape, schema: undefined });
     if (row === null) access.delete(keyValue(key));
-    else access.put(row);
+    else access.put(mustFit(shape, row));
   }
+}
+
+function mustFit({ name, schema }: TableShape, row: Row): Row {
+  const result = schema && validate(schema, row);
+  if (!result || result.ok || validateExcusing(schema, row, () => true)) return row;
+  throw new OxbowError('bad-row', `Cannot write to '${name}': ${issuesText(result.issues)}.`);
 }
 
 // What both sides run
