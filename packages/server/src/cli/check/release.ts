@@ -2,6 +2,7 @@
  * Describes a release of an app by what outlives it: the form of its stored rows, and of the calls
  * that devices may still send. `oxbow-app.json` holds such a description.
  */
+import { createHash } from 'node:crypto';
 import type { AnySchema } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage } from '@oxbow/sdk/protocol';
@@ -37,6 +38,8 @@ export interface Release {
   readonly name: string;
   readonly version: number;
   readonly minVersion: number;
+  /** Makes git notice branches whose steps differ only in their code. It is never compared. */
+  readonly stepsHash?: string;
   readonly tables: ReadonlyMap<string, ReleasedTable>;
   readonly mutations: ReadonlyMap<string, ReleasedMutation>;
 }
@@ -86,7 +89,13 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
     tables.set(name, { key, steps: [...steps.keys()], ...part });
   }
   const { name, version, minVersion = 1 } = app;
-  return { release: { name, version, minVersion, tables, mutations }, gaps };
+  return { release: { name, version, minVersion, ...stepsHashOf(app), tables, mutations }, gaps };
+}
+
+function stepsHashOf({ shapes }: AppDefinition): Pick<Release, 'stepsHash'> {
+  const sources = [...shapes.values()].flatMap(({ steps }) => [...steps.values()].map(String));
+  if (sources.length === 0) return {};
+  return { stepsHash: createHash('sha256').update(sources.sort().join()).digest('hex').slice(0, 16) };
 }
 
 /** Workspaces mark their parts, and the other features give theirs names like `oxbowJob`. */
