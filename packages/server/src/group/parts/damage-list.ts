@@ -9,7 +9,7 @@ export const RELEASE_PROBLEMS = {
   'app-older': 'A newer version of the app has migrated the rows, so clients cannot open them. Deploy an app with that version and its steps.',
   'update-newer': 'Updates need a newer version of the app, and later work of their devices waits. Deploy an app with those mutations, or let users discard the updates.',
   'mutation-outdated': 'Updates of old pages are rejected, because a mutation lacks an `upgrade` step. Add the step.',
-  'row-not-migrated': 'Some rows have failed their `migrate` step and cannot be edited. The log names their keys. Deploy a corrected step.',
+  'row-not-migrated': 'A `migrate` step has failed for some rows, so updates that use them or were made on them are rejected. The log names their keys. Deploy a corrected step, unless you have already.',
   'migration-stopped': 'A `migrate` step does not end or fails for too many rows, so clients cannot open them. Deploy a corrected step.',
 } as const;
 
