@@ -33,7 +33,7 @@ export const SET_BACK_BUGS: readonly PlantedBug[] = [
     name: 'empty-server-wipes-devices',
     what: 'a server that began without data takes itself for a restored one',
     breaks: KEEPS, home,
-    file: 'packages/server/src/space/history-ids.ts',
+    file: 'packages/server/src/space/ledger/history-ids.ts',
     find: 'if (ours.endsWith(FIRST)) return false;',
     put: '',
   },

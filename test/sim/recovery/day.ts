@@ -9,7 +9,7 @@ import { invitationId, workspaceId } from '../../../packages/sdk/src/features/wo
 import { mayReturn } from '../../../packages/sdk/src/protocol/wire/returning.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { datedHistory, withRecovery } from '../../../packages/server/src/space/history-ids.js';
+import { datedHistory, withRecovery } from '../../../packages/server/src/space/ledger/history-ids.js';
 import { Violation } from '../checks/checkers.js';
 import type { Coverage } from '../checks/coverage.js';
 import { ShownChecks, type Screen } from '../checks/shown.js';

@@ -10,7 +10,7 @@ import { MemoryNetwork } from '../../../packages/server/src/cluster/testing/memo
 import { PostgresEngine } from '../../../packages/server/src/engine/postgres/engine.js';
 import { MemoryDatabase } from '../../../packages/server/src/engine/postgres/testing/memory-database.js';
 import { Node, type NodeParts } from '../../../packages/server/src/host/node.js';
-import { firstHistory } from '../../../packages/server/src/space/history-ids.js';
+import { firstHistory } from '../../../packages/server/src/space/ledger/history-ids.js';
 import { Violation } from '../checks/checkers.js';
 import { spaceId } from '../clients/open-space.js';
 import { awaited } from '../train/cast.js';

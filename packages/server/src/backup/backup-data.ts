@@ -16,7 +16,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { isMap, MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { slotCount } from '../cluster/placement/partition-map.js';
-import { withRecovery, type RecoveryMode } from '../space/history-ids.js';
+import { withRecovery, type RecoveryMode } from '../space/ledger/history-ids.js';
 import type { StateStore, StoredSpace, StorePlace } from '../space/store/state-store.js';
 import type { StateExport, StateImport } from '../snapshots/state-transfer.js';
 import { acceptedIn, switchToAccepted } from '../drivers/disk/accepted-state.js';

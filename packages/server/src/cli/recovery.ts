@@ -2,7 +2,7 @@
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { Command } from 'commander';
 import { recoveryDetails, recoveryText, type RecoveryReport } from '../admin/recovery-doctor.js';
-import type { RecoveryMode } from '../space/history-ids.js';
+import type { RecoveryMode } from '../space/ledger/history-ids.js';
 import type { Answer } from './asking/answer.js';
 import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { say } from './program/terminal.js';

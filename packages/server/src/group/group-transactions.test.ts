@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Update } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import { datedHistory, withRecovery } from '../space/history-ids.js';
+import { datedHistory, withRecovery } from '../space/ledger/history-ids.js';
 import { remarkIn } from '../space/review.js';
 import { testApp } from './testing/test-app.js';
 import { TestGroups } from './testing/test-groups.js';

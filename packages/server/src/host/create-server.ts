@@ -59,7 +59,7 @@ import { SERVER_VERSION } from './version.js';
 import { recoveryFindings, type RecoveryReport } from '../admin/recovery-doctor.js';
 import { totalOf } from '../group/parts/recovery-period.js';
 import { recoveryEndInFolder } from '../drivers/disk/recovery-end.js';
-import { holdsNewWork } from '../space/history-ids.js';
+import { holdsNewWork } from '../space/ledger/history-ids.js';
 
 /**
  * Creates a sync server, either standalone or as a node of a cluster. It does nothing until you

@@ -43,7 +43,7 @@ import { startEffects } from './running/old-pages.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
 import { LoadedRows, type LoadedSpace } from './store/loaded-rows.js';
 import { PART } from './store/part-entry.js';
-import { hasUndone } from './history-ids.js';
+import { hasUndone } from './ledger/history-ids.js';
 import { RecoveredRow } from './ledger/recovered.js';
 import { Repeats } from './ledger/repeats.js';
 import { AwaitedPeers, PEERS_MS, PEERS_RETRY_MS, TYPISTS_MS } from './shown/awaited-peers.js';

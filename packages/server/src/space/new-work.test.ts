@@ -1,7 +1,7 @@
 import { defineApp, keyText, table, Tables } from '@oxbow/sdk/model';
 import type { Effect } from '@oxbow/sdk/protocol';
 import { describe, expect, it } from 'vitest';
-import { datedHistory, withRecovery } from './history-ids.js';
+import { datedHistory, withRecovery } from './ledger/history-ids.js';
 import { NewWork } from './new-work.js';
 import { KEPT_MS, Overtaken } from './shown/overtaken.js';
 

@@ -10,7 +10,7 @@
 import { isCoordination, isShownTable, wasCommitted } from '@oxbow/sdk/internal';
 import { PRIMARY, sameValue, type Reader } from '@oxbow/sdk/model';
 import { calledAt, isRecoveringHistory, type Effect, type Update } from '@oxbow/sdk/protocol';
-import { begunMs } from './history-ids.js';
+import { begunMs } from './ledger/history-ids.js';
 import { KEPT_MS, OVERTAKEN_TABLE, type Overtaken, type Position } from './shown/overtaken.js';
 
 /** Each source is named after the time at which its history began. */

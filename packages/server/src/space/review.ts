@@ -12,7 +12,7 @@ import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
-import { begunMs } from './history-ids.js';
+import { begunMs } from './ledger/history-ids.js';
 import type { RecoveredRow } from './ledger/recovered.js';
 import { NewWork } from './new-work.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';

@@ -33,7 +33,7 @@ import { SegmentLog, segmentLogLimits } from '../../log/wal/segment-log.js';
 import { groupOfRecord } from '../../paxos/codec/record-codec.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
 import { GroupCopies } from '../../resharding/group-copies.js';
-import { firstHistory } from '../../space/history-ids.js';
+import { firstHistory } from '../../space/ledger/history-ids.js';
 import { pastBytesIn } from '../../store/lmdb/past-size.js';
 import { partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import { SYSTEM_GROUP, type EngineHost, type StateSizes } from '../engine.js';

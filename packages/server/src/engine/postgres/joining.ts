@@ -4,7 +4,7 @@
  * lineage can tell.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { datedHistory, undoingBefore, withRecovery, type RecoveryMode } from '../../space/history-ids.js';
+import { datedHistory, undoingBefore, withRecovery, type RecoveryMode } from '../../space/ledger/history-ids.js';
 import { pauseMs, type Calls } from './calls.js';
 import type { Database, Lineage, Member, Meta, Settings } from './database.js';
 

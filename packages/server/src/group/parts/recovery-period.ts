@@ -5,7 +5,7 @@
 import { wasCommitted, type RecoveryInfo } from '@oxbow/sdk/internal';
 import type { CommitEntry, FormerPlace } from '@oxbow/sdk/protocol';
 import { TOO_LATE } from '../../space/decision.js';
-import { begunMs, holdsNewWork } from '../../space/history-ids.js';
+import { begunMs, holdsNewWork } from '../../space/ledger/history-ids.js';
 import { remarkIn } from '../../space/review.js';
 
 /** The end of a waiting period that is over, as a node stores it. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { LastCommits } from '@oxbow/sdk/protocol';
-import { firstHistory, mayReplace } from '../../space/history-ids.js';
+import { firstHistory, mayReplace } from '../../space/ledger/history-ids.js';
 import { membersApp } from '../testing/members-app.js';
 import { spaceOf, TestServer } from '../testing/test-server.js';
 

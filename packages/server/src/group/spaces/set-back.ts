@@ -10,7 +10,7 @@
 import { byReplica, isDroppedHistory, isForeign, realHistory } from '@oxbow/sdk/protocol';
 import type { Open, ReplicaId } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../../space/actor.js';
-import { mayReplace } from '../../space/history-ids.js';
+import { mayReplace } from '../../space/ledger/history-ids.js';
 import { importMarkOf } from '../../space/import-mark.js';
 import type { GroupContext } from '../parts/config.js';
 

@@ -10,7 +10,7 @@ import { hashOfRows } from '@oxbow/sdk/internal';
 import { defineApp, keyText, mutation, table, unchecked } from '@oxbow/sdk/model';
 import { invariant, type FormerPlace, type Update } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
-import { datedHistory, withRecovery } from '../../space/history-ids.js';
+import { datedHistory, withRecovery } from '../../space/ledger/history-ids.js';
 import { NodeBudgets } from '../parts/budgets.js';
 import { VERDICTS } from '../recovery/turn-rules.js';
 import { replicaOf, spaceOf, TestServer } from './test-server.js';

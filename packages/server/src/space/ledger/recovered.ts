@@ -5,7 +5,7 @@
  */
 import { keyText, type Reader } from '@oxbow/sdk/model';
 import type { Effect } from '@oxbow/sdk/protocol';
-import { hasUndone } from '../history-ids.js';
+import { hasUndone } from './history-ids.js';
 
 export const RECOVERED_TABLE = '.recovered';
 const KEY = keyText('recovered');

@@ -31,7 +31,7 @@ import {
 } from '../../../paxos/data/configuration.js';
 import type { ClusterTime } from './cluster-time.js';
 import { OpenQuestions } from '../../../cluster/open-questions.js';
-import { recoveryModeOf, withRecovery } from '../../../space/history-ids.js';
+import { recoveryModeOf, withRecovery } from '../../../space/ledger/history-ids.js';
 
 export interface ClusterHostParts {
   readonly node: string;

@@ -17,7 +17,7 @@ import {
   spaceOf, tableOf,
 } from '../../../store/records/store-keys.js';
 import { readSpaceRecord, sealOfBytes, textOf } from '../../../store/records/store-records.js';
-import { withRecovery, type RecoveryMode } from '../../../space/history-ids.js';
+import { withRecovery, type RecoveryMode } from '../../../space/ledger/history-ids.js';
 import { Connection } from '../sql/connection.js';
 import { sqlStateOf } from '../sql/failures.js';
 import { createTables, finishSchema, mustBeReady, quoted, schemaState } from '../sql/schema.js';

@@ -1,6 +1,6 @@
 /** Begins a new history after a loss of commits that the nodes cannot notice by themselves. */
 import { v7 as datedId } from 'uuid';
-import { withRecovery, type RecoveryMode } from '../../../space/history-ids.js';
+import { withRecovery, type RecoveryMode } from '../../../space/ledger/history-ids.js';
 import type { Lineage, Meta } from '../database.js';
 import { ask } from '../laws/trial.js';
 import { Connection } from '../sql/connection.js';

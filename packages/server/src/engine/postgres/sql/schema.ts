@@ -4,7 +4,7 @@
  */
 import { v7 as datedId } from 'uuid';
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
-import { firstHistory } from '../../../space/history-ids.js';
+import { firstHistory } from '../../../space/ledger/history-ids.js';
 import type { Lineage } from '../database.js';
 import type { Connection } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
