@@ -112,7 +112,8 @@ describe('the comparison', () => {
 
   test("is silent when Oxbow's own tables and mutations appear, but not when they go", () => {
     const was = defineApp({ name: base.name, version: 1, tables: {}, mutations: {} });
-    const is = defineApp({ ...base, version: 1 });
+    const { setMemberName: _, ...mutations } = base.mutations;
+    const is = defineApp({ ...base, mutations, version: 1 });
     expect([...problemsBetween(was, is), ...describeRelease(is).gaps, ...unrecordedParts(recorded(was), described(is))]).toEqual([]);
     expect(problemsBetween(is, was)).toContain("The table 'member' is gone.");
   });
