@@ -11,4 +11,5 @@ export {
   FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
 } from './rows/failed-rows.js';
 export { canRunFaithfully } from './run/newer-update.js';
-export { withCopies } from './run/query.js';
+export { acceptOlderBundles } from './run/older-bundles.js';
+export { observeCopies } from './run/query.js';

@@ -114,7 +114,7 @@ export class TableAccess {
 
     // A `put` may pass along values of the row that it replaces, and of those that it has read.
     const old = edit?.old ?? this.#replacedBy(output ?? input);
-    const sources = new Sources(schema, old, edit ? undefined : transaction.seenIn(name));
+    const sources = new Sources(schema, old, edit ? undefined : transaction.rowsSeenIn(name));
     const row = hasFields(input) ? rowToStore(sources, { input, output, edit }) : output;
     if (old && sources.hasUsedOld) this.#part.mustBeMigrated(keyOfRow(shape, old), old);
     if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : issuesText(result.issues));

@@ -123,7 +123,7 @@ export class Transaction {
   }
 
   /** The rows of this table that a `put` may move or copy. */
-  seenIn(table: string): SeenRows {
+  rowsSeenIn(table: string): SeenRows {
     const all = (this.#home.#seen ??= new Map<string, SeenRows>());
     const seen = all.get(table) ?? new SeenRows();
     all.set(table, seen);

@@ -1,7 +1,7 @@
 /** In production, nothing that the app changes in place reaches the stored rows or the update. */
 import { describe, expect, it } from 'vitest';
-import { defineApp, execute, mutation, observe, reject, table, Tables, unchecked, type Tx } from '../index.js';
-import { withCopies } from './query.js';
+import { defineApp, execute, mutation, reject, table, Tables, unchecked, type Tx } from '../index.js';
+import { observeCopies } from './query.js';
 import { query } from '../define/query.js';
 import { answerQuery } from './named-query.js';
 import { CALL } from '../testing/item-app.js';
@@ -78,6 +78,6 @@ it('a named query cannot change the rows of the server', () => {
 it('an access rule cannot change them either', () => {
   const app = defineApp({ name: 'a', version: 1, tables, mutations: {} });
   const rows = rowsOf(app);
-  expect(observe(app, rows, (tx) => spoil(Object(withCopies(tx)).event.get('e'))).ok).toBe(true);
+  expect(observeCopies(app, rows, (tx) => spoil(Object(tx).event.get('e')), false).ok).toBe(true);
   expect(rows.row('event', 'e' as never)).toEqual(stored());
 });

@@ -3,7 +3,7 @@ import type { AppDefinition } from '../define/definition.js';
 import type { App, ReadTx } from '../define/inference.js';
 import { Transaction } from '../rows/transaction.js';
 import type { Reader, ReadSet } from '../rows/reader.js';
-import { TxCore } from '../rows/tx.js';
+import type { TxCore } from '../rows/tx.js';
 
 export interface QueryRun<R> {
   readonly result: R;
@@ -43,7 +43,21 @@ export type Observed<R> =
 export function observe<R>(
   app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false,
 ): Observed<R> {
+  return observeIn(new Transaction(reader, undefined, dev), app, fn);
+}
+
+/** Like `observe`, but `fn` gets copies in production, so it can't change a server's rows. */
+export function observeCopies<R>(
+  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev: boolean,
+): Observed<R> {
   const transaction = new Transaction(reader, undefined, dev);
+  transaction.givesCopies = true;
+  return observeIn(transaction, app, fn);
+}
+
+function observeIn<R>(
+  transaction: Transaction, app: AppDefinition, fn: (tx: TxCore) => R,
+): Observed<R> {
   try {
     return { ok: true, result: fn(new app.Tx(transaction)), reads: transaction.reads() };
   } catch (error) {
@@ -51,10 +65,4 @@ export function observe<R>(
   } finally {
     transaction.end();
   }
-}
-
-/** Makes a query hand out copies in production, because a server's rows must stay as they are. */
-export function withCopies(tx: TxCore): TxCore {
-  TxCore.transaction(tx).givesCopies = true;
-  return tx;
 }

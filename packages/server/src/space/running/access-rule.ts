@@ -3,8 +3,7 @@
  * *rule space*. A rule is code of the app, so it may throw or return anything. Such a failure is a
  * value here, and never counts as a right or as its end.
  */
-import { withCopies } from '@oxbow/sdk/internal';
-import { observe } from '@oxbow/sdk/model';
+import { observeCopies } from '@oxbow/sdk/internal';
 import type { AppDefinition, Reader, ReadSet } from '@oxbow/sdk/model';
 import { errorMessage, isSpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
@@ -75,8 +74,8 @@ export class AccessRule {
   answer(rows: Reader, user: string, space: SpaceId, mutation?: string): Answer {
     const { app, code } = this.#config;
     const call = { what: 'access', space, user } as const;
-    const ran = code.run(call, (dev) => observe(app, rows, (tx): unknown =>
-      app.access?.right(withCopies(tx), user, space, mutation), dev));
+    const ran = code.run(call, (dev) => observeCopies(app, rows, (tx): unknown =>
+      app.access?.right(tx, user, space, mutation), dev));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
     }
