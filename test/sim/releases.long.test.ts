@@ -8,4 +8,5 @@ test('no value is lost while releases are shipped and taken back', () => mustHol
 test.each([
   ['a rejected edit of a failed row does not feed later edits', 1006],
   ['a backend does not settle a failed row with defaults', 1010],
+  ['a device shows nothing of an edit of a failed row after a rollback', 113263],
 ])('%s', (_, seed) => mustHold(seed, seed, WORLDS['releases']));

@@ -58,7 +58,8 @@ async function fetchToken(id: string): Promise<string> {
   if (rememberedUser()?.id !== id) {
     throw Object.assign(new Error('This user has not signed in.'), { status: 401 });
   }
-  const response = await fetch(`/api/auth/token?user=${id}`);
+  const signal = AbortSignal.timeout(15_000);
+  const response = await fetch(`/api/auth/token?user=${id}`, { signal });
   const { ok, status } = response;
   if (ok || status === 410) setAccountDeleted(!ok);
   // The status 401 turns on `health.loginRequired`.

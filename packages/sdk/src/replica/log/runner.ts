@@ -22,6 +22,11 @@ import type { LogEntry } from './log.js';
  * same code.
  */
 const TOO_LARGE: Outcome = Object.freeze({ kind: 'rejected', code: 'limit-exceeded' });
+/**
+ * An update that was made on a failed row may carry its old values, and only the server can tell.
+ * If the device showed them meanwhile, later updates would copy them without being marked.
+ */
+const ON_FAILED_ROW: Outcome = Object.freeze({ kind: 'rejected', code: 'row-not-migrated' });
 
 const REPORT_PAUSE_MS = 60_000;
 
@@ -97,7 +102,8 @@ export class Runner<A extends AppDefinition = AppDefinition> {
 
   /** `others`: needed for mutations that write to several spaces. */
   run(entry: LogEntry, reader: Reader, others?: NamedSpaces): Execution {
-    const { update, user, refusal } = entry;
+    const { update, user } = entry;
+    const refusal = entry.refusal ?? (update.context.sawFailedRow ? ON_FAILED_ROW : undefined);
     const parsed = (entry.parsed ??= this.parse(update));
     const { dev } = this;
     const guard = this.#guard;
