@@ -192,7 +192,8 @@ test('without IndexedDB opening fails with store-unavailable, and the lock is fr
   vi.stubGlobal('indexedDB', undefined);
   const error = await refused('store-unavailable', result<Store>((done) => indexedDb('absent').open(done)));
   expect(error.message).toContain('memory()');
-  await refused('store-unavailable', result<void>((done) => indexedDb('absent').destroy?.(done)));
+  // Nothing was stored, so a user can still sign out.
+  await expect(result<void>((done) => indexedDb('absent').destroy?.(done))).resolves.toBeUndefined();
   vi.stubGlobal('indexedDB', new IDBFactory());
   await closed(await openStore(indexedDb('absent')));
   vi.unstubAllGlobals();

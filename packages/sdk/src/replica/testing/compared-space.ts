@@ -128,9 +128,10 @@ export class ComparedSpace {
     this.#compareView('committed', believed.committed);
     this.#compareView('tentative', believed.tentative);
     this.#compareLive();
-    // This error is expected. It reports updates that a restored server has lost and that cannot be
-    // listed, because the replica got all rows at once and never saw their commits.
-    const unforeseen = this.errors.filter(({ code }) => code !== 'updates-rolled-back');
+    // Two errors are expected. One reports updates that a restored server has lost and that cannot
+    // be listed, because the replica got all rows at once. And `fuss` throws on purpose.
+    const unforeseen = this.errors.filter(({ code, message }) =>
+      code !== 'updates-rolled-back' && !message.startsWith("Mutation 'fuss' threw"));
     expect(unforeseen).toEqual([]);
   }
 
