@@ -4,7 +4,7 @@ import { appendFileSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Page } from 'playwright-core';
+import type { Dialog, Page } from 'playwright-core';
 import { SMTPServer } from 'smtp-server';
 import { expect, onTestFinished } from 'vitest';
 import { textsIn } from '../spaces/workspace-site.js';
@@ -254,14 +254,20 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
 
   // His phone was offline meanwhile. A frozen tab delays the deletion, but not the sign-out.
   await phone.getByLabel('Work offline').click();
-  await mustHaveHeading(phone, 'This account was deleted');
+  await mustHaveHeading(phone, 'This account no longer exists');
   await shoot(phone, 'account-deleted');
+  expect(await pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain('the only copy of your work');
   const frozen = await newTab(phone, origin);
-  await mustHaveHeading(frozen, 'This account was deleted');
+  await mustHaveHeading(frozen, 'This account no longer exists');
   const pause = await frozen.context().newCDPSession(frozen);
   await pause.send('Debugger.enable');
   await pause.send('Debugger.pause');
-  expect(await pressAndAnswer(phone, 'Sign out', 'accept')).toContain('Close the other tabs');
+  const asked: string[] = [];
+  const accept = (dialog: Dialog) => dialog.accept().then(() => asked.push(dialog.message()));
+  phone.on('dialog', accept);
+  await press(phone, 'Sign out');
+  await expect.poll(() => asked, PATIENT).toEqual([expect.stringContaining('the only copy'), expect.stringContaining('Close the other tabs')]);
+  phone.off('dialog', accept);
   await mustHaveHeading(phone, 'Sign in');
   await frozen.close();
   await expect.poll(() => phone.evaluate(() => indexedDB.databases()), PATIENT).toEqual([]);

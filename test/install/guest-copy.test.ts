@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { indexedDb, openReplica } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { openText, textOf } from '@oxbow/sdk/text';
-import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
+import { foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import app from '../../packages/create-oxbow/template/src/app.js';
 import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
@@ -114,4 +114,16 @@ test('the copy waits for a tab that still has the store of the guest', async () 
   await tab.close();
   await keepGuestWork(session);
   expect(storedGuest()).toBe(null);
+});
+
+test('a guest who has signed up gets their name, even if the list of members has not arrived yet', async () => {
+  const { stage, session } = await start();
+  storeGuest({ id: 'ann', secret: '' });
+  const laptop = await stage.device('ann');
+  const { id, receipt } = foundWorkspace(await laptop.open(homeSpace('ann')), { name: 'Party', memberName: 'Guest' });
+  await receipt.until('committed');
+  await session.home.read(() => undefined);
+  await keepGuestWork(session);
+  const people = await laptop.open(workspaceSpace(id));
+  await expect.poll(() => people.query((tx) => tx.member.get('ann')?.name), PATIENT).toBe('Ann');
 });

@@ -86,7 +86,11 @@ export async function signIn(form: FormData): Promise<void> {
 
   const previous = rememberedUser();
   if (previous !== null && previous.id !== user.id) {
-    // This address belongs to a new account now, so first remove the deleted account's data.
+    // This address belongs to a new account now, so the old account's data has to go first.
+    if (!(await confirmRemoval(previous, 'Continue anyway?'))) {
+      await callAuth((auth) => auth.signOut());
+      throw new Error('This address now belongs to another account.');
+    }
     localStorage.setItem(SIGN_OUT_KEY, previous.id);
     remember(null);
     return;
@@ -124,6 +128,22 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
   endGuest();
   localStorage.setItem(SIGN_OUT_KEY, id);
   remember(null);
+}
+
+/**
+ * Asks before the data of an account that no longer exists is removed. If a restore has lost the
+ * account, even its synced work is only on this device.
+ */
+export async function confirmRemoval(user: User, question: string): Promise<boolean> {
+  const replica = await client.open(user.id);
+  const home = await replica.open(homeSpace(user.id));
+  const names = home.query((tx) => tx.workspace.all()).map(({ name }) => `“${name}”`);
+  home.close();
+  const work = names.length > 0 ? `your work in ${names.join(', ')}` : 'your work';
+  const guestWork = hasGuestWork(user) ? ' and as a guest' : '';
+  return confirm(
+    `This device may have the only copy of ${work}${guestWork}, which you will lose. ${question}`,
+  );
 }
 
 /** Only the server can end the session and remove its cookie. */

@@ -2,7 +2,7 @@
 import { useHealth, useReplica } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
 import { useAccountDeleted } from '../account/deleted.ts';
-import { client, signOut, type Session } from '../session.ts';
+import { client, confirmRemoval, signOut, type Session } from '../session.ts';
 import { Card, Form } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
 import { Outdated } from './NewVersion.tsx';
@@ -17,11 +17,19 @@ export function Frame({ session, children }: { session: Session; children: React
   const isOutdated = useHealth(session.home, (health) => health.reloadRequired);
   const askAndSignOut = () => signOut(session.user);
 
+  async function removeData() {
+    if (!(await confirmRemoval(session.user, 'Sign out anyway?'))) return;
+    await signOut(session.user, { discard: true });
+  }
+
   if (replica === undefined) return <Card title="Signing out…" />;
   if (isAccountDeleted) {
     return (
-      <Card title="This account was deleted" hint="Sign out to remove its data from this device.">
-        <Form button="Sign out" onSubmit={askAndSignOut} />
+      <Card
+        title="This account no longer exists"
+        hint="It was deleted, or lost when the server was restored from a backup. Signing out removes its data from this device, so if you did not delete it, contact us first."
+      >
+        <Form button="Sign out" onSubmit={removeData} />
       </Card>
     );
   }

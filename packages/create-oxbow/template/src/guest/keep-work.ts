@@ -25,9 +25,11 @@ export async function keepGuestWork(session: Session): Promise<void> {
 
 /** A new account has the guest's ID and store, so only the name "Guest" has to change. */
 async function takeOwnName({ replica, home, user }: Session): Promise<void> {
+  await untilSent(home);
   for (const { id } of home.query((tx) => tx.workspace.all())) {
     await withSpace(replica, workspaceSpace(id), async (people) => {
-      const member = people.query((tx) => tx.member.get(user.id));
+      // The home may list a workspace before its members have arrived, so wait for the server.
+      const member = await people.read((tx) => tx.member.get(user.id));
       if (member === undefined || member.name === user.name) return;
       await people.mutate.setMemberName({ name: user.name }).until('saved');
     });
