@@ -80,6 +80,18 @@ test('revoking a link empties the devices of its visitors only, and the link ope
   await expect(guide.openLink(late, `#doc=${DOC}&secret=${guide.linkId(viewer.secret)}`)).rejects.toThrow('not active');
 });
 
+test.each([[[]], [['--recover']]])('a restore with the flags %j ends the links, and a new link works', async (flags) => {
+  const { guide, stage, ann, doc, visit } = await start();
+  const { link, secret } = await visit('vic', 'r');
+  const backup = await stage.backUp();
+  await outcomeOf(doc.mutate.revoke({ id: guide.linkId(secret) }));
+  ann.goOffline();
+  await stage.restore(backup, ...flags);
+  await expect(guide.openLink(await stage.device('len'), hashOf(link))).rejects.toThrow('not active');
+  ann.goOnline();
+  expect(await (await visit('eda', 'r')).space.read(pagesOf)).toEqual(['Draft']);
+});
+
 test('a public page shows what was published, but neither the document nor its history', async () => {
   const { guide, stage, ann, doc } = await start();
   doc.mutate.write({ id: 'a', text: 'Final' });
