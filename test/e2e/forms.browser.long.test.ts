@@ -1,5 +1,5 @@
 /** Two people use the page of docs/forms.md in Chromium, with the code that the guide prints. */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -30,6 +30,8 @@ const PAGE = `
 const press = (within: Page | Locator, name: string) => within.getByRole('button', { name, exact: true }).click();
 const field = (within: Page | Locator, name: string) => within.getByRole('textbox', { name, exact: true });
 const question = (page: Page) => page.locator('section[role=alert]');
+const MINE = 'Use my earlier text';
+const CURRENT = 'Keep it as it is now';
 const goOffline = (page: Page) => page.evaluate('replica.goOffline()');
 const synced = (page: Page) => page.waitForFunction('team.health.pending === 0');
 const goOnline = (page: Page) => page.evaluate('replica.goOnline()').then(() => synced(page));
@@ -85,7 +87,7 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
       for (const page of [ann, ben]) await synced(page);
       expect([await question(ann).count(), await question(ben).count(), problems]).toEqual([0, 0, []]);
     }
-    return { ann, ben, rows, mustEndWith };
+    return { stage, ann, ben, rows, mustEndWith };
   }
 
   test('keep the edits of two people to different fields, and refuse an invalid value', async () => {
@@ -99,7 +101,7 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await mustEndWith({ name: 'Acme Ltd', phone: '2' });
   });
 
-  test.each([['Keep mine', 'Ann’s'], ['Keep theirs', 'Ben’s']])('ask about a field that both have edited, even after a reload: %s', async (answer, phone) => {
+  test.each([[MINE, 'Ann’s'], [CURRENT, 'Ben’s']])('ask about a field that both have edited, even after a reload: %s', async (answer, phone) => {
     const { ann, ben, rows, mustEndWith } = await start();
     await goOffline(ann);
     await edit(ann, { phone: 'Ann’s', note: 'Call first' });
@@ -109,7 +111,7 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await goOnline(ann);
     await ann.getByText('Not synced yet').waitFor({ state: 'detached' });
     await ann.reload();
-    expect(await question(ann).locator('p').textContent()).toBe('phone: yours is “Ann’s”, theirs is “Ben’s”.');
+    expect(await question(ann).locator('p').textContent()).toContain('phone: you typed “Ann’s” earlier, and now it is “Ben’s”.');
     expect(await rows()).toMatchObject([{ phone: 'Ben’s', note: 'Call first' }]);
     await press(ann, answer);
     await mustEndWith({ phone, note: 'Call first' });
@@ -126,8 +128,8 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await goOnline(ann);
     await note.pressSequentially('in March');
     expect(await note.inputValue()).toBe('Pays in March');
-    await question(ann).getByText('yours is “Pays in March”, theirs is “Ben’s”').waitFor();
-    await press(ann, 'Keep mine');
+    await question(ann).getByText('you typed “Pays in March” earlier, and now it is “Ben’s”').waitFor();
+    await press(ann, MINE);
     await mustEndWith({ note: 'Pays in March' });
   });
 
@@ -146,7 +148,7 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await press(ann, 'Edit');
     await field(ann, 'note').fill('Typed');
     await press(ben, 'Delete');
-    await ann.getByText('This customer was deleted.').waitFor();
+    await ann.getByText('This customer is no longer in the list.').waitFor();
     await submit(ann, {}, 'Restore and save');
     await mustEndWith({ id, name: 'Acme', phone: '1', note: 'Typed' });
   });
@@ -156,7 +158,7 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await ann.evaluate('{ const real = setTimeout; window.setTimeout = (run, ms) => real(run, ms === 500 ? 1e9 : ms); undefined; }');
     await field(ann, 'note of Acme').pressSequentially('Typed');
     await press(ben, 'Delete');
-    await question(ann).getByText('the customer was deleted').waitFor();
+    await question(ann).getByText('are not saved').waitFor();
     await submit(question(ann), {});
     await mustEndWith({ name: 'Acme', phone: '1', note: 'Typed' });
   });
@@ -178,14 +180,114 @@ describe.runIf(chromium !== undefined)('the forms of the guide', () => {
     await mustEndWith({ name: 'Acme' }, { name: 'Bolt', phone: '' }, { id, name: 'Bolt North', phone: '7', note: 'New lead' });
   });
 
-  test('ask for another name if a teammate has taken the new one', async () => {
+  test('say so if a teammate has taken the new name', async () => {
     const { ann, ben, mustEndWith } = await start();
     await goOffline(ann);
     await edit(ann, { name: 'Bolt', phone: '7' });
     await edit(ben, { name: 'Bolt' }, 'New customer');
     await synced(ben);
     await goOnline(ann);
-    await submit(question(ann), { name: 'Bolt North' });
-    await mustEndWith({ name: 'Bolt', phone: '' }, { name: 'Bolt North', phone: '7' });
+    await question(ann).getByText('The name is taken.').waitFor();
+    expect(await question(ann).getByRole('button').allTextContents()).toEqual([CURRENT]);
+    await press(ben.getByRole('listitem').filter({ hasText: 'Bolt' }), 'Delete');
+    await press(ann, MINE);
+    await mustEndWith({ name: 'Bolt', phone: '7' });
+  });
+
+  test('keep the typing in a question when its row comes back', async () => {
+    const { ann, ben, rows, mustEndWith } = await start();
+    const [row] = await rows();
+    await goOffline(ann);
+    await edit(ann, { phone: '7' });
+    await press(ben, 'Delete');
+    await synced(ben);
+    await goOnline(ann);
+    await field(question(ann), 'note').fill('Typed');
+    await ben.evaluate(`void team.mutate.add(${JSON.stringify(row)})`);
+    await field(ann, 'note of Acme').waitFor();
+    await submit(question(ann), {});
+    await press(question(ann).locator('p', { hasText: 'note:' }), MINE);
+    await press(ann, MINE);
+    await mustEndWith({ phone: '7', note: 'Typed' });
+  });
+
+  test('let the user take one field from an old question, and keep their newer text in another', async () => {
+    const { ann, ben, mustEndWith } = await start();
+    await goOffline(ann);
+    await edit(ann, { phone: 'Ann’s', note: 'Old' });
+    await edit(ben, { phone: 'Ben’s', note: 'Ben’s' });
+    await synced(ben);
+    await goOnline(ann);
+    await field(ann, 'note of Acme').fill('New');
+    await question(ann).getByText('you typed “Old” earlier, and now it is “New”').waitFor();
+    await press(question(ann).locator('p', { hasText: 'phone' }), MINE);
+    await press(ann, CURRENT);
+    await mustEndWith({ phone: 'Ann’s', note: 'New' });
+  });
+
+  test('refuse an offline deletion of a row that a teammate has edited since', async () => {
+    const { ann, ben, mustEndWith } = await start();
+    await goOffline(ann);
+    await press(ann, 'Delete');
+    await edit(ben, { note: 'Ben’s' });
+    await synced(ben);
+    await goOnline(ann);
+    await question(ann).getByText('Acme was not deleted, because it has been edited.').waitFor();
+    await press(ann, 'OK');
+    await mustEndWith({ note: 'Ben’s' });
+  });
+
+  test('ask before a reload drops a draft, and keep an invalid one when its row is deleted', async () => {
+    const { ann, ben, mustEndWith } = await start();
+    async function mustAskBeforeReload(): Promise<void> {
+      const asked = ann.waitForEvent('dialog');
+      await ann.evaluate('void setTimeout(() => location.reload())');
+      await (await asked).dismiss();
+    }
+    await press(ann, 'Edit');
+    await field(ann, 'phone').fill('7');
+    await mustAskBeforeReload();
+    await submit(ann, {});
+    await mustEndWith({ phone: '7' });
+    await ben.waitForFunction('team.query((tx) => tx.customer.all()[0].phone) === "7"');
+    const tooLong = 'x'.repeat(2001);
+    await field(ann, 'note of Acme').fill(tooLong);
+    await mustAskBeforeReload();
+    await press(ben, 'Delete');
+    expect(await field(question(ann), 'note').inputValue()).toBe(tooLong);
+    await mustAskBeforeReload();
+    await submit(question(ann), { note: 'Shorter' });
+    await mustEndWith({ name: 'Acme', phone: '7', note: 'Shorter' });
+  });
+
+  test('blame nobody for what a restore has undone', async () => {
+    const { stage, ann, rows } = await start();
+    const backup = await stage.backUp();
+    await edit(ann, { phone: '7' });
+    await edit(ann, { name: 'Bolt' }, 'New customer');
+    await synced(ann);
+    await stage.restore(backup);
+    await ann.reload();
+    await question(ann).getByText('you typed “7” earlier, and now it is “1”').waitFor();
+    await question(ann).locator('form').waitFor();
+    expect(await ann.innerText('main')).not.toMatch(/deleted|somebody|theirs/i);
+    await submit(question(ann), {});
+    await press(ann, MINE);
+    await expect.poll(rows, PATIENT).toMatchObject([{ phone: '7' }, { name: 'Bolt' }]);
+  });
+
+  test('send no argument that a schema strips, which would have to wait after a rollback of the app', async () => {
+    writeFileSync(join(folder, 'schemas.ts'), `${readFileSync(join(folder, 'app.ts'), 'utf8')}\nexport { Customer, Edit };`);
+    const { Customer, Edit } = await import(join(folder, 'schemas.ts'));
+    const { ann } = await start();
+    await goOffline(ann);
+    await edit(ann, { phone: '7' });
+    await field(ann, 'note of Acme').fill('Typed');
+    await ann.waitForFunction('team.pending().length === 2');
+    await press(ann, 'Delete');
+    await edit(ann, { name: 'Bolt' }, 'New customer');
+    const updates: { name: string; args: object }[] = await ann.evaluate('team.pending().map(({ name, args }) => ({ name, args }))');
+    expect(updates.map(({ name }) => name)).toEqual(['edit', 'edit', 'remove', 'add']);
+    for (const { name, args } of updates) expect((name === 'edit' ? Edit : Customer).parse(args)).toEqual(args);
   });
 });
