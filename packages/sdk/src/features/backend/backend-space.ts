@@ -3,6 +3,7 @@
  * the clock of its replica. All of it works with callbacks, because no promise is ever settled in
  * the simulation. `untilClosed` is the bridge to the promises of the public functions.
  */
+import type { SpaceHealth } from '../../api/health.js';
 import { INSIDES } from '../../api/insides.js';
 import type { Space, SpaceInsides } from '../../api/space.js';
 import type { Clock, Entropy } from '../../drivers/clock.js';
@@ -128,9 +129,10 @@ export async function untilClosed<A extends AppDefinition, R>(
   if (insides === undefined) {
     throw new OxbowError('bad-argument', 'That is no space. Pass `await replica.open(name)`.');
   }
-  const { id, app, replica, clock, closing, report } = insides.parts;
+  const { id, app, replica, health, clock, closing, report } = insides.parts;
   mustCoordinate(app);
   closing.check();
+  const stopReporting = reportAhead(id, health, report);
   let abandon: ((error: unknown) => void) | undefined;
   try {
     return await closing.race<R>((resolve, reject) => {
@@ -141,7 +143,30 @@ export async function untilClosed<A extends AppDefinition, R>(
   } catch (error) {
     abandon?.(error);
     throw error;
+  } finally {
+    stopReporting();
   }
+}
+
+/**
+ * Renewals of a lock are commits, so a server that has gone back stalls the lock's own space. The
+ * lease then runs out, and `lock-lost` alone would hide the cause. The result ends the reports.
+ */
+function reportAhead(id: string, health: SpaceHealth, report: BackendSpace['report']): () => void {
+  let wasAhead = false;
+  const look = (): void => {
+    const isAhead = health.stalled?.code === 'history-ahead';
+    const isNews = isAhead && !wasAhead;
+    wasAhead = isAhead;
+    if (!isNews) return;
+    report(new OxbowError(
+      'history-ahead',
+      `This backend has commits of '${id}' that the server lacks, so its locks, jobs and feeds there wait. ` +
+        "Bring back the server's right data, or run `oxbow accept`.",
+    ));
+  };
+  look();
+  return health.subscribe(look);
 }
 
 /** Errors: `bad-argument`. */
