@@ -25,7 +25,7 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
 
   await stage.restartOn(snapshot);
   await stage.accept('--recover');
-  await stage.oxbow('space', 'delete', 'erased', '--yes', ...stage.accessFlags);
+  expect(await stage.oxbow('space', 'delete', 'erased', '--yes', ...stage.accessFlags)).toContain("has no space 'erased'");
   writeFileSync(stage.path('rows.jsonl'), '{"table":"count","row":{"id":"a","times":1}}\n');
   await stage.oxbow('space', 'import', stage.path('rows.jsonl'), '--space', 'imported', ...stage.accessFlags);
   const [ann, bob] = [await stage.device('ann', { storage }), await stage.device('bob')];

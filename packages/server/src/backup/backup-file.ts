@@ -23,6 +23,9 @@ import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
 import { BackupContents, type BackedUpFile } from './backup-contents.js';
 import { abandonedFilesIn, throughPartialFile } from './partial-backup.js';
 
+/** How many of a folder's backups an error message names. */
+const NAMED_BACKUPS_MAX = 3;
+
 /** What the first line of the file says about how the backup was made. */
 export interface BackupTaking {
   /** The time of the backup, in ISO 8601. */
@@ -214,6 +217,7 @@ export class BackupReader {
     let reader: ByteReader | undefined;
     try {
       const stats = typeof from === 'string' ? fs.statSync(from) : undefined;
+      if (stats?.isDirectory() === true) throw folderGiven(name);
       const size = stats?.isFile() === true ? stats.size : undefined;
       const bytes = typeof from === 'string'
         ? fs.createReadStream(from, { highWaterMark: CHUNK_BYTES }) : from.bytes;
@@ -402,6 +406,16 @@ function fileIn(to: string, name: string): string {
   } catch (error) {
     throw failed(`Cannot write a backup to '${to}'`, error);
   }
+}
+
+/** `backup --to` makes a folder if the name has no ending, which is easily taken for the backup. */
+function folderGiven(folder: string): OxbowError {
+  // The default names sort by their time.
+  const newest = fs.readdirSync(folder).filter((name) => /\.backup(?:\.gz)?$/u.test(name)).sort()
+    .slice(-NAMED_BACKUPS_MAX).map((name) => `'${join(folder, name)}'`);
+  const cure = newest.length > 0 ? `Name a backup in it, such as ${newest.join(' or ')}`
+    : 'Name the file that `oxbow backup` has written';
+  return new OxbowError('backup-failed', `Cannot read the backup '${folder}': it is a folder. ${cure}.`);
 }
 
 function failed(what: string, cause: unknown): OxbowError {

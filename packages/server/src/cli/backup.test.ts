@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
 import { freePort } from '../../../../test/bench/free-ports.js';
+import { verifyBackup } from '../backup/backup-file.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { app } from '../drivers/testing/test-app.js';
 import { createServer } from '../host/create-server.js';
@@ -125,4 +126,22 @@ test('an export whose connection breaks leaves no file, so it can be repeated, b
   } finally {
     node.close().closeAllConnections();
   }
+});
+
+test('a restore names the backups in a folder, and says what a restore without --recover means', async () => {
+  const backups = join(folder, 'B1');
+  const file = join(backups, 'monday.backup');
+  fs.mkdirSync(backups);
+  const restore = (from: string, data: string, ...flags: string[]) =>
+    runCommand(['restore', '--from', from, '--data', join(folder, data), ...flags]);
+  await expect(verifyBackup(backups)).rejects.toThrow('it is a folder. Name the file');
+  fs.copyFileSync(join(import.meta.dirname, '../../../../test/released/4166b556/node.backup'), file);
+  const refused = await restore(backups, 'plain');
+  expect(refused.code).toBe(1);
+  expect(refused.err).toContain(`it is a folder. Name a backup in it, such as '${file}'.`);
+
+  expect((await restore(file, 'plain')).out).toMatch(/is rolled back.*--recover.*\n.*take a new backup now/);
+  const recovered = await restore(file, 'recovered', '--recover');
+  expect(recovered.code).toBe(0);
+  expect(recovered.out).not.toContain('rolled back');
 });

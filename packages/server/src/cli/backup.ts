@@ -52,6 +52,9 @@ interface RestoreFlags extends RecoverFlags, DatabaseFlags, StoreFlags {
 const PIPE = '-';
 const BACKUP_STEPS = { waiting: 'Taking the snapshot', writing: 'Writing', reading: 'Checking' };
 const RESTORE_STEPS = { waiting: 'Restoring' };
+const ROLLED_BACK_NOTE = 'The work that devices have done since the backup is rolled back. If you want it back, restore ' +
+  'again with --recover before any device connects.\nOtherwise, take a new backup now, so that a later recovery leaves ' +
+  'that work undone. You need it even if its size and SHA-256 are the same.';
 
 /** The exit code for a backup that was made, but may lack the last commits or has damage. */
 const EXIT_CAREFUL = 2;
@@ -106,6 +109,7 @@ function restore(flags: RestoreFlags): Promise<void> {
     }
     const report = await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
     if (flags.recover === true) say('Devices will send their lost work again. Follow that with `oxbow recovery status`.');
+    else if (flags.filesOnly !== true) say(ROLLED_BACK_NOTE);
     if (flags.hold === true) say(HOLD_NOTE);
     warnOfDamage(report);
     const { files } = report;

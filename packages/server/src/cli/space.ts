@@ -262,14 +262,19 @@ function mustVersion(text: string): number {
 
 async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
   const place = await writablePlace(flags);
-  const { space, rows } = await detailsIn(place, order.name).catch(async (error: unknown) => {
+  const details = await detailsIn(place, order.name).catch(async (error: unknown) => {
     const isUnknown = error instanceof OxbowError && error.code === 'space-unknown';
     if (!isUnknown || !('node' in place)) throw error;
     // In a recovery, a device may bring back a space that the backup lacks.
     const { endsAt } = await askNode<{ endsAt?: number }>(place.node, { path: '/cluster/recovery' });
     if (endsAt === undefined) throw error;
-    return { space: order.name, rows: 0 };
+    return undefined;
   });
+  if (details === undefined) {
+    complain(`Warning: the server has no space '${order.name}', so check the name. ` +
+      'The command still applies, because devices could bring such a space back in a recovery.');
+  }
+  const { space, rows } = details ?? { space: order.name, rows: 0 };
   const what = order.kind === 'delete-space'
     ? `This deletes '${space}' with ${rows} rows, also on all devices that hold it. It cannot be taken back.`
     : `This erases all that was deleted or overwritten in '${space}'. Its ${rows} rows stay.`;
