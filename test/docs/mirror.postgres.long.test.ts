@@ -58,10 +58,15 @@ async function serve({ onTestFinished }: TestContext, cwd: string, rights: objec
     folder: cwd, app: join(cwd, 'app.js'), count: 1, isAlone: true, auth: ['--jwt-secret-file', join(top, 'secret')],
   });
   onTestFinished(() => nodes.stop());
-  const backend = spawn(process.execPath, ['backend.js'], {
-    cwd, stdio: 'inherit', env: { ...env, OXBOW_URL: nodes.url(0), OXBOW_TOKEN: await tokenFor('backend', rights) },
-  });
-  onTestFinished(() => void backend.kill('SIGKILL'));
+  const token = await tokenFor('backend', rights);
+  const startBackend = () => {
+    const started = spawn(process.execPath, ['backend.js'], {
+      cwd, stdio: 'inherit', env: { ...env, OXBOW_URL: nodes.url(0), OXBOW_TOKEN: token },
+    });
+    onTestFinished(() => void started.kill('SIGKILL'));
+    return started;
+  };
+  const backend = startBackend();
   // reason: the page's module exports an app.
   const { default: app } = await import(pathToFileURL(join(cwd, 'app.js')).href) as { default: App<AnyTables, object> };
   const sync = [server(nodes.url(0), { token: await tokenFor('reader', { '*': 'r' }) })];
@@ -69,7 +74,7 @@ async function serve({ onTestFinished }: TestContext, cwd: string, rights: objec
   onTestFinished(() => replica.close());
   const rows = async (space: string, table: string) =>
     (await replica.open(space)).read((tx) => tx[table]?.all(), { timeoutMs: 60_000 });
-  return { url: nodes.url(0), rows, backend };
+  return { url: nodes.url(0), rows, backend, startBackend, app };
 }
 
 test.concurrent('three commands and two short files bring the rows of a database to a device', async (context) => {
@@ -125,6 +130,48 @@ test.concurrent('the shop takes an order offline, books it, and has a price chan
   backend.kill('SIGKILL');
   await query(url, /^drop schema .*/m.exec(page)?.[0] ?? '');
   expect(await query(url, 'select from pg_trigger where not tgisinternal')).toEqual([]);
+});
+
+test.concurrent('a release of the shop’s feed keeps the team’s values, and copies the edits that it has missed', async (context) => {
+  const { expect, onTestFinished } = context;
+  const url = await postgres.createDatabase();
+  const files = filesIn(readFileSync(new URL('../../docs/examples/mirror.md', import.meta.url), 'utf8'));
+  const { cwd, run } = project('release', files);
+  await query(url, files['shop.sql'] ?? '');
+  await query(url, await run('migration.js'));
+  const shop = await serve(context, cwd, { '*': 'all' }, { DATABASE_URL: url });
+  const sync = [server(shop.url, { token: await tokenFor('writer', { '*': 'all' }) })];
+  const writer = await openReplica({ app: shop.app, storage: memory(), sync });
+  onTestFinished(() => writer.close());
+  const put = (id: string, state: string) =>
+    writer.transact(['shop/1'], { id: id + state }, (tx) =>
+      tx.in('shop/1')['request']?.put({ id, product: 7, cents: 950, state }));
+  const copies = () => query(url, 'select * from price_requests order by id');
+  const [first = '', second = '', third = ''] = [1, 2, 3].map((n) => `00000000-0000-4000-8000-00000000000${n}`);
+  for (const id of [first, second, third]) await put(id, 'open');
+  await expect.poll(copies).toHaveLength(3);
+
+  shop.backend.kill('SIGKILL');
+  await once(shop.backend, 'exit');
+  await query(url, 'alter table price_requests add cents int');
+  await query(url, "update price_requests set state = 'checked', cents = 1 where id = $1", [first]);
+  await put(third, 'refused');
+  // The release treats `cents` like `state`, and its revision makes the feed send all rows.
+  const release = (files['backend.ts'] ?? '')
+    .replace("name: 'requests'", "$&, revision: '2'")
+    .replace('{ state: row.state', '$&, cents: row.cents')
+    .replace('id, state,', '$& cents,')
+    .replace('$3, $4)\n', () => '$3, $5, $4)\n')
+    .replace('row.state, values', '$&, row.cents')
+    .replace(/state = case.*?end,/s, (clause) => clause + clause.replaceAll('state', 'cents'));
+  writeFileSync(join(cwd, 'backend.js'), transformSync(release, { loader: 'ts' }).code);
+  shop.startBackend();
+  const received = { cents: 950 };
+  await expect.poll(copies, { timeout: 60_000 }).toMatchObject([
+    { state: 'checked', cents: 1, received }, { state: 'open', received }, { state: 'refused', received },
+  ]);
+  await query(url, filesIn(sectionOf('From the devices to the database'))['backfill.sql'] ?? '');
+  expect(await copies()).toMatchObject([{ cents: 1 }, { cents: 950 }, { cents: 950 }]);
 });
 
 test.concurrent('init keeps odd names, changes nothing, and its schemas accept the values of all usual types', async (context) => {
