@@ -16,10 +16,37 @@ export function http(
     // origin, must not name one, or each chunk would wait for a preflight.
     const isTyped = body !== undefined && !('origin' in globalThis);
     const headers: Record<string, string> = isTyped ? { 'Content-Type': OCTET_STREAM } : {};
-    const answer = await fetch(url, { method, headers, body: body ?? null, signal: abort.signal });
+    const answer = await send(url, { method, headers, body: body ?? null, signal: abort.signal });
     return { status: answer.status, bytes: new Uint8Array(await answer.arrayBuffer()) };
   });
   return () => abort.abort();
+}
+
+/** For each server on another origin: how its last request was sent, if that has succeeded. */
+const provenWays = new Map<string, RequestCredentials>();
+
+/**
+ * Sends cookies to another origin, as a socket does, because a sign-in proxy needs them. The
+ * browser then withholds an answer that allows every origin (`*`), as those of older servers do,
+ * and doesn't tell why. So unless one way has just worked, both are tried.
+ */
+async function send(url: string, request: RequestInit): Promise<Response> {
+  const origin = /^https?:\/\/[^/]+/i.exec(url)?.[0];
+  const isForeign = origin !== undefined && 'origin' in globalThis && origin !== globalThis.origin;
+  if (!isForeign) return fetch(url, request);
+  const sendWith = async (credentials: RequestCredentials): Promise<Response> => {
+    const answer = await fetch(url, { ...request, credentials });
+    if (answer.ok && !answer.redirected) provenWays.set(origin, credentials);
+    return answer;
+  };
+  const proven = provenWays.get(origin);
+  if (proven === undefined) return sendWith('include').catch(() => sendWith('same-origin'));
+  let answer: Response | undefined;
+  try {
+    return (answer = await sendWith(proven));
+  } finally {
+    if (!answer?.ok || answer.redirected) provenWays.delete(origin);
+  }
 }
 
 export function sha256(bytes: Bytes, done: Done<Uint8Array>): void {
