@@ -27,6 +27,7 @@ const FORBIDDEN = '{"code":"forbidden","message":"Blocked by policy"}';
 
 test.each([
   [200, '<h1>Request rejected</h1>'], [200, '{"have":5}'], [202, ''], [204, ''], [403, FORBIDDEN], [400, '{"code":"file-too-large"}'],
+  [413, '<h1>Too large</h1>'],
 ])('an upload that a firewall answers with %i %s says that it does not get through', async (status, body) => {
   const stage = await Stage.start(app);
   const { web, origin } = await listening((request, response) => {
@@ -39,6 +40,7 @@ test.each([
   const attachments = files(await replica.open('team'));
   const id = await attachments.add(new Uint8Array(5_000));
   await expect.poll(() => attachments.state(id).error?.code, PATIENT).toBe('files-unavailable');
+  if (status === 413) expect(attachments.state(id).error?.message).toMatch(/status 413.*limit for request bodies/);
 });
 
 test("httpQuery does not take a gateway's refusal for the server's", async () => {

@@ -285,13 +285,15 @@ export function jsonOf(bytes: Bytes): Readonly<Record<string, unknown>> {
   }
 }
 
-export const unavailable = (why: string): OxbowError => new OxbowError(
-  'files-unavailable',
-  `Cannot reach the files of the server (${why}). Go online, and let proxies pass /sync/files/.`,
-);
+export const unavailable = (
+  why: string, cure = 'Go online, and let proxies pass /sync/files/.',
+): OxbowError =>
+  new OxbowError('files-unavailable', `Cannot reach the files of the server (${why}). ${cure}`);
 
-const foreignAnswer = (status: number): OxbowError =>
-  unavailable(`HTTP status ${status} from something other than Oxbow`);
+const foreignAnswer = (status: number): OxbowError => unavailable(
+  `HTTP status ${status} from something other than Oxbow`,
+  status === 413 ? "Raise the proxy's limit for request bodies to 2 MB (client_max_body_size in nginx)." : undefined,
+);
 
 function refusalIn({ status, bytes }: FileHttpAnswer): OxbowError {
   const { code, message, from } = jsonOf(bytes);
