@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { backupData, restoreData } from '../backup/backup-data.js';
+import { dataOfProcess } from '../drivers/disk/process-data.js';
 import type { Logger } from '../drivers/process/log.js';
 import { oneCommit } from './testing/one-commit.js';
 
@@ -44,6 +45,15 @@ test('only the user that runs the server can read the data directory and backups
   for (const name of ['data', 'backups', 'restored']) {
     expect(moreOpenThan(0o700, 0o600, join(root, name))).toEqual([]);
   }
+  expect(events).not.toContain('data-closed-to-others');
+});
+
+test('the folders of further processes are private, so a restart has nothing to warn of', async () => {
+  const data = join(root, 'data');
+  await oneCommit(data, logger);
+  await oneCommit(dataOfProcess(data, 2), logger);
+  expect(moreOpenThan(0o700, 0o600, data)).toEqual([]);
+  await oneCommit(data, logger);
   expect(events).not.toContain('data-closed-to-others');
 });
 

@@ -3,7 +3,8 @@
  */
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ensureFolder, lockFolder, type FolderLock } from '@oxbow/sdk/disk';
+import { lockFolder, type FolderLock } from '@oxbow/sdk/disk';
+import { ensureData } from './process-data.js';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { shellWord } from '../process/printable.js';
 
@@ -17,7 +18,7 @@ const FOLDER = 'lock';
  */
 export async function lockData(directory: string): Promise<DataLock> {
   try {
-    ensureFolder(directory);
+    ensureData(directory);
     const lock = await lockFolder(join(directory, FOLDER));
     if ('holder' in lock) throw inUse(directory, lock.holder);
     return lock;

@@ -3,8 +3,8 @@
  * the operator names. The others have folders in it.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { removePath, renameOver } from '@oxbow/sdk/disk';
+import { basename, dirname, join } from 'node:path';
+import { ensureFolder, ensureSubfolder, removePath, renameOver } from '@oxbow/sdk/disk';
 import { isStray } from './stray-files.js';
 
 const FOLDER = 'processes';
@@ -12,6 +12,16 @@ const FOLDER = 'processes';
 /** `number`: the number of the process, from 1. */
 export const dataOfProcess = (data: string, number: number): string =>
   number === 1 ? data : join(data, FOLDER, String(number));
+
+/** Creates a data directory. That of a further process lies in a folder which is private, too. */
+export function ensureData(directory: string): void {
+  const parent = dirname(directory);
+  if (basename(parent) === FOLDER && /^\d+$/.test(basename(directory))) {
+    ensureFolder(dirname(parent));
+    ensureSubfolder(parent);
+  }
+  ensureFolder(directory);
+}
 
 /** The numbers of the processes that have folders here, without the first one. */
 export function otherProcesses(data: string): readonly number[] {
