@@ -101,6 +101,16 @@ describe('a session, which keeps up a connection to a server', () => {
     expect(session.deadlineMs).toBe(pingMs + 1_000 + limits.probeMs);
   });
 
+  it('still shows why it has failed while it tries again', () => {
+    const { session } = started();
+    session.cut('code 1006', 0);
+    session.hurry(1);
+    expect(session.health).toMatchObject({ state: 'connecting', reason: 'code 1006' });
+    session.goOffline();
+    session.hurry(2);
+    expect(session.health.reason).toBeUndefined();
+  });
+
   it('gives up if a connection, a welcome or a token does not come in time', () => {
     const connecting = started();
     connecting.session.tick(limits.connectTimeoutMs);

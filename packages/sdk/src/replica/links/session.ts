@@ -194,6 +194,8 @@ export class Session {
    * another reason.
    */
   #refusal: { readonly code: string; readonly reason: string } | undefined;
+  /** Why the last round of attempts has failed. It is still shown during the next one. */
+  #failure: { readonly reason: string } | undefined;
   /** The shortest pause that a server has asked for in the present round of attempts. */
   #roundPauseMs = Infinity;
   /**
@@ -297,7 +299,9 @@ export class Session {
       case 'connecting':
       case 'greeting':
         if (this.#refusal !== undefined) return { transport, state: 'refused', ...this.#refusal };
-        return { transport, state: this.#isResuming ? 'resuming' : 'connecting', ...this.#address };
+        return {
+          transport, state: this.#isResuming ? 'resuming' : 'connecting', ...this.#address, ...this.#failure,
+        };
     }
   }
 
@@ -777,6 +781,7 @@ export class Session {
 
   #wait(reason: string, now: number, pauseMs: number): void {
     this.#refusal = undefined;
+    this.#failure = { reason };
     const longestMs = this.#addresses.wasRedirected ? limits.redirectedPauseMsMax : Infinity;
     const waitMs = Math.max(this.#backoff.nextMs(longestMs), this.#jittered(pauseMs));
     const soonestMs = now + Math.min(waitMs, this.#jittered(Math.max(pauseMs, limits.wantedMs)));
@@ -785,7 +790,10 @@ export class Session {
 
   #become(state: State): void {
     this.#state = state;
-    if (state.kind === 'live' || state.kind === 'offline') this.#isRenewing = false;
+    if (state.kind === 'live' || state.kind === 'offline') {
+      this.#isRenewing = false;
+      this.#failure = undefined;
+    }
     this.#ask = undefined;
     this.#renewal = undefined;
     this.#config.owner.onHealth();
