@@ -75,6 +75,22 @@ describe.runIf(chromium)('a page', () => {
     await expect.poll(health, PATIENT).toMatchObject({ login: false, online: true });
   });
 
+  it('syncs and uploads through a sign-in proxy on another origin, and names its redirect', async () => {
+    const stage = await Stage.start(app);
+    const provider = await listening((_request, response) => response.end('<form>Log in</form>'));
+    let session = 'session=1';
+    const gate = await listening((request, response) => {
+      if (request.headers.cookie !== session) response.writeHead(302, { location: provider }).end();
+      else if (!stage.server.handleRequest(request, response)) response.writeHead(404).end();
+    });
+    const page = await visit(await site({ 'set-cookie': session }));
+    expect(await page.evaluate(`scene.work('${gate}/sync').then(({ team, via }) => { self.team = team; return via; })`)).toBe('http');
+    session = 'session=2';
+    await page.evaluate("void team.mutate.note('second')");
+    await expect.poll(() => page.evaluate('team.health.stalled?.message'), PATIENT).toContain('sign-in proxy');
+    expect(await page.evaluate('team.health.loginRequired')).toBe(false);
+  });
+
   it('syncs over HTTP, uploads and calls although a library adds tracing headers', async () => {
     const { url } = await withoutSockets();
     const page = await visit(await site());

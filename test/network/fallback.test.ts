@@ -85,11 +85,12 @@ test.concurrent('either side can switch the fallback off', async (context) => {
   await context.expect.poll(() => bob.space.health.stalled?.message, PATIENT).toContain('websocket-only');
 }, 90_000);
 
-test.concurrent('a server without the fallback is reported with the reason of the socket', async (context) => {
+test.concurrent('a server without the fallback is reported with the reasons of both ways', async (context) => {
   const { proxy, device } = await behindProxy(context);
   proxy.faultOf = () => 'foreign JSON';
   const ann = await device();
-  await context.expect.poll(() => ann.link()?.reason, PATIENT).toBe('code 1006: Unexpected server response: 426');
+  await context.expect.poll(() => ann.link()?.reason, PATIENT).toBe('code 1006: Unexpected server response: 426; '
+    + 'code 1006: over HTTP: an answer with the status 403 did not come from the sync server');
 }, 90_000);
 
 test.concurrent('the user and the operator learn that a load balancer lacks sticky routing, and routing by `poll` cures it', async (context) => {

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as limits from '../../protocol/data/limits.js';
+import { encodeMessage } from '../../protocol/index.js';
 import { seededRandom } from '../../replica/primitives/backoff.js';
 import { systemClock } from '../system-clock.js';
 import { withFallback, type Connect } from './fallback.js';
@@ -7,7 +8,8 @@ import type { Link } from './transport.js';
 import { untilSocketWorks } from './until-socket-works.js';
 
 const BEHAVIOURS = ['works', 'slow', 'refused', 'hangs', 'mute'] as const;
-type Behaviour = typeof BEHAVIOURS[number];
+/** `fades`: only the first frame is answered. */
+type Behaviour = typeof BEHAVIOURS[number] | 'fades';
 /** Enough for a probe that hangs, the longest pause, and two mute sockets. */
 const SETTLED_MS = 3 * limits.socketProbeMsMax;
 
@@ -23,8 +25,9 @@ function wire(via: 'websocket' | 'http') {
     const later = (delayMs: number, task: () => void) => setTimeout(() => state.open.has(end) && task(), delayMs);
     const end = (): void => void later(1, () => state.open.delete(end) && events.closed(via));
     state.open.add(end);
+    let answers = behaviour === 'mute' ? 0 : behaviour === 'fades' ? 1 : Infinity;
     const link: Link = {
-      via, close: end, send: (frame) => behaviour === 'mute' || later(50, () => events.received(frame)),
+      via, close: end, send: (frame) => answers-- > 0 && later(50, () => events.received(frame)),
     };
     if (behaviour === 'refused') end();
     else if (behaviour !== 'hangs') later(behaviour === 'slow' ? 2 * limits.socketPatienceMs : 50, () => events.opened(link));
@@ -52,7 +55,7 @@ function client() {
       const pause = setTimeout(attempt, 1_000);
       seen.stop = () => clearTimeout(pause);
     };
-    const deadline = setTimeout(again, limits.connectTimeoutMs);
+    let deadline = setTimeout(again, limits.connectTimeoutMs);
     const abandon = connect({
       opened(opened) {
         expect([isOver, link]).toEqual([false, undefined]);
@@ -62,6 +65,10 @@ function client() {
         expect(isOver).toBe(false);
         clearTimeout(deadline);
         seen.via = link?.via;
+        deadline = setTimeout(() => {
+          deadline = setTimeout(again, limits.pongTimeoutMs);
+          link?.send(encodeMessage({ kind: 'ping' }));
+        }, limits.pingIntervalMs);
       },
       closed() {
         expect(isOver).toBe(false);
@@ -97,6 +104,33 @@ describe('the choice between a socket and HTTP', () => {
     expect(seen.via).toBe('http');
     vi.advanceTimersByTime(6_000);
     expect(seen.via).toBe('websocket');
+  });
+
+  it('spends ever less time on sockets that answer at first and then fall silent', () => {
+    const { socket, seen, start } = client();
+    socket.become('refused');
+    start();
+    vi.advanceTimersByTime(1_000);
+    socket.become('fades');
+    const secondsOnHttp = (seconds: number): number => Array.from({ length: seconds })
+      .filter(() => vi.advanceTimersByTime(1_000) && seen.via === 'http').length;
+    expect(secondsOnHttp(120)).toBeGreaterThan(15);
+    secondsOnHttp(600);
+    // One silent socket costs half a minute in every ten.
+    expect(secondsOnHttp(3_600)).toBeGreaterThan(0.9 * 3_600);
+    socket.become('works');
+    secondsOnHttp(660);
+    expect(seen.via).toBe('websocket');
+  });
+
+  it('stays with sockets after one of them has fallen silent', () => {
+    const { socket, http, seen, start } = client();
+    socket.become('fades');
+    start();
+    vi.advanceTimersByTime(1_000);
+    socket.become('works');
+    vi.advanceTimersByTime(SETTLED_MS);
+    expect([seen.via, socket.state.attempts, http.state.attempts]).toEqual(['websocket', 2, 0]);
   });
 
   it('settles on the best link after any changes of the network, and leaves nothing open', () => {

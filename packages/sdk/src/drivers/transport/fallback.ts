@@ -7,18 +7,27 @@
  * This code has no I/O of its own, so tests run it in virtual time.
  */
 import * as limits from '../../protocol/data/limits.js';
+import { encodeMessage } from '../../protocol/index.js';
 import type { Clock } from '../clock.js';
 import type { LinkEvents } from './transport.js';
 
 /** Like `Transport.connect`. */
 export type Connect = (events: LinkEvents, address: string) => () => void;
 
-/** Also calls `socketWorks` just before it ends a link in favour of a socket. */
-export type ConnectOverHttp =
-  (events: LinkEvents, address: string, socketWorks: () => void) => () => void;
+/**
+ * Also calls `socketWorks` just before it ends a link in favour of a socket. `areSocketsMute`: HTTP
+ * goes first, because sockets open and then fall silent.
+ */
+export type ConnectOverHttp = (
+  events: LinkEvents, address: string, socketWorks: () => void, areSocketsMute: boolean,
+) => () => void;
 
 export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Clock): Connect {
-  /** How many sockets in a row were used and have delivered nothing, as behind some firewalls. */
+  const ping = encodeMessage({ kind: 'ping' });
+  /**
+   * How many sockets in a row have left their hello or a ping unanswered. Some firewalls let a
+   * socket open, and swallow all of its frames, or all but the first ones.
+   */
   let muteSockets = 0;
   /** On a slow network HTTP opens sooner, and would win against a working socket for ever. */
   let isSocketProven = false;
@@ -26,8 +35,10 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
   return (events, address) => {
     /** The attempts that are under way, or the one that has opened. */
     const attempts = new Map<ConnectOverHttp, () => void>();
-    const untried = muteSockets > 1 ? [http, socket] : [socket, http];
-    const isRace = muteSockets <= 1 && !isSocketProven;
+    const muteBefore = muteSockets;
+    const areSocketsMute = muteBefore > 1;
+    const untried = areSocketsMute ? [http, socket] : [socket, http];
+    const isRace = !areSocketsMute && !isSocketProven;
     isSocketProven = false;
     muteSockets = Math.min(muteSockets, 1);
     let failure: string | undefined;
@@ -40,7 +51,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
     const tryNext = (): void => {
       const way = untried.shift();
       if (way === undefined) return;
-      let isUnused = way === socket;
+      let isUnused = true;
       attempts.set(way, way({
         opened(link) {
           abandon(way);
@@ -48,7 +59,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
           events.opened({
             ...link,
             send(frame) {
-              if (isUnused) muteSockets++;
+              if (way === socket && (isUnused || frame === ping)) muteSockets = muteBefore + 1;
               isUnused = false;
               link.send(frame);
             },
@@ -60,17 +71,16 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
         },
         closed(reason) {
           attempts.delete(way);
-          // The first reason says most, unless the server itself has given one.
-          if (failure === undefined || reason.startsWith('code 4')) failure = reason;
+          // A reason that the server itself has given says all.
+          failure = failure === undefined || reason.startsWith('code 4') ? reason : `${failure}; ${reason}`;
           tryNext();
           if (attempts.size > 0) return;
           abandon();
           events.closed(failure);
         },
       }, address, () => {
-        muteSockets = 0;
         isSocketProven = true;
-      }));
+      }, areSocketsMute));
     };
 
     const stopTimer = isRace ? clock.after(limits.socketPatienceMs, tryNext) : undefined;

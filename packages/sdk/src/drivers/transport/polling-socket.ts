@@ -23,6 +23,10 @@ const CLOSE_ABNORMAL = 1006;
 /** The server closes a socket with this code if the reason is one of its error codes. */
 const CLOSE_OURS = 4000;
 
+const REDIRECTED = 'a proxy redirects the requests for the sync server. If it is a sign-in proxy, log in again';
+const HIDDEN = 'the browser hides the answer (CORS). It may be the redirect of a sign-in proxy, '
+  + "an error page, or the server's refusal of this origin";
+
 /** What the links of one transport have learned about the network. */
 export interface PollMemory {
   /** Set after a proxy or a firewall has refused a larger request. */
@@ -31,8 +35,8 @@ export interface PollMemory {
 
 /** Something other than Oxbow has answered. */
 class ForeignAnswer extends Error {
-  constructor(readonly status: number) {
-    super(`an answer with the status ${status} did not come from the sync server`);
+  constructor(readonly status: number, isRedirected = false) {
+    super(isRedirected ? REDIRECTED : `an answer with the status ${status} did not come from the sync server`);
   }
 }
 
@@ -77,7 +81,10 @@ export class PollingSocket implements Socket {
 
   async #download(): Promise<void> {
     // The session repeats an attempt that fails, with its own pauses.
-    const { link, key } = await this.#post('open', '', []);
+    const { link, key } = await this.#post('open', '', []).catch(async (error: unknown) => {
+      const cause = error instanceof ForeignAnswer ? undefined : await this.#hiddenCause();
+      throw cause === undefined ? error : new Error(cause);
+    });
     if (this.#goodbye !== undefined || this.#abort.signal.aborted) return;
     if (typeof link !== 'string' || typeof key !== 'string') throw new ForeignAnswer(200);
     this.#link = `&link=${encodeURIComponent(link)}`;
@@ -90,6 +97,18 @@ export class PollingSocket implements Socket {
       });
       if (joiner.unfinished.length > limits.frameBytesMax) this.#end(CLOSE_UNREADABLE, 'a frame is too large');
     }
+  }
+
+  /** CORS makes a redirect to a login page fail like a missing network. This opens no link. */
+  #hiddenCause(): Promise<string | undefined> {
+    const ask = (how: RequestInit): Promise<Response> => fetch(`${this.#url}&step=up-0`, {
+      method: 'POST', signal: this.#abort.signal, credentials: 'include', ...how,
+    });
+    return ask({ redirect: 'manual' }).then(
+      ({ type }) => (type === 'opaqueredirect' ? REDIRECTED : undefined),
+      // On another origin, even the redirect itself is hidden.
+      () => ask({ mode: 'no-cors' }).then(({ type }) => (type === 'opaque' ? HIDDEN : undefined), () => undefined),
+    );
   }
 
   #deliver(frame: string): void {
@@ -153,7 +172,7 @@ export class PollingSocket implements Socket {
         method: 'POST', body, signal, credentials: 'include',
       });
       const answer = parsed(await response.text());
-      if (answer.to !== `${this.#name}/${step}`) throw new ForeignAnswer(response.status);
+      if (answer.to !== `${this.#name}/${step}`) throw new ForeignAnswer(response.status, response.redirected);
       return { ...answer, to: answer.to };
     } catch (error) {
       if (pauseMs === undefined || signal.aborted) throw error;
@@ -163,7 +182,7 @@ export class PollingSocket implements Socket {
     }
   }
 
-  readonly #failed = (error: unknown): void => this.#end(CLOSE_ABNORMAL, errorMessage(error));
+  readonly #failed = (error: unknown): void => this.#end(CLOSE_ABNORMAL, `over HTTP: ${errorMessage(error)}`);
 
   #end(code: number, reason: string): void {
     if (this.#abort.signal.aborted) return;

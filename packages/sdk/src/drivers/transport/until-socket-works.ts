@@ -7,13 +7,26 @@ import * as limits from '../../protocol/data/limits.js';
 import { encodeMessage } from '../../protocol/index.js';
 import type { Clock } from '../clock.js';
 import type { Connect, ConnectOverHttp } from './fallback.js';
+import type { LinkEvents } from './transport.js';
+
+/** Only a link that has been live for `resumeMs` is replaced without showing as offline. */
+const STAY_MS_MIN = 2 * limits.resumeMs;
+/** The longest time on HTTP before the first test. A socket that lasts as long is trusted. */
+const STAY_MS_MAX = 600_000;
+const STAY_GROWTH = 4;
 
 export function untilSocketWorks(http: Connect, socket: Connect, clock: Clock): ConnectOverHttp {
-  return (events, address, socketWorks) => {
+  /** When a link last made way for a socket, and how long it had waited before its first test. */
+  let left = { atMs: -Infinity, stayMs: 0 };
+  return (events, address, socketWorks, areSocketsMute) => {
     let stopProbing: (() => void) | undefined;
     const abandon = http({
       opened(link) {
-        stopProbing = probe(socket, address, clock, () => {
+        // A socket can pass the test and then fall silent. Each such return costs the user a wait.
+        const wasMisled = areSocketsMute && clock.now() - left.atMs < STAY_MS_MAX;
+        const stayMs = wasMisled ? Math.min(STAY_GROWTH * left.stayMs, STAY_MS_MAX) : STAY_MS_MIN;
+        stopProbing = probe((heard) => socket(heard, address), clock, stayMs, () => {
+          left = { atMs: clock.now(), stayMs };
           socketWorks();
           link.close();
         });
@@ -39,7 +52,9 @@ export function untilSocketWorks(http: Connect, socket: Connect, clock: Clock): 
 }
 
 /** A socket works if it brings an answer. A server answers a ping even without a token. */
-function probe(socket: Connect, address: string, clock: Clock, works: () => void): () => void {
+function probe(
+  socket: (events: LinkEvents) => () => void, clock: Clock, firstPauseMs: number, works: () => void,
+): () => void {
   let stop: () => void;
   const after = (pauseMs: number): void => {
     stop = clock.after(pauseMs, () => {
@@ -55,14 +70,13 @@ function probe(socket: Connect, address: string, clock: Clock, works: () => void
           works();
         },
         closed: again,
-      }, address);
+      });
       stop = () => {
         stopTimer();
         abandon();
       };
     });
   };
-  // Only a link that has been live for `resumeMs` is replaced without showing as offline.
-  after(2 * limits.resumeMs);
+  after(firstPauseMs);
   return () => stop();
 }
