@@ -73,7 +73,7 @@ export function reportStalls<A extends AppDefinition>(
     const down = stalls.find((stall) => stall?.code === 'not-connected');
     downSinceMs = down && (downSinceMs ?? host.now);
     if (down === undefined || downSinceMs === undefined || (isBrowser() && !dev)) return;
-    // While the replica tries to connect, the reason is not known. Wait for the next failure.
+    // During the first attempt, no reason is known. Wait for its failure.
     const isKnown = links.some(({ reason }) => reason !== undefined);
     if (isKnown && host.now - downSinceMs >= unreachableMs) tell(down);
   };
