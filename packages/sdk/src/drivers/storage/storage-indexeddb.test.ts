@@ -193,7 +193,7 @@ test('without IndexedDB opening fails with store-unavailable, and the lock is fr
   const error = await refused('store-unavailable', result<Store>((done) => indexedDb('absent').open(done)));
   expect(error.message).toContain('memory()');
   // Nothing was stored, so a user can still sign out.
-  await expect(result<void>((done) => indexedDb('absent').destroy?.(done))).resolves.toBeUndefined();
+  await expect(result<void>((done) => indexedDb('absent').destroy?.(done))).resolves.toMatchObject({ ok: true });
   vi.stubGlobal('indexedDB', new IDBFactory());
   await closed(await openStore(indexedDb('absent')));
   vi.unstubAllGlobals();

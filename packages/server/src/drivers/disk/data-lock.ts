@@ -4,9 +4,9 @@
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { lockFolder, type FolderLock } from '@oxbow/sdk/disk';
-import { ensureData } from './process-data.js';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { shellWord } from '../process/printable.js';
+import { ensureData } from './process-data.js';
 
 export type DataLock = FolderLock;
 

@@ -50,7 +50,8 @@ export const workspaceRights = (user: string): Record<string, 'rw' | 'w' | 'ask'
 /**
  * Returns the id of the workspace that the mutation `foundWorkspace` creates when it is called with
  * this `nonce` in the space `home`. Because the id depends on the founder's home, no other user can
- * found a workspace with it, and inherit its content after an operator has deleted the members' space.
+ * found a workspace with it, and inherit its content after an operator has deleted the members'
+ * space.
  */
 export const workspaceId = (home: string, nonce: string): string =>
   sha256(`${home} ${nonce}`).slice(0, 32);
