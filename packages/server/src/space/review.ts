@@ -8,7 +8,7 @@ import {
   hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommittedIn, type Remark,
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
-import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
+import { calledAt, invariant, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
@@ -50,22 +50,33 @@ export class Review {
 
   /** Returns the decision that counts. It is the same object for nearly all updates. */
   of<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
-    const { id, formerly, context: { awaited, lost, was, isUnsure } } = update;
     // Without `steps` no mutation has run, for example because the update is a repeat.
-    if (given.steps === undefined) {
-      // After a second restore, its author may have seen another run than the one in the backup.
-      const isOtherRun = isUnsure && was?.outcome && given.outcome.kind !== 'rejected';
-      const isUntold = isOtherRun && !this.#parts.rows.row(OUTCOME_TABLE, remarkKey(update));
-      return isUntold ? adding(given, [this.#remarking(update, 'unverified')]) : given;
-    }
-    const { peers, nextCsn, space } = this.#parts;
-    const isOrdinary = !(formerly ?? awaited ?? lost ?? was) && !this.#isUnplaced(update)
-      && !this.#overtaken.skipped([id.replica, id.seq]);
-    if (isOrdinary) {
-      const isNewWork = this.#newWork !== undefined && !this.#isText(update);
-      return isNewWork ? adding(given, this.#recording(given.effects, {}, now)) : given;
-    }
+    if (given.steps === undefined) return this.#ofNotRun(update, given);
+    if (this.#mayBeOutOfPlace(update)) return this.#ofOutOfPlace(update, given, now);
+    const isNewWork = this.#newWork !== undefined && !this.#isText(update);
+    return isNewWork ? adding(given, this.#recording(given.effects, {}, now)) : given;
+  }
 
+  /** After a second restore, the author may have seen another run than the one in the backup. */
+  #ofNotRun<N extends Named>(update: Update, given: Decision<N>): Decision<N> {
+    const { was, isUnsure } = update.context;
+    const isOtherRun = isUnsure && was?.outcome && given.outcome.kind !== 'rejected';
+    const isUntold = isOtherRun && !this.#parts.rows.row(OUTCOME_TABLE, remarkKey(update));
+    return isUntold ? adding(given, [this.#remarking(update, 'unverified')]) : given;
+  }
+
+  /** True if people may have seen the update, or those before it, in another order. */
+  #mayBeOutOfPlace(update: Update): boolean {
+    const { id, formerly, context: { awaited, lost, was } } = update;
+    return Boolean(formerly ?? awaited ?? lost ?? was) || this.#isUnplaced(update)
+      || Boolean(this.#overtaken.skipped([id.replica, id.seq]));
+  }
+
+  /** Records what the update skips, and rejects it or adds a remark if it comes too late itself. */
+  #ofOutOfPlace<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
+    invariant(given.steps !== undefined, 'the mutation has run');
+    const { awaited, lost, was } = update.context;
+    const { peers, nextCsn, space } = this.#parts;
     const places = this.#placesOf(update);
     const missing = [...new Map([...peers.missing(lost), ...peers.missing(awaited)])];
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);

@@ -83,33 +83,44 @@ interface OnChangedResult {
 
 export type TurnFacts = OnArrival | InSpace | OnChangedResult;
 
-/** The first rule that applies decides. */
+/** In each of the three places, the first rule that applies decides. */
 export function decideTurn(facts: TurnFacts): Reason {
   switch (facts.at) {
-    case 'arrival': {
-      const isHeld = facts.isHolding && facts.was !== 'committed';
-      // Lost updates may need the rows that the mirror brings, or wait to see a worker's lock.
-      if (facts.isCoordination && facts.was !== 'committed') return 'coordination';
-      if (facts.isClusterMap) return 'cluster-map';
-      if (isHeld && !facts.isNeeded) return 'held';
-      if (facts.was === 'new') return 'new-work';
-      if (facts.isDoomed) return 'doomed';
-      if (facts.stalledMs >= STALLED_MS_MAX) return 'stalled';
-      return isHeld ? 'needed-by-lost-commit' : 'has-place';
-    }
+    case 'arrival':
+      return onArrival(facts);
     case 'space':
-      // The rights come first, so that a stranger learns nothing about the space.
-      if (facts.right === 'awaited') return 'awaits-right';
-      if (facts.right === 'denied') return 'no-right';
-      if (facts.guessesIn !== undefined) return facts.guessesIn;
-      if (facts.isPriorBack === true) return 'prior-is-back';
-      if (facts.isPriorBack === undefined && facts.isReached) return 'reached';
-      if (facts.overtimeMs < 0) return 'awaits-commit';
-      if (facts.overtimeMs < GATHER_MS) return 'gathering';
-      return facts.hasEarlier() ? 'behind-earlier' : 'skips-gap';
+      return inSpace(facts);
     case 'changed-result':
-      if (!facts.hasPeriodEnded) return 'awaits-rows';
-      // What it has read may be waiting behind a gap, which is only now being skipped.
-      return facts.isHolding && !facts.hasYielded ? 'lets-earlier-pass' : 'stays-changed';
+      return onChangedResult(facts);
   }
+}
+
+function onArrival(facts: OnArrival): Reason {
+  const isHeld = facts.isHolding && facts.was !== 'committed';
+  // Lost updates may need the rows that the mirror brings, or wait to see a worker's lock.
+  if (facts.isCoordination && facts.was !== 'committed') return 'coordination';
+  if (facts.isClusterMap) return 'cluster-map';
+  if (isHeld && !facts.isNeeded) return 'held';
+  if (facts.was === 'new') return 'new-work';
+  if (facts.isDoomed) return 'doomed';
+  if (facts.stalledMs >= STALLED_MS_MAX) return 'stalled';
+  return isHeld ? 'needed-by-lost-commit' : 'has-place';
+}
+
+function inSpace(facts: InSpace): Reason {
+  // The rights come first, so that a stranger learns nothing about the space.
+  if (facts.right === 'awaited') return 'awaits-right';
+  if (facts.right === 'denied') return 'no-right';
+  if (facts.guessesIn !== undefined) return facts.guessesIn;
+  if (facts.isPriorBack === true) return 'prior-is-back';
+  if (facts.isPriorBack === undefined && facts.isReached) return 'reached';
+  if (facts.overtimeMs < 0) return 'awaits-commit';
+  if (facts.overtimeMs < GATHER_MS) return 'gathering';
+  return facts.hasEarlier() ? 'behind-earlier' : 'skips-gap';
+}
+
+function onChangedResult(facts: OnChangedResult): Reason {
+  if (!facts.hasPeriodEnded) return 'awaits-rows';
+  // What it has read may be waiting behind a gap, which is only now being skipped.
+  return facts.isHolding && !facts.hasYielded ? 'lets-earlier-pass' : 'stays-changed';
 }
