@@ -24,43 +24,62 @@ export interface SoundnessOptions {
 }
 
 export function isSound(message: PaxosMessage, options: SoundnessOptions): boolean {
-  const { from, self } = options;
+  return hasRightBallot(message, options) && hasSoundContent(message, options);
+}
+
+/** A request carries a ballot of its sender, and the answer carries that ballot back. */
+function hasRightBallot(message: PaxosMessage, { from, self }: SoundnessOptions): boolean {
   switch (message.kind) {
     case 'pre-prepare':
     case 'prepare':
-      return isBallotOf(message.ballot, from) && isCount(message.fromSlot);
     case 'take-over':
-      return isBallotOf(message.ballot, from);
     case 'accept':
-      return isBallotOf(message.ballot, from) && isCount(message.chosenUpTo) &&
-        areSoundValues(message.firstSlot, message.values, options);
     case 'heartbeat':
-      return isBallotOf(message.ballot, from) && isCount(message.round) &&
-        isCount(message.chosenUpTo) && isCount(message.lastSlot);
+      return isBallotOf(message.ballot, from);
     case 'pre-promise':
-      return isBallotOf(message.ballot, self) &&
-        (message.promised === undefined || isBallot(message.promised));
     case 'promise':
-      return isBallotOf(message.ballot, self) && isSoundPromise(message, options);
     case 'refused':
-      return isBallotOf(message.ballot, self) && isBallot(message.promised);
     case 'accepted':
-      return isBallotOf(message.ballot, self) && isCount(message.upTo) &&
-        isCount(message.chosenUpTo);
     case 'heard':
-      return isBallotOf(message.ballot, self) && isCount(message.round) && isCount(message.upTo) &&
-        isCount(message.chosenUpTo);
+      return isBallotOf(message.ballot, self);
+    case 'learn':
+    case 'chosen':
+    case 'trimmed':
+    case 'removed':
+      return true;
+    default:
+      return false;
+  }
+}
+
+function hasSoundContent(message: PaxosMessage, options: SoundnessOptions): boolean {
+  switch (message.kind) {
+    case 'pre-prepare':
+    case 'prepare':
     case 'learn':
       return isCount(message.fromSlot);
+    case 'take-over':
+      return true;
+    case 'accept':
     case 'chosen':
       return isCount(message.chosenUpTo) &&
         areSoundValues(message.firstSlot, message.values, options);
+    case 'heartbeat':
+      return isCount(message.round) && isCount(message.chosenUpTo) && isCount(message.lastSlot);
+    case 'pre-promise':
+      return message.promised === undefined || isBallot(message.promised);
+    case 'promise':
+      return isSoundPromise(message, options);
+    case 'refused':
+      return isBallot(message.promised);
+    case 'accepted':
+      return isCount(message.upTo) && isCount(message.chosenUpTo);
+    case 'heard':
+      return isCount(message.round) && isCount(message.upTo) && isCount(message.chosenUpTo);
     case 'trimmed':
       return isCount(message.upTo);
     case 'removed':
       return isCount(message.configurationNumber);
-    default:
-      return false;
   }
 }
 
