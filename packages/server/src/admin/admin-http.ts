@@ -120,75 +120,79 @@ export function answerAdmin(
   request: IncomingMessage, response: ServerResponse, options: AdminOptions,
 ): void {
   const url = new URL(request.url ?? '/', 'http://node');
-  const isReading = request.method === 'GET' || request.method === 'HEAD';
-  if (url.pathname === ADMIN_PATH && isReading) {
-    page(response);
-    return;
-  }
-  const ofBackends = url.pathname === ERASE_PATH ? options.backendTokens?.() : undefined;
+  const { pathname, searchParams } = url;
+  if (pathname === ADMIN_PATH && isReading(request)) return page(response);
+  const ofBackends = pathname === ERASE_PATH ? options.backendTokens?.() : undefined;
   const tokens = [...options.tokens(), ...ofBackends ?? []];
   if (!admit(request, response, tokens)) return;
-  const kind = ORDERS[url.pathname];
+
+  const kind = ORDERS[pathname];
   if (kind !== undefined) {
-    const name = nodeOf(kind, url.searchParams);
-    const isForced = kind === 'remove' && url.searchParams.has('force');
-    answerOrder(request, response, { kind, name, ...(isForced && { isForced }) }, options);
-  } else if (url.pathname === '/cluster/preview') {
-    answerPreview(response, url, options);
-  } else if (url.pathname === '/cluster/reauthorize') {
-    answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
-  } else if (url.pathname === '/cluster/reauthorize-all') {
-    answerReauthorize(request, response, undefined, options);
-  } else if (url.pathname === (isReading ? '/cluster/recovery' : '/cluster/recovery/end')) {
-    options.recovery(!isReading).then(
-      (report) => json(response, 200, report),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (url.pathname === '/cluster/compact') {
-    answerCompact(request, response, options);
-  } else if (url.pathname === '/cluster/space/rewind') {
-    answerRewind(request, url.searchParams, options.rewind).then(
-      ([status, answer]) => json(response, status, answer),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (url.pathname === ERASE_PATH) {
-    answerErase(request, response, url, options)
-      .catch((error: unknown) => json(response, 500, failure(error)));
-  } else if (url.pathname === '/cluster/space/import') {
-    answerImport(request, url.searchParams.get('name'), options.import).then(
-      ([status, answer]) => json(response, status, answer),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (SPACE_PATHS.has(url.pathname)) {
-    answerSpace(request, response, url, options);
-  } else if (FILE_PATHS.has(url.pathname)) {
-    answerFiles(request, response, url, options.files)
-      .catch((error: unknown) => json(response, 500, failure(error)));
-  } else if (!isReading) {
-    json(response, 405, { code: 'method-not-allowed', message: 'Use GET for this address.' });
-  } else if (url.pathname === '/cluster/status') {
-    json(response, 200, options.status());
-  } else if (url.pathname === '/cluster/doctor') {
-    options.doctor().then(
-      (findings) => json(response, 200, findings),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (url.pathname === '/cluster/spaces') {
-    options.listSpaces().then(
-      (spaces) => sendLines(response, linesOf(spaces)),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (url.pathname === '/cluster/erased') {
-    const numberOf = (name: string): number => Number(url.searchParams.get(name) ?? NaN);
-    options.erasedBy({ group: numberOf('group'), slot: numberOf('slot') }).then(
-      (found) => json(response, 200, found),
-      (error: unknown) => json(response, 500, failure(error)),
-    );
-  } else if (url.pathname === '/cluster/backup') {
-    answerBackupRequest(response, url, options);
-  } else {
-    json(response, 404, { code: 'not-found', message: 'There is nothing at this address. Try /cluster, /cluster/status or /cluster/doctor.' });
+    const name = nodeOf(kind, searchParams);
+    const isForced = kind === 'remove' && searchParams.has('force');
+    return answerOrder(request, response, { kind, name, ...(isForced && { isForced }) }, options);
   }
+  if (SPACE_PATHS.has(pathname)) return answerSpace(request, response, url, options);
+  if (FILE_PATHS.has(pathname)) {
+    return orFail(response, answerFiles(request, response, url, options.files));
+  }
+  const reply = ([status, answer]: readonly [number, unknown]): void =>
+    json(response, status, answer);
+  switch (pathname) {
+    case '/cluster/preview':
+      return answerPreview(response, url, options);
+    case '/cluster/reauthorize':
+      return answerReauthorize(request, response, searchParams.get('user') ?? '', options);
+    case '/cluster/reauthorize-all':
+      return answerReauthorize(request, response, undefined, options);
+    case '/cluster/compact':
+      return answerCompact(request, response, options);
+    case '/cluster/space/rewind':
+      return orFail(response, answerRewind(request, searchParams, options.rewind).then(reply));
+    case '/cluster/space/import':
+      return orFail(
+        response, answerImport(request, searchParams.get('name'), options.import).then(reply));
+    case ERASE_PATH:
+      return orFail(response, answerErase(request, response, url, options));
+  }
+  if (isReading(request)) return answerReport(response, url, options);
+  if (pathname === '/cluster/recovery/end') return sendResult(response, options.recovery(true));
+  json(response, 405, { code: 'method-not-allowed', message: 'Use GET for this address.' });
+}
+
+const isReading = ({ method }: IncomingMessage): boolean => method === 'GET' || method === 'HEAD';
+
+/** Answers the addresses that can only be read. */
+function answerReport(response: ServerResponse, url: URL, options: AdminOptions): void {
+  switch (url.pathname) {
+    case '/cluster/status':
+      return json(response, 200, options.status());
+    case '/cluster/doctor':
+      return sendResult(response, options.doctor());
+    case '/cluster/recovery':
+      return sendResult(response, options.recovery(false));
+    case '/cluster/spaces':
+      return orFail(
+        response, options.listSpaces().then((spaces) => sendLines(response, linesOf(spaces))));
+    case '/cluster/erased': {
+      const numberOf = (name: string): number => Number(url.searchParams.get(name) ?? NaN);
+      const place = { group: numberOf('group'), slot: numberOf('slot') };
+      return sendResult(response, options.erasedBy(place));
+    }
+    case '/cluster/backup':
+      return answerBackupRequest(response, url, options);
+    default:
+      json(response, 404, { code: 'not-found', message: 'There is nothing at this address. Try /cluster, /cluster/status or /cluster/doctor.' });
+  }
+}
+
+function sendResult(response: ServerResponse, result: Promise<unknown>): void {
+  orFail(response, result.then((value) => json(response, 200, value)));
+}
+
+/** Answers with status 500 if the work that should have answered fails. */
+function orFail(response: ServerResponse, answering: Promise<unknown>): void {
+  answering.catch((error: unknown) => json(response, 500, failure(error)));
 }
 
 /** `?at=` asks for the past, in microseconds since 1970. With it, `name=` asks for one space. */
@@ -361,10 +365,7 @@ function answerCompact(
   }
   // Nothing is sent until the last node has finished.
   response.setTimeout(0);
-  options.compact().then(
-    (nodes) => json(response, 200, nodes),
-    (error: unknown) => json(response, 500, failure(error)),
-  );
+  sendResult(response, options.compact());
 }
 
 function answerPreview(
