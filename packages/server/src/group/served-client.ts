@@ -225,22 +225,8 @@ export class ServedClient implements ClientHandler, PastReader {
           return client.signal(message);
         case 'address':
           return client.announce(message);
-        case 'revocations':
-        case 'signed-commits':
-        case 'refused':
-        case 'signatures':
-        case 'prove':
-        case 'members':
-        case 'withheld':
-        case 'digests':
-        case 'rival':
-        case 'hand-over':
-        case 'taken':
-        case 'signed-presence':
-        case 'file-ask':
-        case 'file-slice':
-        case 'marker':
-        case 'note':
+        default:
+          // The other kinds are sent only by a server, or from one device to another.
           return this.#connection.unexpected(message.kind);
       }
     } catch (error) {
