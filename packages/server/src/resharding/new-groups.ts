@@ -1,11 +1,13 @@
 /**
- * Makes this node's states of new groups, as copies of spaces of their sources (regrouper.ts).
+ * Builds this node's state of each new group by copying spaces from the source groups
+ * (regrouper.ts). Clients go on writing meanwhile, so a copy is made in rounds: the early rounds
+ * keep it nearly up to date, and the last one adds the rest after the sources have been sealed.
  *
- * - If the node stops while it copies, it begins the copy again. Only a complete copy counts.
- * - If it comes back after the regrouping has ended, it starts its member without a state. The
- *   member votes, and gets a snapshot from another one.
- * - The first programs with partitions wrote no intentions. They gave each slot of group 0 a row
- *   without `slots` at once. Such a group is copied for as long as group 0 has its spaces.
+ * - A node that stops while it copies begins again, because only a complete copy counts.
+ * - A node that comes back after the regrouping has ended starts its member without a state. The
+ *   member can vote, and gets a snapshot from another member.
+ * - The first releases with partitions wrote no intention into the map, but at once gave each slot
+ *   of group 0 a row without `slots`. Such a group is copied as long as group 0 has its spaces.
  */
 import { nameOfMember } from '../cluster/node-name.js';
 import { runningRows, type Progress } from '../cluster/placement/intention.js';
@@ -21,35 +23,36 @@ export interface NewGroupsParts {
   readonly states: GroupStates;
   readonly monotonicMs: () => number;
   readonly logger: Logger;
-  /** The states of these groups are on the disk. Also called when `waiting` has shrunk. */
+  /** Reports groups whose states are on disk. It is also called when a group leaves `waiting`. */
   readonly found: (stored: ReadonlySet<number>) => void;
-  /** Erased data has left a copy. It is still in unused parts of the file. */
+  /** Reports that erased data was removed from a copy, though free pages may still hold it. */
   readonly discarded: () => void;
   /** Asks for a call of `step`. */
   readonly changed: () => void;
 }
 
 interface Copy {
-  /** Undefined: the map no longer wants the copy. */
+  /** Undefined if the partition map no longer asks for this copy. */
   plan: CopyPlan | undefined;
-  /** How many rounds have brought it up to date. */
+  /** How many rounds have brought the copy up to date. */
   rounds: number;
-  /** How many of the last rounds have failed. */
+  /** How many rounds in a row have failed. */
   failures: number;
   /** When the next round may begin. */
   dueMs: number;
-  /** How often a source has erased data, and up to which of these times the copy has followed. */
+  /** How many times a source has erased data since the copy began. */
   erasures: number;
+  /** How many of those erasures have been applied to the copy. */
   followed: number;
 }
 
-/** How long to wait after an error, and at least between two early rounds. */
+/** The pause after an error, and the shortest pause between two rounds before the seal. */
 const PAUSE_MS = 1_000;
-/** A seal is chosen, but this node's state does not include it yet. */
+/** The pause when this node's state of a source is behind, for example if it lacks the seal. */
 const BEHIND_MS = 100;
-/** The first round takes long. The second one adds what has come meanwhile. */
+/** The first round takes long, so a second one has to add what was committed meanwhile. */
 const ROUNDS_MIN = 2;
-/** A single round also fails if the file is written anew. */
+/** One failed round means little, because a round also fails if the file is being rewritten. */
 const FAILURES_MAX = 5;
 
 export class NewGroups {
@@ -57,11 +60,14 @@ export class NewGroups {
   /** The regroupings in which this node takes part. */
   #intentions: readonly Intention[] = [];
   readonly #copies = new Map<number, Copy>();
-  /** Groups whose states are complete, or cannot be copied. Undefined: the disk is not read yet. */
+  /**
+   * The groups that need no copy, because their state is complete or has to come from a snapshot.
+   * Undefined until the disk has been read.
+   */
   #ready: Set<number> | undefined;
   /** See `Progress.counts`, by the number of the new group. */
   readonly #counts = new Map<number, readonly number[]>();
-  /** The copy whose round is running. */
+  /** The group for which a round is running. */
   #copying: number | undefined;
   #isReading = false;
   #readsAtMs = 0;
@@ -78,7 +84,7 @@ export class NewGroups {
   follow(rows: PartitionMapRows, map: PartitionMap, self: MemberId): void {
     const { intentions = [] } = rows;
     this.#intentions = intentions.filter(({ wish }) => wish.includes(nameOfMember(self)));
-    // A node that has left the group, or has a new id, gets the state from the others.
+    // Only founders copy. A node that has left or has a new ID gets a snapshot from the others.
     const founded = runningRows(rows).filter((row) => isFounder(row, self));
     const plans = new Map<number, CopyPlan>();
     const want = (
@@ -113,8 +119,8 @@ export class NewGroups {
   }
 
   /**
-   * Groups whose members must not start yet. While a round is running, that is so even if the map
-   * no longer wants the copy: it could replace the state of a member that has started.
+   * The groups whose members must not start yet. A group waits for a running round even if the map
+   * no longer asks for the copy, because the round could replace the state of a started member.
    */
   get waiting(): ReadonlySet<number> {
     return new Set([...this.#copies].flatMap(([group, { plan }]) =>
@@ -138,7 +144,7 @@ export class NewGroups {
     return (this.#copies.get(group)?.failures ?? 0) >= FAILURES_MAX;
   }
 
-  /** Call this when a group has erased data, or has got another state. */
+  /** Call this when a group has erased data, or when its state was replaced. */
   erased(source: number): void {
     for (const copy of this.#copies.values()) {
       if (copy.plan?.sources.includes(source) === false) continue;
@@ -161,13 +167,13 @@ export class NewGroups {
     if (now >= this.#readsAtMs && !this.#isReading) this.#read();
     if (this.#ready === undefined || this.#copying !== undefined) return;
     for (const [group, { plan }] of this.#copies) if (plan === undefined) this.#end(group, false);
-    // Clients wait for the copies that have a seal.
+    // A copy with a seal goes first, because its spaces are closed and clients are waiting.
     const due = [...this.#copies.values()].filter(({ dueMs }) => dueMs <= now);
     const next = due.find(({ plan }) => plan?.seal !== undefined) ?? due[0];
     if (next?.plan !== undefined) this.#round(next, next.plan);
   }
 
-  /** Reads which states the disk has, and then how many spaces the sources have. */
+  /** The first call finds the states on disk. Later calls count the spaces of the sources. */
   #read(): void {
     const { states, monotonicMs, found, changed } = this.#parts;
     const uncounted = this.#intentions
@@ -202,9 +208,10 @@ export class NewGroups {
 
   #round(copy: Copy, plan: CopyPlan): void {
     const { states, monotonicMs, changed } = this.#parts;
-    const [beganMs, { erasures }] = [monotonicMs(), copy];
+    const beganMs = monotonicMs();
+    const { erasures } = copy;
     this.#copying = plan.group;
-    // A reason for another round may come while this one runs.
+    // If `hurry` or `erased` lowers this during the round, the next round begins without a pause.
     copy.dueMs = Infinity;
     states.copy(plan, (end) => {
       this.#copying = undefined;
@@ -249,7 +256,7 @@ export class NewGroups {
   }
 }
 
-/** True if the group began with copies, and with this member. */
+/** True if the group started from copied states, and this member was one of its first voters. */
 const isFounder = (row: PartitionRow, self: MemberId): boolean =>
   row.first.fromSlot > COPY_SLOT && row.first.voters.some(({ id }) => id === self) &&
   row.wish.includes(nameOfMember(self)) && joinedId(row, self) === self;
