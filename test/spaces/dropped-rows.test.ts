@@ -77,7 +77,6 @@ test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten spa
   started.push(servers);
   const [url = ''] = servers.urls;
   const path = join(folder, 'replica');
-  // In development, `retitle` is reported while its row is missing.
   const options = { onReport, dev: false };
   const booking = { id: 'b', room: 'blue', hour: 9, title: '', day: new Date(0), guests: new Set<string>(), orElse: [] };
   const replica = await sdk.openReplica({
@@ -91,6 +90,8 @@ test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten spa
   expect(await replica.stored()).toEqual([]);
   replica.goOffline();
   await (await replica.open('team')).mutate.retitle({ id: 'b', title: 'one' }).until('saved');
+  // The mutation throws while its row is missing.
+  expect(reports.splice(0)).toEqual(['mutation-failed']);
   await replica.close();
 
   // reason: the file has the SDK of that build, and the app.
