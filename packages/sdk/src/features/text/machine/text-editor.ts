@@ -365,29 +365,15 @@ export class TextEditor<R> {
     const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
     const marks = wants && marksChange(left?.marks, wants);
     const seen = left === undefined ? null : idOf(left);
+    const { bunch, offset, isContinued } = this.#takeIds(left, sizeOf(add), wanted === INHERITED);
+    const id = idAt(bunch, offset);
+    const after = isContinued ? idAt(bunch, offset - 1) : seen;
+    this.#noteAdded(id, add, place?.line);
 
-    // Typing goes on in an own bunch. In plain text it also does behind characters that Backspace
-    // has deleted. In rich text, a block that somebody adds behind those would take the new words.
-    const end = left && this.#ends.get(bunchOf(left.node.id));
-    const isContinued = left !== undefined && end === endOf(left.node.row)
-      && end + sizeOf(add) <= BUNCH_CHARS_MAX
-      && this.#lastRowOf(bunchOf(left.node.id)) === left.node.row
-      && partsBetween(left.node.row, left.offset + 1, end)
-        .every((part) => typeof part === 'number' && wanted === INHERITED);
-    const [bunch, offset] = isContinued
-      ? [bunchOf(left.node.id), end] : [this.#newBunch(), 0];
-    const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];
-    this.#ends.set(bunch, offset + sizeOf(add));
-    if (this.undo !== undefined) addIds(this.undo.copies, id, add);
-    if (isMarker(add)) this.births.set(id, this.deleted.turn);
-    if (place?.line) this.#lineEnds.set(id, this.#lineEnds.get(place.line.id) ?? place.line.id);
+    const isTypedOn = isContinued && after === seen && marks === undefined;
+    const longer = isTypedOn ? extendInsert(this.#draft.last, id, add) : undefined;
+    if (longer !== undefined) return this.#draft.add({ id, add, after }, longer);
 
-    const last = this.#draft.last;
-    if (isContinued && after === seen && marks === undefined && last && isInsert(last)
-      && typeof add === 'string' && typeof last.add === 'string'
-      && idAt(bunchOf(last.id), offsetOf(last.id) + last.add.length) === id) {
-      return this.#draft.add({ id, add, after }, { ...last, add: last.add + add });
-    }
     const start = wants && isMarker(left?.piece) ? this.#firstAt(at) : undefined;
     if (start !== undefined) this.#oldStarts.set(bunch, start.before);
     const block = wants && left && blockOf(left.node);
@@ -397,6 +383,38 @@ export class TextEditor<R> {
       ...(block && { block: block.id }),
       ...(seen !== null && seen !== after && { seen }),
     });
+  }
+
+  /** Reserves ids for `size` new characters behind `left`, in its bunch if that is possible. */
+  #takeIds(
+    left: Span | undefined, size: number, isPlain: boolean,
+  ): { readonly bunch: string; readonly offset: number; readonly isContinued: boolean } {
+    const isContinued = left !== undefined && this.#canContinue(left, size, isPlain);
+    const bunch = isContinued ? bunchOf(left.node.id) : this.#newBunch();
+    const offset = isContinued ? endOf(left.node.row) : 0;
+    this.#ends.set(bunch, offset + size);
+    return { bunch, offset, isContinued };
+  }
+
+  /**
+   * Typing goes on at the end of an own bunch. In plain text it also does behind characters that
+   * Backspace has deleted. In rich text, a block that somebody adds behind those would take the new
+   * words.
+   */
+  #canContinue({ node, offset }: Span, size: number, isPlain: boolean): boolean {
+    const bunch = bunchOf(node.id);
+    const end = endOf(node.row);
+    const hasRoom = this.#ends.get(bunch) === end && end + size <= BUNCH_CHARS_MAX;
+    if (!hasRoom || this.#lastRowOf(bunch) !== node.row) return false;
+    const behind = partsBetween(node.row, offset + 1, end);
+    return behind.every((part) => isPlain && typeof part === 'number');
+  }
+
+  /** Remembers what a later undo or deletion must know about an own insert. */
+  #noteAdded(id: CharId, add: Piece, line: Insert['line']): void {
+    if (this.undo !== undefined) addIds(this.undo.copies, id, add);
+    if (isMarker(add)) this.births.set(id, this.deleted.turn);
+    if (line) this.#lineEnds.set(id, this.#lineEnds.get(line.id) ?? line.id);
   }
 
   /** Names the character that begins the content of a block, unless that block is empty. */
@@ -451,6 +469,14 @@ export class TextEditor<R> {
     // reason: only the text's mutation writes rows with such keys.
     return (id) => rows.row(table, keyText(this.shown.prefix + id)) as TextRow | undefined;
   }
+}
+
+/** Appends `add` to `op`, if both are text and `id` directly follows the ids of `op`. */
+function extendInsert(op: Operation | undefined, id: CharId, add: Piece): Insert | undefined {
+  if (op === undefined || !isInsert(op)) return undefined;
+  if (typeof op.add !== 'string' || typeof add !== 'string') return undefined;
+  const nextId = idAt(bunchOf(op.id), offsetOf(op.id) + op.add.length);
+  return nextId === id ? { ...op, add: op.add + add } : undefined;
 }
 
 /** The row of the marker that begins the block of this row. */
