@@ -28,6 +28,7 @@
  * field of an operation is a permanent format, so add one only if content is lost or doubled.
  */
 import { sameValue } from '../../../model/index.js';
+import { invariant } from '../../../protocol/index.js';
 import type { Drop, Insert, Line, Replace, Revive } from './edit.js';
 import { mergeContent } from './inline-content.js';
 import {
@@ -49,6 +50,22 @@ interface Spot {
   readonly left: TextRow;
   readonly sibling?: Found;
 }
+
+/** What lies between the place where an author has added a block and that author's next block. */
+interface Ahead {
+  /** The marker in front of which the new block could go. */
+  readonly next: Found | undefined;
+  /** The last row that the search has passed. */
+  readonly end: TextRow;
+  /** True if the search got to the row of the author's next block. */
+  readonly isReached: boolean;
+  /** The row in front of the author's next block, if nothing visible is left of that. */
+  readonly gap: TextRow | undefined;
+  /** The key of the later sibling, or of its heir if it was deleted. */
+  readonly sibling: string;
+}
+
+type BlockInsert = Insert & { readonly add: BlockMarker };
 
 /** The row behind which an insert goes, and what it adds there. */
 interface Placed {
@@ -140,9 +157,27 @@ function placeBlock(rows: TextRows, start: TextRow, add: BlockMarker, op: Insert
  * A new block goes behind all that others have added to the nodes which it closes. `known` is what
  * the operation has found in the row of the author's next marker.
  */
-function findSpot(
-  rows: TextRows, start: TextRow, op: Insert & { readonly add: BlockMarker }, known?: Part,
-): Spot {
+function findSpot(rows: TextRows, start: TextRow, op: BlockInsert, known?: Part): Spot {
+  const { add, shares = 0 } = op;
+  const isFirstChild = shares > add.keep;
+  const { next, end, isReached, gap, sibling } = lookAhead(rows, start, op, known);
+  invariant(isReached || gap === undefined, 'a gap lies in front of a block that was reached');
+  if (next === undefined) {
+    const isAtEnd = end.next === null && !isFirstChild;
+    return { left: gap ?? (isAtEnd ? end : start) };
+  }
+  // A first child has no earlier siblings to go behind, so without its next block it stays put.
+  if (isFirstChild && !isReached) return { left: start };
+
+  // Behind a deleted sibling, the next marker may begin another cell or list.
+  const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
+  const isRelated = isReached
+    && (next.row.id === sibling || next.marker.keep >= shares || isOpener);
+  return { left: gap ?? next.left, ...(isRelated && { sibling: next }) };
+}
+
+/** Walks from `start` to the first marker that the new block must not pass. */
+function lookAhead(rows: TextRows, start: TextRow, op: BlockInsert, known?: Part): Ahead {
   const { add, after, before, shares = 0, was } = op;
   const isFirstChild = shares > add.keep;
   // The author saw an empty text, so all that is there now stays in front.
@@ -152,13 +187,14 @@ function findSpot(
   let next: Found | undefined;
   let left = start;
   let isReached = false;
-  /** The row in front of the author's next block, if nothing visible is left of that. */
   let gap: TextRow | undefined;
-  /** The key of the later sibling, or of its heir if it was deleted. */
   let sibling = rows.prefix + before;
   for (const row of rowsBehind(rows, start)) {
     const [marker] = row.parts;
-    if (row.id === rows.prefix + before) [isReached, gap] = [true, left];
+    if (row.id === rows.prefix + before) {
+      isReached = true;
+      gap = left;
+    }
     if (!isMarker(marker) && shownIn(row) > 0) gap = undefined;
     const heir = row.id === sibling && !isMarker(marker) ? row.remains?.heir : undefined;
     if (heir !== undefined && heir.keep >= shares) sibling = rows.prefix + heir.id;
@@ -169,15 +205,7 @@ function findSpot(
     }
     left = row;
   }
-  const isAtEnd = left.next === null && !isFirstChild;
-  if (next === undefined) return { left: gap ?? (isAtEnd ? left : start) };
-  if (isFirstChild && !isReached) return { left: start };
-
-  const { row, marker } = next;
-  // Behind a deleted sibling, the next marker may begin another cell or list.
-  const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
-  const isRelated = isReached && (row.id === sibling || marker.keep >= shares || isOpener);
-  return { left: gap ?? next.left, ...(isRelated && { sibling: next }) };
+  return { next, end: left, isReached, gap, sibling };
 }
 
 /**
