@@ -50,6 +50,28 @@ interface Stored {
   readonly byId: Map<FileId, boolean>;
 }
 
+/** What is the same for all copies of a space in one call of `judge`. */
+interface Round {
+  readonly open: OpenSpace;
+  readonly kept: ReadonlySet<FileId> | undefined;
+  /** The history of the space was dropped, so no rows will be loaded. */
+  readonly hasEnded: boolean;
+  readonly now: number;
+}
+
+type Verdict =
+  | 'unchanged'
+  /** The file was unsent, but it has arrived or its space was deleted. */
+  | 'no-longer-unsent'
+  | 'stored'
+  /** Something names the file, and the server lacks it. */
+  | 'unsent'
+  /** The file is still needed after a week of being unsent, so it gets another week. */
+  | 'renewed'
+  /** The file stays, but no row gives a reason to send it. */
+  | 'unnamed'
+  | 'unneeded';
+
 export class Cache {
   readonly #parts: CacheParts;
   readonly #named: NamedFiles;
@@ -138,42 +160,70 @@ export class Cache {
     const { space, replica } = open;
     const { out, copies } = this.#parts;
     const hasEnded = isDroppedHistory(replica.head.history);
-    const kept = hasEnded ? new Set() : this.#parts.kept(space);
-    const now = out.wallNow();
+    const kept = hasEnded ? new Set<FileId>() : this.#parts.kept(space);
+    const round: Round = { open, kept, hasEnded, now: out.wallNow() };
     for (const copy of ofSpace) {
-      const { place, id, isUnsent = false, isKept = false, isCancelled = false } = copy;
-      const send = (): void => copies.change(
-        place, { isUnsent: true, isFresh: false, isUnnamed: false, usedAt: now, csn: replica.csn });
+      const { place, id, isKept = false } = copy;
       if (kept !== undefined && kept.has(id) !== isKept) copies.change(place, { isKept: !isKept });
-      if (isUnsent && (this.#hasArrived(open, copy) || this.#isErased(replica, copy))) {
-        copies.change(place, { isUnsent: false });
-        continue;
-      }
-      if (this.#isStored(replica, id)) {
-        if (copy.isUnnamed === true) copies.change(place, { isUnnamed: false });
-        continue;
-      }
-      const canSupply = this.#canSupply(open, copy);
-      if (!isUnsent && canSupply && this.#isAnnounced(replica, copy)) {
-        send();
-        continue;
-      }
+      this.#apply(this.#verdictOn(copy, round), copy, round);
+    }
+  }
 
-      const isOld = now - copy.usedAt > UNNAMED_MS;
-      const isDue = isCancelled || (isUnsent ? isOld : replica.isLoaded || hasEnded);
-      const isInRows = isDue ? this.#named.inRows(replica, viewOf(copy))?.has(id) : undefined;
-      if (isInRows === undefined) continue;
-      const isAwaitingName = copy.isFresh === true && !isOld && !this.#isErased(replica, copy);
-      const isHeld = isInRows || isAwaitingName || kept?.has(id) === true
-        || this.#named.isAwaited(replica, id);
-      if (!isHeld) copies.remove(place);
-      else if (isUnsent && (isInRows || !isCancelled)) {
-        if (isOld) copies.change(place, { usedAt: now });
-      } else if (isInRows) {
-        if (canSupply) send();
-      } else if (isUnsent || (canSupply && copy.isUnnamed !== true)) {
-        copies.change(place, { isUnsent: false, isUnnamed: true });
-      }
+  /** Tries the cases that need no search of the rows first. */
+  #verdictOn(copy: NamedCopy, round: Round): Verdict {
+    const { open } = round;
+    const { replica } = open;
+    const { id, isUnsent = false } = copy;
+    if (isUnsent && (this.#hasArrived(open, copy) || this.#isErased(replica, copy))) {
+      return 'no-longer-unsent';
+    }
+    if (this.#isStored(replica, id)) return 'stored';
+    const canSupply = this.#canSupply(open, copy);
+    if (!isUnsent && canSupply && this.#isAnnounced(replica, copy)) return 'unsent';
+    return this.#verdictByRows(copy, canSupply, round);
+  }
+
+  /** For a file that the server lacks. Nothing changes until the rows have been searched. */
+  #verdictByRows(copy: NamedCopy, canSupply: boolean, round: Round): Verdict {
+    const { open: { replica }, kept, hasEnded, now } = round;
+    const { id, isUnsent = false, isCancelled = false } = copy;
+    const isOld = now - copy.usedAt > UNNAMED_MS;
+    const isDue = isCancelled || (isUnsent ? isOld : replica.isLoaded || hasEnded);
+    const isInRows = isDue ? this.#named.inRows(replica, viewOf(copy))?.has(id) : undefined;
+    if (isInRows === undefined) return 'unchanged';
+    const stillUnsent = isOld ? 'renewed' : 'unchanged';
+    if (isInRows) {
+      if (isUnsent) return stillUnsent;
+      return canSupply ? 'unsent' : 'unchanged';
+    }
+
+    const isAwaitingName = copy.isFresh === true && !isOld && !this.#isErased(replica, copy);
+    const isHeld = isAwaitingName || kept?.has(id) === true || this.#named.isAwaited(replica, id);
+    if (!isHeld) return 'unneeded';
+    if (isUnsent) return isCancelled ? 'unnamed' : stillUnsent;
+    return canSupply && copy.isUnnamed !== true ? 'unnamed' : 'unchanged';
+  }
+
+  #apply(verdict: Verdict, { place, isUnnamed }: NamedCopy, { open, now }: Round): void {
+    const { copies } = this.#parts;
+    switch (verdict) {
+      case 'unchanged':
+        return;
+      case 'no-longer-unsent':
+        return copies.change(place, { isUnsent: false });
+      case 'stored':
+        if (isUnnamed === true) copies.change(place, { isUnnamed: false });
+        return;
+      case 'unsent':
+        return copies.change(place, {
+          isUnsent: true, isFresh: false, isUnnamed: false, usedAt: now, csn: open.replica.csn,
+        });
+      case 'renewed':
+        return copies.change(place, { usedAt: now });
+      case 'unnamed':
+        return copies.change(place, { isUnsent: false, isUnnamed: true });
+      case 'unneeded':
+        return copies.remove(place);
     }
   }
 
