@@ -82,7 +82,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
     name: 'nearby-unsigned-commit',
     what: 'a replica accepts a commit without a signature from a peer',
     breaks: 'nobody accepts what a liar has forged',
-    file: 'packages/sdk/src/features/peers/machine/peer-machine.ts',
+    file: 'packages/sdk/src/features/peers/machine/frame-reader.ts',
     find: "new Set(['updates', 'commits', 'transfer',",
     put: "new Set(['updates', 'transfer',",
     faults: lying('unsigned-commit'),

@@ -14,7 +14,8 @@ import {
   descriptionOf, fingerprintOf, HIDDEN_ADVICE, hidesAddress, invitationOf,
 } from './machine/invitation.js';
 import type { PeerOutputs } from './machine/outputs.js';
-import { PeerMachine, REVOKED } from './machine/peer-machine.js';
+import { REVOKED } from './machine/membership.js';
+import { PeerMachine } from './machine/peer-machine.js';
 import { peerStore } from './peer-store.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { LinkId, Token } from '../../replica/primitives/outputs.js';

@@ -8,9 +8,10 @@
  *
  * 1. Both ends say `hello`, and prove by a signature that they hold their keys (handshake.ts).
  * 2. Each end names its spaces in a way that only other members recognize.
- * 3. For the spaces that both have, they show each other the server's certificates.
+ * 3. For the spaces that both have, they show each other the server's certificates
+ *    (membership.ts).
  * 4. They exchange these spaces. Each update comes with the signature of its author, and each
- *    commit with that of the server. What is not signed ends the link (talk.ts).
+ *    commit with that of the server. What is not signed ends the link (frame-reader.ts, talk.ts).
  * 5. They compare the updates that both had already, because a liar may have given them different
  *    ones (space/rivals.ts).
  *
@@ -19,10 +20,8 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
-  decodeCertificate, decodePeerMessage, invariant, isForeign, isPeerFrame, OxbowError, profileOf,
-  proofOf, signableRevocations, signableUpdate, spaceTag,
-  type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
-  type PeerMessage, type ReplicaId, type Signed, type SpaceId, type SpaceMessage, type Welcome,
+  invariant, isForeign, OxbowError, profileOf,
+  type LinkBinding, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
@@ -35,25 +34,30 @@ import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId, Token } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Addresses } from './addresses.js';
-import { Certificates, mayWrite, type Certified } from './space/certificates.js';
-import { HandingOver } from './hand-over.js';
+import { Certificates } from './space/certificates.js';
+import { FrameReader } from './frame-reader.js';
+import type { GroupFrames } from './group-frames.js';
+import type { HandingOver } from './hand-over.js';
 import { Handshake, SECOND_LINK } from './handshake.js';
-import { Intake, unsigned } from './intake.js';
+import { Intake } from './intake.js';
 import { LentSpaces } from './lent-spaces.js';
 import { Meetings } from './meetings.js';
+import { Membership } from './membership.js';
 import type { PeerOutputs, PeerStore } from './outputs.js';
 import { OwnPatterns } from './own-patterns.js';
 import type { PeerEnd } from './peer-end.js';
 import { ServerLinks } from './server-links.js';
-import { introduce, onSignal } from './signalling.js';
-import { Signatures, type Proof } from './signatures.js';
+import { introduce } from './signalling.js';
+import { Signatures } from './signatures.js';
 import {
   readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
 } from './signed-file.js';
 import { Markers } from './markers.js';
 import { SignedSpace, type SpaceNotes } from './space/signed-space.js';
-import { Talk, type TalkParts } from './talk.js';
-import { NEWCOMER, whySilent } from './why-silent.js';
+import type { TalkParts } from './talk.js';
+import { Talks } from './talks.js';
+import { UpdateSigner } from './update-signer.js';
+import { whySilent } from './why-silent.js';
 
 export interface PeerMachineConfig<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
@@ -66,22 +70,6 @@ export interface PeerMachineConfig<A extends AppDefinition> {
   readonly store?: PeerStore | undefined;
   /** False while the store is only in memory. Default: it never is. */
   readonly hasDisk?: (() => boolean) | undefined;
-}
-
-/** A group without a server (features/group/) has frames of its own on the links between peers. */
-export interface GroupFrames {
-  /** Both ends have announced the feature. May be called again for the same link. */
-  met(link: LinkId, binding: LinkBinding, send: (frame: string) => void): void;
-  /** Returns true for a frame of the group. An `OxbowError` that it throws ends the link. */
-  frame(link: LinkId, text: string): boolean;
-  gone(link: LinkId): void;
-  /** `primary`: all members may call this replica. `seeker`: it needs a link to the primary. */
-  role(): 'primary' | 'seeker' | undefined;
-  isToPrimary(link: LinkId): boolean;
-  /** A link that was silent is back. */
-  recovered(): void;
-  /** That of the primary. Empty: unknown. */
-  history(): string;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements PeersExtension {
@@ -99,29 +87,29 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   readonly #spaces = new Map<SpaceId, SignedSpace>();
   readonly #ends = new Map<LinkId, PeerEnd>();
   readonly #talkParts: TalkParts;
-  readonly #talks = new WeakMap<SignedSpace, WeakMap<PeerEnd, Talk>>();
-  readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
+  readonly #talks: Talks;
+  readonly #membership: Membership;
+  readonly #reader: FrameReader;
+  readonly #signer: UpdateSigner;
   readonly #linksMax: number;
   /** The app wants connections to be ready when the server is lost. */
   isReady = false;
   group: GroupFrames | undefined;
   /** The spaces that no server serves now. They are exchanged with other replicas. */
   readonly #alone = new Set<SpaceId>();
-  /** Spaces of which own updates are being signed. */
-  readonly #signingIn = new Set<SpaceId>();
   /** What our clock said last, and when: the machine itself has no clock. */
   #clock = { wallMs: 0, atMs: 0 };
   readonly markers: Markers;
   readonly members: MemberLinks = {
     linksIn: (space, feature) => new Map([...this.#ends].flatMap(([link, end]) => {
-      const isShared = end.features.includes(feature) && this.#isNeeded(end, space)
-        && this.#talk(end, space)?.mayRead === true && end.claims(space) && !end.isSilent;
+      const isShared = end.features.includes(feature) && this.#talks.isNeeded(end, space)
+        && this.#talks.of(end, space)?.mayRead === true && end.claims(space) && !end.isSilent;
       return isShared ? [[link, profileOf(end.guest.replica)] as const] : [];
     })),
     readerOf: (space, replica) => {
       const { certificate } = this.#certificates.of(space, replica) ?? {};
       const mayRead = certificate && this.#certificates.mayRead(certificate, this.members.wallMs());
-      return mayRead === true && !this.#isForbidden(space) ? certificate : undefined;
+      return mayRead === true && !this.#membership.isForbidden(space) ? certificate : undefined;
     },
     isFetching: (space) => this.#servers.isFetching(space),
     wallMs: () => this.#talkParts.wallMs(),
@@ -129,7 +117,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       this.#signatures.sign(replica, [text], ([signature = '']) => then(signature)),
     check: (link, check, then, forged) => {
       const end = this.#ends.get(link);
-      if (end !== undefined) this.#check(end, { others: [check] }, then, forged);
+      if (end !== undefined) this.#reader.check(end, { others: [check] }, then, forged);
     },
     send: (link, message) => {
       const author = message.kind === 'signed-presence'
@@ -158,9 +146,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
         open.save({ ops: [], saved });
       },
       wallMs: () => this.#clock.wallMs + machine.now - this.#clock.atMs,
-      check: (end, proof, then) => this.#check(end, proof, then),
+      check: (end, proof, then) => this.#reader.check(end, proof, then),
       pass: (end, message, chars) => machine.toLink(end.peer, message, chars),
     };
+    this.#talks = new Talks({
+      talkParts: this.#talkParts, spaces: this.#spaces, alone: this.#alone,
+    });
     this.markers = new Markers({
       ...this.#talkParts, machine, random, spaces: this.#spaces, ends: this.#ends,
       signatures: this.#signatures, alone: this.#alone, readerOf: this.members.readerOf,
@@ -176,7 +167,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       linked: members(false), silent: members(true),
       isSilent: (link) => this.isSilent(link),
       isMember: (space, replica) => {
-        if (this.#isForbidden(space)) return false;
+        if (this.#membership.isForbidden(space)) return false;
         const { certificate } = this.#certificates.of(space, replica) ?? {};
         return certificate === undefined || !this.#certificates.isRevoked(certificate);
       },
@@ -193,8 +184,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       meetings: this.#meetings, check: this.#talkParts.check,
       isInGroup: () => this.group !== undefined,
       isRevoked: () => this.isRevoked,
-      sayMembers: (end) => this.#sayMembers(end),
-      openTalk: (end, space) => this.#openTalk(end, space),
+      sayMembers: (end) => this.#membership.sayMembers(end),
+      openTalk: (end, space) => this.#talks.open(end, space),
       gone: (link) => this.#onGone(link),
     });
     this.#patterns = new OwnPatterns({
@@ -212,14 +203,29 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       certificates, signatures: this.#signatures, meetings: this.#meetings,
       hasPeers: () => this.#ends.size > 0 || (this.isReady && this.canDial),
       certified: () => this.#onCertified(),
-      forbidden: (space) => this.#forbid(space),
+      forbidden: (space) => this.#membership.forbid(space),
       revoked: (list, patterns) => {
         this.#patterns.told(patterns);
         // The server's keys may have changed, too.
-        if (!this.#revoke(list)) this.#saveRevocations();
+        if (!this.#membership.revoke(list)) this.#membership.saveRevocations();
       },
       changed: (space) => { for (const { peer } of this.#ends.values()) peer?.changed(space); },
     });
+    const shared = {
+      machine, out, ends: this.#ends, signatures: this.#signatures, talks: this.#talks,
+      handshake: this.#handshake, meetings: this.#meetings, members: this.members,
+      group: () => this.group,
+    };
+    const membership = new Membership({
+      ...shared, certificates, spaces: this.#spaces, alone: this.#alone, lent: this.#lent,
+      patterns: this.#patterns, servers: this.#servers, check: this.#talkParts.check,
+      fileParts: () => this.fileParts,
+    });
+    this.#membership = membership;
+    this.#reader = new FrameReader({
+      ...shared, membership, markers: this.markers, answering: () => this.#answering,
+    });
+    this.#signer = new UpdateSigner({ ...shared, membership });
     invariant(machine.spaces.size === 0, 'a replica is extended before it opens spaces');
     machine.extend('peers', this);
   }
@@ -229,30 +235,24 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
       isEstablished && !isSilent && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
     return [...this.#ends.values()].filter(isListed).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
-      const { request: asks, stage: handOver } = this.#handOverOf(end);
+      const { request: asks, stage: handOver } = this.#membership.handOverOf(end);
       const reasons = [...this.#spaces].flatMap(([space, signed]) => {
-        if (!end.hasNamedSpaces || !this.#isNeeded(end, space)) return [];
-        const why = whySilent(end, signed, this.#proofFor(end, space), this.#certificates)
-          ?? this.#memberTalk(end, space)?.why;
+        if (!end.hasNamedSpaces || !this.#talks.isNeeded(end, space)) return [];
+        const proof = this.#membership.proofFor(end, space);
+        const why = whySilent(end, signed, proof, this.#certificates)
+          ?? this.#talks.withMember(end, space)?.why;
         return why === undefined ? [] : [[space, why] as const];
       });
       return {
         replica: end.guest.replica,
         user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
         spaces: members.map(({ space }) => space)
-          .filter((space) => !this.#isForbidden(space) && end.claims(space)),
+          .filter((space) => !this.#membership.isForbidden(space) && end.claims(space)),
         why: reasons.flatMap(([, why]) => (why === 'not-shared' ? [] : why))[0],
         whyBySpace: reasons.length > 0 ? Object.fromEntries(reasons) : undefined,
         asks, handOver,
       };
     });
-  }
-
-  /** The other side accepts only a certificate for the id under which it knows us. */
-  #proofFor(end: PeerEnd, space: SpaceId): Certificate | undefined {
-    const own = this.#ownCertificate(space, end)?.certificate;
-    if (own === undefined || this.#certificates.isRevoked(own)) return undefined;
-    return own.replica === end.self || end.knowsUsIn(space) ? own : undefined;
   }
 
   isEstablished(link: LinkId): boolean {
@@ -261,7 +261,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
 
   /** One of this replica's own certificates is revoked. */
   get isRevoked(): boolean {
-    const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
+    const own = [...this.#spaces.keys()]
+      .flatMap((space) => this.#membership.ownCertificate(space) ?? []);
     return own.some(({ certificate }) => this.#certificates.isRevoked(certificate));
   }
 
@@ -280,7 +281,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   }
 
   isCertifiedIn(space: SpaceId): boolean {
-    return this.#ownCertificate(space) !== undefined;
+    return this.#membership.ownCertificate(space) !== undefined;
   }
 
   /** Undefined: other replicas are connected, or there is no need. */
@@ -313,7 +314,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   /** True if the nodes keep updates of an open space when it cannot commit (keep/keeping.ts). */
   get mayKeep(): boolean {
     return [...this.#spaces.keys()]
-      .some((space) => this.#ownCertificate(space)?.certificate.isKept);
+      .some((space) => this.#membership.ownCertificate(space)?.certificate.isKept);
   }
 
   /** The spaces for which they do so now. */
@@ -323,7 +324,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   }
 
   #isKept(space: SpaceId): boolean {
-    return this.#alone.has(space) && this.#ownCertificate(space)?.certificate.isKept === true
+    return this.#alone.has(space)
+      && this.#membership.ownCertificate(space)?.certificate.isKept === true
       && this.#spaces.get(space)?.open.replica.isLeaderTab === true;
   }
 
@@ -371,15 +373,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   #handOversWith(replica: string): readonly HandingOver[] {
     const ends = this.#answering
       .filter(({ isProved, guest }) => isProved && guest.replica === replica);
-    if (ends.length > 0) return ends.map((end) => this.#handOverOf(end));
+    if (ends.length > 0) return ends.map((end) => this.#membership.handOverOf(end));
     throw new OxbowError('peer-failed', `Replica '${replica}' is not connected. Connect the two devices again.`);
-  }
-
-  #handOverOf(end: PeerEnd): HandingOver {
-    const handOver = this.#handOvers.get(end)
-      ?? new HandingOver({ ...this.fileParts, spaces: this.#spaces }, end);
-    this.#handOvers.set(end, handOver);
-    return handOver;
   }
 
   /** What an open space adds to a file of unsynced updates. */
@@ -511,13 +506,13 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     this.#spaces.set(space, signed);
     this.#addresses.read(space, meta);
     if (this.#servers.areGone) this.#certifyByPattern(signed);
-    for (const end of this.#ends.values()) this.#sayMembers(end);
+    this.#sayMembers();
   }
 
   /** Others may rely on this replica to bring their updates to the server. */
   isNeeded(open: OpenSpace): boolean {
     const { space, replica } = open;
-    if (!replica.isLeaderTab || this.#isForbidden(space)) return false;
+    if (!replica.isLeaderTab || this.#membership.isForbidden(space)) return false;
     return replica.insides.state.layers.log.size > 0 || this.#servers.isFetching(space)
       || (this.#lent.isWanted(open) && this.isCertifiedIn(space))
       || [...this.#ends.values()].some((end) => end.isChecking && end.memberOf(space));
@@ -550,7 +545,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     // A peer shows each certificate only once on a link.
     const isShared = [...this.#ends.values()].some((end) => end.memberOf(space));
     if (!isShared) this.#certificates.forget(space);
-    for (const end of this.#ends.values()) this.#sayMembers(end);
+    this.#sayMembers();
   }
 
   /** The space was closed here, or is open again as another object. */
@@ -567,7 +562,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
         this.group?.recovered();
       }
       this.#handshake.cutSpares(end);
-      if (end.arrived(text)) this.#read(end);
+      if (end.arrived(text)) this.#reader.read(end);
       else end.guest.cut('too much was sent at once');
       return true;
     }
@@ -586,21 +581,22 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     if (!this.isLeaderTab) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#patterns.keepUp();
-    if (this.#lent.keepUp()) for (const end of this.#ends.values()) this.#sayMembers(end);
+    if (this.#lent.keepUp()) this.#sayMembers();
     this.#noteServers();
     if (this.group !== undefined) this.#keepUpWithId();
     for (const [space, signed] of this.#spaces) {
       const isDecided = signed.keepUp(this.group !== undefined);
       if (signed.mayLackCommits) this.#servers.askSignatures(space);
       signed.mayLackCommits = false;
-      if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
+      if (!isDecided) continue;
+      for (const end of this.#ends.values()) this.#talks.withMember(end, space)?.compare();
     }
     for (const space of news) for (const { peer } of this.#ends.values()) peer?.changed(space);
     if (this.#meetings.takeNews()) this.#introduce();
     const ends = [...this.#ends.values()];
     for (const [space, signed] of this.#spaces) {
-      const isWanted = this.#isKept(space) || ends.some((end) => this.#isNeeded(end, space));
-      if (isWanted) this.#signOwn(signed);
+      const isWanted = this.#isKept(space) || ends.some((end) => this.#talks.isNeeded(end, space));
+      if (isWanted) this.#signer.sign(signed);
       // A peer sends refused updates again, so they can leave the log only after the exchange.
       else if (!this.#alone.has(space)) signed.dropRefused();
       if (signed.hasNewNotes) this.#machine.onHealth();
@@ -608,9 +604,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     }
     for (const end of this.#ends.values()) {
       end.peer?.pump(this.#machine.now);
-      for (const talk of this.#neededTalks(end)) if (talk.tellMore()) this.#machine.onHealth();
+      for (const talk of this.#talks.needed(end)) if (talk.tellMore()) this.#machine.onHealth();
       // A hand-over is no longer done when the user writes more.
-      if (news.length > 0 && this.#handOvers.get(end)?.stage) this.#machine.onHealth();
+      if (news.length > 0 && this.#membership.stageOfHandOver(end)) this.#machine.onHealth();
     }
   }
 
@@ -639,262 +635,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     return this.#servers.onWelcome(session, link, welcome);
   }
 
-  // ---- peers
-
-  /** Reads the frames of a peer in their order. Stops while a signature is being checked. */
-  #read(end: PeerEnd): void {
-    while (!end.isChecking && this.#ends.has(end.guest.link)) {
-      const text = end.take();
-      if (text === undefined) return;
-      try {
-        if (this.group?.frame(end.guest.link, text) === true) continue;
-        if (isPeerFrame(text)) this.#onPeersMessage(end, decodePeerMessage(text), text.length);
-        else this.#onUsualFrame(end, text);
-      } catch (error) {
-        if (!(error instanceof OxbowError)) throw error;
-        end.guest.refuse(error);
-      }
-    }
-  }
-
-  #onUsualFrame(end: PeerEnd, text: string): void {
-    const { guest } = end;
-    const message = this.#machine.decoded(guest, text);
-    if (message?.kind === 'pong') this.#handshake.endTrial(end);
-    if (message === undefined || !guest.onMessage(message, this.#machine.now)) return;
-    if (UNSIGNED.has(message.kind)) throw unsigned(message.kind);
-    if (message.kind === 'barrier') {
-      const { space, id } = message;
-      return guest.send({ kind: 'barrier-failed', space, id, code: 'not-primary' });
-    }
-    if (message.kind === 'open') this.#talk(end, message.space)?.onOpen(message.summary);
-    // reason: a guest keeps to itself what does not concern spaces.
-    this.#machine.toLink(end.peer, message as SpaceMessage | Ack, text.length);
-  }
-
-  #onPeersMessage(end: PeerEnd, message: PeerMessage, chars: number): void {
-    if (!end.guest.isLive) throw new OxbowError('unexpected-message', `'${message.kind}' before the greeting.`);
-    if (message.kind !== 'prove' && end.key === undefined) throw unsigned(message.kind);
-    switch (message.kind) {
-      case 'prove':
-        return this.#handshake.onProve(end, message);
-      case 'members':
-        end.noteMembers(message);
-        this.#lent.openFor(end);
-        this.#meetGroup(end);
-        this.#machine.onHealth();
-        for (const space of this.#spaces.keys()) this.#maybeJoin(end, space);
-        return this.#handshake.onMembers(end);
-      case 'present':
-        if (end.memberOf(message.space) === undefined) return;
-        return this.#meetings.named(end.guest.link, message);
-      case 'signal':
-        return onSignal(end, message, {
-          machine: this.#machine, meetings: this.#meetings, answering: this.#answering,
-        });
-      case 'certificate':
-        return this.#onCertificate(end, message);
-      case 'revocations': {
-        // Without a space we do not know the server's keys, and have nothing that could be revoked.
-        if (this.#certificates.serverKeys.length === 0) return;
-        const { text, signature } = message;
-        const list = { text: signableRevocations(text), signature };
-        return this.#check(end, { byServer: [list] }, () => this.#revoke({ text, signature }));
-      }
-      case 'hand-over':
-        this.#handOverOf(end).onRequest(message);
-        return this.#machine.onHealth();
-      case 'taken':
-        this.#handOverOf(end).onTaken(message);
-        this.#memberTalk(end, message.space)?.onTaken(message);
-        return this.#machine.onHealth();
-      case 'signed-updates':
-      case 'signed-commits': {
-        const { space } = message;
-        const talk = this.#memberTalk(end, space);
-        if (talk === undefined) {
-          // The space was closed here in the meantime. The frame must still be acknowledged.
-          return this.#machine.toLink(end.peer, { kind: 'updates', space, updates: [] }, chars);
-        }
-        if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
-        return talk.onUpdates(message, chars);
-      }
-      case 'signed-presence':
-        return this.members.onPresence?.(end.guest.link, message);
-      case 'file-ask':
-      case 'file-slice':
-        return this.members.onFile?.(end.guest.link, message);
-      case 'marker':
-        return this.markers.onMarker(end, message);
-      case 'note':
-        return this.markers.onNote(end, message);
-      case 'digests':
-        return this.#memberTalk(end, message.space)?.onDigests(message);
-      case 'rival':
-        return this.#memberTalk(end, message.space)?.onRival(message);
-      case 'withheld': {
-        const talk = this.#memberTalk(end, message.space);
-        if (talk !== undefined) talk.theyWithhold = message.why;
-        return this.#machine.onHealth();
-      }
-      case 'certify':
-      case 'refused':
-      case 'unsigned':
-      case 'signatures':
-      case 'address':
-        throw new OxbowError('unexpected-message', `'${message.kind}' is only for servers.`);
-    }
-  }
-
-  /** Undefined: the space is not open here, or the server has refused it. */
-  #talk(end: PeerEnd, space: SpaceId): Talk | undefined {
-    const signed = this.#spaces.get(space);
-    if (signed === undefined || signed.isForbidden) return undefined;
-    const ofSpace = this.#talks.get(signed) ?? new WeakMap<PeerEnd, Talk>();
-    const talk = ofSpace.get(end) ?? new Talk(this.#talkParts, end, signed);
-    this.#talks.set(signed, ofSpace.set(end, talk));
-    return talk;
-  }
-
-  /** The same, if the other side is a member of the space. */
-  #memberTalk(end: PeerEnd, space: SpaceId): Talk | undefined {
-    return end.memberOf(space) && this.#talk(end, space);
-  }
-
-  #neededTalks(end: PeerEnd): readonly Talk[] {
-    return end.certificates.filter(({ space }) => this.#isNeeded(end, space))
-      .flatMap(({ space }) => this.#talk(end, space) ?? []);
-  }
-
-  #openTalk(end: PeerEnd, space: SpaceId): Talk {
-    const talk = this.#talk(end, space);
-    invariant(talk, 'only open spaces are exchanged');
-    return talk;
-  }
-
-  #sayMembers(end: PeerEnd): void {
-    if (!end.isProved) return;
-    const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space, end));
-    const tagOf = (space: SpaceId): string => spaceTag(space, end.binding);
-    const { areGone } = this.#servers;
-    const unproved = [...this.#spaces.keys()]
-      .filter((space) => this.#alone.has(space) && !this.#proofFor(end, space))
-      .slice(0, limits.spacesPerLinkMax);
-    const alone = [...this.#alone].slice(0, limits.spacesPerLinkMax).map(tagOf);
-    const { onPresence, onFile } = this.members;
-    const features = ['snapshot', 'patterns'];
-    if (onPresence !== undefined) features.push('presence');
-    if (onFile !== undefined) features.push('files');
-    if (this.#certificates.serverKeys.length === 0) features.push(NEWCOMER);
-    if (this.group !== undefined) features.push('group');
-    end.say({
-      kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
-      alone: areGone ? undefined : alone, features, unproved: unproved.map(tagOf),
-      lent: spaces.filter((space) => this.#lent.has(space)).map(tagOf),
-    });
-    for (const space of spaces) this.#maybeJoin(end, space);
-    this.#handshake.onMembers(end);
-    this.#meetGroup(end);
-  }
-
-  #meetGroup({ isProved, features, binding, guest: { link } }: PeerEnd): void {
-    if (!isProved || !features.includes('group')) return;
-    this.group?.met(link, binding, (frame) => this.#out.send(link, frame));
-  }
-
-  /** A space is exchanged only while one side has no server for it. */
-  #isNeeded(end: PeerEnd, space: SpaceId): boolean {
-    return this.#alone.has(space) || end.isAloneIn(space);
-  }
-
-  /**
-   * Shows our certificate to another member. Exchanges the space once we have seen theirs, if
-   * that is needed.
-   */
-  #maybeJoin(end: PeerEnd, space: SpaceId): void {
-    const open = this.#machine.spaces.get(space);
-    const own = this.#ownCertificate(space, end);
-    if (open === undefined || own === undefined || !end.isProved || !end.claims(space)) return;
-    // A removed member needs this link to join its group again, and the other side would cut it.
-    if (this.group !== undefined && this.#certificates.isRevoked(own.certificate)) return;
-    if (!end.canCheck(own.certificate)) return;
-    end.show(own);
-    if (!this.#isNeeded(end, space)) end.peer?.leave(space);
-    else if (end.memberOf(space) !== undefined) end.peer?.join(open, this.#machine.now);
-  }
-
-  #onCertificate(end: PeerEnd, { text, signature }: CertificateMessage): void {
-    const certified = { certificate: decodeCertificate(text), signed: { text, signature } };
-    const { app, space, replica, vouched } = certified.certificate;
-    if (app !== this.#machine.app.name) throw unsigned('certificate');
-    const handOver = this.#handOverOf(end);
-    const isForUs = vouched !== undefined && handOver.isAnswer(certified);
-    const accept = (): void => {
-      const open = this.#machine.spaces.get(space);
-      if (isForUs) {
-        handOver.vouched.set(space, certified);
-        this.#onMember(end, vouched.by);
-        this.#sayMembers(end);
-      } else if (this.#certificates.fits(certified.certificate)) {
-        this.#certificates.keep(certified, open);
-        this.#onMember(end, certified.certificate);
-      } else this.#talk(end, space)?.passedOver.add(replica);
-    };
-    // Without the server's keys we can check nothing. Our user has chosen the voucher.
-    if (this.#certificates.serverKeys.length === 0) return isForUs ? accept() : undefined;
-    if (this.#certificates.isChecked(certified)) return accept();
-    const { byServer, others } = proofOf(certified.certificate, certified.signed);
-    this.#check(end, { byServer: [byServer], others }, accept);
-  }
-
-  /** Does nothing unless the certificate is that of the other side itself. */
-  #onMember(end: PeerEnd, certificate: Certificate): void {
-    const newLink = end.isMember ? undefined : end.guest.link;
-    if (!end.noteCertificate(certificate)) return;
-    if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
-    this.#handshake.keepOne(end);
-    this.#meetings.met(profileOf(end.guest.replica), newLink);
-    this.#machine.onHealth();
-    this.#maybeJoin(end, certificate.space);
-  }
-
-  /**
-   * Ends the connections to replicas whose certificates were revoked, and tells the others. What
-   * such a replica has written is still accepted from others, because honest updates may build on
-   * it. The server decides about it. Returns false if the list is not new.
-   */
-  #revoke(list: Signed): boolean {
-    if (!this.#certificates.revoke(list)) return false;
-    this.#saveRevocations();
-    this.#machine.onHealth();
-    for (const end of [...this.#ends.values()]) {
-      if (end.isProved) end.say({ kind: 'revocations', ...list });
-      const isRevoked = end.certificates.some((one) => this.#certificates.isRevoked(one));
-      if (isRevoked) end.guest.cut(REVOKED);
-    }
-    return true;
-  }
-
-  #saveRevocations(): void {
-    this.#patterns.save();
-    for (const { open } of this.#spaces.values()) this.#certificates.saveCommon(open);
-  }
-
-  /** The server has refused the space. Links that have no other purpose end. */
-  #forbid(space: SpaceId): void {
-    if (this.#isForbidden(space)) return;
-    this.#spaces.get(space)?.setForbidden(true);
-    for (const end of [...this.#ends.values()]) {
-      end.peer?.leave(space);
-      const hasOthers = end.certificates.some((one) => !this.#isForbidden(one.space));
-      if (end.isMember && !hasOthers) end.guest.cut('the server has refused the space');
-      else this.#sayMembers(end);
-    }
-    this.#machine.onHealth();
-  }
-
-  #isForbidden(space: SpaceId): boolean {
-    return this.#spaces.get(space)?.isForbidden === true;
+  /** Tells each linked replica which spaces we have now. */
+  #sayMembers(): void {
+    for (const end of this.#ends.values()) this.#membership.sayMembers(end);
   }
 
   // ---- introductions
@@ -917,20 +660,20 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     for (const space of this.#spaces.keys()) {
       const isAlone = this.#alone.has(space);
       if (this.isReady && isOnline && this.isLeaderTab) this.#meetings.seek(space, isAlone, now);
-      const members = this.#answering.filter((end) => this.#talk(end, space)?.mayRead);
-      introduce(space, members, (end) => this.#openTalk(end, space),
+      const members = this.#answering.filter((end) => this.#talks.of(end, space)?.mayRead);
+      introduce(space, members, (end) => this.#talks.open(end, space),
         ({ guest }) => this.group?.isToPrimary(guest.link) === true);
     }
   }
 
-  // ---- signatures
+  // ---- certificates
 
   /** Our certificates have changed, or the spaces in which we depend on them. */
   #onCertified(): void {
     for (const [space, signed] of this.#spaces) {
       if (this.#alone.has(space)) this.#certifyByPattern(signed);
     }
-    for (const end of this.#ends.values()) this.#sayMembers(end);
+    this.#sayMembers();
     this.#machine.onHealth();
   }
 
@@ -938,57 +681,4 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     if (isForbidden || !open.replica.isLeaderTab) return;
     this.#patterns.certify(open, this.members.wallMs());
   }
-
-  /** `end`: also accept a certificate that the other side of this link has made for us. */
-  #ownCertificate(space: SpaceId, end?: PeerEnd): Certified | undefined {
-    const open = this.#machine.spaces.get(space);
-    if (this.#isForbidden(space)) return undefined;
-    const vouched = end && this.#handOvers.get(end)?.vouched.get(space);
-    return open && (this.#certificates.ownOf(open) ?? vouched);
-  }
-
-  /** Signs own updates that a peer or a keeping node may want. */
-  #signOwn(signed: SignedSpace): void {
-    const { space, replica: { profile } } = signed.open;
-    const [own] = [undefined, ...this.#ends.values()]
-      .flatMap((end) => this.#ownCertificate(space, end) ?? []);
-    const hasKey = this.#out.publicKeyOf(profile) !== undefined;
-    if (own === undefined || own.certificate.replica !== profile || !hasKey) return;
-    if (this.#signingIn.has(space)) return;
-    const { certificate: { user, appVersion } } = own;
-    const { toSign, hasMore } = signed.outbox.collect(mayWrite(own) ? appVersion : 0);
-    if (hasMore) for (const { peer } of this.#ends.values()) peer?.changed(space);
-    if (toSign.length === 0) return;
-    const texts = toSign.map(({ update }) => signed.signable(update));
-    const signable = texts.map(({ text, ...place }) =>
-      signableUpdate({ app: this.#machine.app.name, space, ...place }, user, text));
-    this.#signingIn.add(space);
-    this.#signatures.sign(profile, signable, (signatures) => {
-      this.#signingIn.delete(space);
-      signed.updates.note(toSign.flatMap(({ removed, update: { id } }, i) => {
-        const [text, signature] = [texts[i], signatures[i]];
-        if (removed || text === undefined || signature === undefined) return [];
-        return { id, signed: { ...text, signature } };
-      }));
-    });
-  }
-
-  /** Ends the link if a signature is not valid. Later frames of the link wait. */
-  #check(end: PeerEnd, proof: Proof, then: () => void, forged?: OxbowError): void {
-    end.isChecking = true;
-    this.#signatures.check(proof, (isValid) => {
-      end.isChecking = false;
-      if (!this.#ends.has(end.guest.link)) return;
-      if (!isValid && forged) this.#machine.report(forged);
-      if (!isValid) return end.guest.refuse(new OxbowError('forged', 'A signature is not valid.'));
-      then();
-      this.#read(end);
-    });
-  }
 }
-
-/** Between replicas these messages come with signatures, or not at all. */
-const UNSIGNED: ReadonlySet<Message['kind']> =
-  new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
-
-export const REVOKED = 'the certificate is revoked';
