@@ -2,15 +2,16 @@
 // all on this machine. Each server is a process of its own. A guided page, which is in
 // packages/examples/calendar/src/cluster, kills one and adds a fourth. With `-- --engine postgres`,
 // it starts a PostgreSQL and two servers on it, without that page.
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from './build.mjs';
+import { ensurePeersFile } from './demo-peers.mjs';
 import { portNear, refusalOnLocalhost } from './ports.mjs';
 import { findProgram } from './programs.mjs';
 
@@ -60,12 +61,12 @@ ports.set(SPARE, { client: await portNear(first + 3, taken), peer: await portNea
 if (!flags['skip-build']) build();
 const secretFile = join(flags.data, 'secret');
 mkdirSync(flags.data, { recursive: true });
-if (!existsSync(secretFile)) writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
-const peersFile = resolve(flags.data, 'peers.json');
-if (!existsSync(peersFile)) {
-  writeFileSync(peersFile, '{ "vouchers": ["*"] }', { mode: 0o600 });
-  spawnSync(process.execPath, ['packages/server/bin/oxbow.js', 'peers-key', peersFile], { cwd: root });
+if (!existsSync(secretFile)) {
+  writeFileSync(`${secretFile}.new`, randomBytes(32).toString('hex'), { mode: 0o600, flush: true });
+  renameSync(`${secretFile}.new`, secretFile);
 }
+const peersFile = resolve(flags.data, 'peers.json');
+ensurePeersFile(peersFile);
 
 const database = isOnPostgres ? await startDatabase() : undefined;
 const running = new Map();

@@ -1,10 +1,10 @@
 // npm start: installs what the demo needs, builds its pages, and serves them beside a sync server
 // with its own data. The server runs from its source, so nothing else has to be compiled.
-import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, unlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildCalendar } from './build.mjs';
+import { ensurePeersFile, FROM_SOURCE } from './demo-peers.mjs';
 import { portNear, refusalOnLocalhost } from './ports.mjs';
 import { ensureDemoInstalled } from './setup.mjs';
 
@@ -15,7 +15,6 @@ const pagePort = process.env.OXBOW_PAGE_PORT ?? '8770';
 const data = process.env.OXBOW_DATA ?? 'data';
 /** The keys with which the server lets devices connect directly. */
 const peers = join(root, '.tmp/peers.json');
-const FROM_SOURCE = ['--conditions=oxbow-source', '--import', 'tsx'];
 const children = [];
 let stopping = false;
 process.on('SIGINT', () => stop(0));
@@ -27,17 +26,7 @@ await mustBeFree(syncPort, 'OXBOW_PORT');
 await mustBeFree(pagePort, 'OXBOW_PAGE_PORT');
 ensureDemoInstalled(root);
 buildCalendar();
-if (!existsSync(peers)) {
-  mkdirSync(dirname(peers), { recursive: true });
-  // With --dev-auth anybody can take any name, so anybody may also vouch for any name.
-  writeFileSync(peers, '{ "vouchers": ["*"] }', { mode: 0o600 });
-  const addKey = "import('./packages/server/src/drivers/peers/peers-file.ts').then((file) => file.addPeersKey(process.argv[1]))";
-  const { status } = spawnSync(process.execPath, [...FROM_SOURCE, '--eval', addKey, peers], { cwd: root, stdio: 'inherit' });
-  if (status !== 0) {
-    unlinkSync(peers);
-    process.exit(1);
-  }
-}
+ensurePeersFile(peers);
 console.error('Starting the server …');
 children.push(run('server', [
   ...FROM_SOURCE, 'packages/examples/calendar/serve-all.mjs', '--data', data, '--peers', peers,

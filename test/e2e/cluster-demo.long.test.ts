@@ -3,7 +3,7 @@
  * page shows with what the servers and the operating system say.
  */
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
@@ -75,6 +75,8 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     [port, pagePort] = [await portForNodes(), await freePort()];
     // This takes the port that the guided page would prefer.
     await once(neighbour.listen(pagePort + 1, '127.0.0.1'), 'listening');
+    // An interrupted start has left this file without its key.
+    writeFileSync(join(data, 'peers.json'), '{ "vouchers": ["*"] }');
     browser = await launchBrowser(chromium ?? '');
     await start();
     page = await browser.newPage({ reducedMotion: 'reduce' });
