@@ -72,6 +72,8 @@ const database = isOnPostgres ? await startDatabase() : undefined;
 const running = new Map();
 /** Nodes that the guided page has killed. They stay down until it starts them again. */
 const killed = new Set();
+/** Nodes that have been started and are not ready yet. */
+const starting = new Set();
 let isStopping = false;
 let hasStarted = false;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(0));
@@ -140,6 +142,8 @@ async function startDatabase() {
 function startNode(name) {
   if (isStopping || running.has(name)) return;
   killed.delete(name);
+  starting.add(name);
+  void ready(name).then(() => starting.delete(name));
   const list = [...new Set([...names, name])].map((each) => `${each}=127.0.0.1:${ports.get(each).peer}`).join(',');
   const storage = database === undefined
     ? ['--data', join(flags.data, name), '--cluster', list, '--partitions', '--history', '1d'] : ['--engine', database.url];
@@ -159,7 +163,7 @@ function start(name, args) {
     createInterface({ input: stream }).on('line', (line) => {
       // While all nodes stop, each would warn that it has lost the others.
       if (isStopping && line.startsWith('{"level":"warn"')) return;
-      if (line !== '' && !line.startsWith('!!')) console.log(`[${name}] ${readable(line)}`);
+      if (line !== '' && !line.startsWith('!!') && !isPlanned(line)) console.log(`[${name}] ${readable(line)}`);
     });
   }
   child.on('exit', (code, signal) => {
@@ -169,10 +173,21 @@ function start(name, args) {
       console.error(`[${name}] could not start, so the other processes are stopping too.`);
       return stop(1);
     }
-    const restarts = ports.has(name) && !killed.has(name);
+    if (killed.has(name)) return console.log(`[${name}] was killed by the demo, so the other nodes have lost their links to it.`);
+    const restarts = ports.has(name);
     console.log(`[${name}] ended (${signal ?? `code ${code}`})${restarts ? ', starts again in two seconds' : ''}`);
     if (restarts) setTimeout(() => !killed.has(name) && startNode(name), RESTART_MS);
   });
+}
+
+/** True for a warning that the demo causes on purpose, and explains in a sentence of its own. */
+function isPlanned(line) {
+  if (!/^\{"level":"warn".*\}$/.test(line)) return false;
+  const { event, warning, peer, code } = JSON.parse(line);
+  if (event === 'insecure') return warning.startsWith('DEVELOPMENT AUTHENTICATION');
+  // When a node starts, it and the others call each other at once, and one of two callers hangs up.
+  if (event === 'peer-refused') return code === 'link-closed' && starting.size > 0;
+  return event === 'peer-cut' && killed.has(peer);
 }
 
 /** Servers log JSON for machines, but a person is reading this terminal. */
@@ -206,6 +221,8 @@ function tellWhere(guide) {
                         ${oxbow} doctor ${admin}${database === undefined ? '' : `
   The rows, in SQL:     psql ${database.url} -c 'select space, tbl, data from oxbow.rows'`}
   (Ctrl-C stops all)
+
+  Anybody can sign in under any name, so this demo listens only on this machine.
 `);
 }
 

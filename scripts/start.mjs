@@ -41,6 +41,8 @@ if (!stopping) {
   Plain calendar:  http://localhost:${pagePort}/
   Sync server:     ws://localhost:${syncPort}/sync
   Data:            ${data}   (Ctrl-C stops, npm start goes on from there)
+
+  Anybody can sign in under any name, so this demo listens only on this machine.
 `);
 }
 

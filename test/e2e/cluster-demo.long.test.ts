@@ -27,7 +27,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
   const data = mkdtempSync(join(tmpdir(), 'oxbow-cluster-demo-'));
   const errors: string[] = [];
   const neighbour = createServer();
-  let [port, pagePort, url, token] = [0, 0, '', ''];
+  let [port, pagePort, url, token, terminal] = [0, 0, '', '', ''];
   let script: ReturnType<typeof run>;
   let browser: Browser;
   let page: Page;
@@ -35,6 +35,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
   const run = () => runClusterDemo(data, port, pagePort);
   async function start(): Promise<void> {
     script = run();
+    script.child.stdout?.on('data', (text) => { terminal += text; });
     [, url = '', token = ''] = await printed(script.child, /Open the demo: +(\S+)[^]*#token=(\w+)\n/);
   }
   function stop(): Promise<unknown> {
@@ -161,7 +162,8 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
       .flatMap(({ partitions, leader }) => partitions.map((partition) => `${partition} ${leader}`));
     await press('On to the next act');
     const before = await leaders();
-    await press('Add node d');
+    const progress = page.getByRole('button', { name: /^Node d (is starting|stores|leads)/ });
+    await Promise.all([progress.waitFor(), press('Add node d')]);
     const moved = (await leaders()).filter((each) => !before.includes(each));
     expect(await page.locator('.ring .total').textContent()).toBe(`${moved.length}`);
     const shares = (await status()).partitions?.moves?.nodes ?? [];
@@ -217,6 +219,11 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     expect(errors).toEqual([]);
   });
 
+  test('explains its planned acts in the terminal, without their warnings', () => {
+    expect(terminal.match(/Anybody can sign in|was killed by the demo/g)).toHaveLength(2);
+    expect(terminal).not.toMatch(/warn: (insecure|peer-cut)/);
+  });
+
   test('names a node that was killed by hand during an act, and can try again', async () => {
     await press('3 Meetings');
     const [, victim = ''] = /Node (\w) leads Ann/.exec(await narration()) ?? [];
@@ -225,6 +232,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     // On a busy machine, the node could be back before a click in the browser has arrived.
     await fetch(`${url}press?turn=${turn}`, { method: 'POST', headers: { origin: new URL(url).origin } });
     await expect.poll(narration, WAIT).toContain(`Node ${victim} didn’t answer`);
+    await expect.poll(() => terminal, WAIT).toContain(`warn: peer-cut (peer ${victim}`);
     await press('Try again');
     await press('Let Ann invite Ben');
     expect(await meetings()).toEqual([['Kick-off'], ['Kick-off'], []]);

@@ -25,6 +25,8 @@ test('npm start in a fresh clone installs only the demo, gets no warning from np
 
   const first = await start();
   expect(first.output).not.toMatch(/npm warn|engine|\(!\)/i);
+  expect(first.output).not.toContain('"level"');
+  expect(first.output).toContain('Anybody can sign in under any name');
   expect(existsSync(join(clone, 'node_modules/vitest'))).toBe(false);
   const page = await visit(browser, address);
   for (const step of ['Start the first act', 'Take both offline', 'Both book Harbour', 'Bring both online']) {

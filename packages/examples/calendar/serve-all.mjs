@@ -18,6 +18,14 @@ const { values: flags } = parseArgs({
   },
 });
 
+const warnings = createLogger({ level: 'warn' });
+/** `npm start` says in a sentence of its own that anybody may take any name. */
+const logger = {
+  log(level, event, fields) {
+    if (event !== 'insecure') warnings.log(level, event, fields);
+  },
+};
+
 try {
   const sync = createServer({
     app,
@@ -25,7 +33,7 @@ try {
     port: Number(flags['sync-port']),
     auth: { devAuth: true },
     peers: { file: flags.peers },
-    logger: createLogger({ level: 'warn' }),
+    logger,
     onFailure: () => process.exit(1),
   });
   process.once('SIGTERM', () => void sync.close().then(() => process.exit()));

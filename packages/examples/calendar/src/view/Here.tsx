@@ -29,6 +29,13 @@ function placeText(place: Place, clock: Clock): string {
   return text({ weekday: 'short', day: 'numeric' });
 }
 
+/** On a phone the label takes two lines, and the day must stay with its month. */
+function withUnbrokenDate(place: Place, clock: Clock): string {
+  const { from } = stretchOf(place, clock);
+  const date = clock.daysText(from, from, { month: 'short', day: 'numeric' });
+  return placeText(place, clock).replace(date, date.replaceAll(' ', '\u00a0'));
+}
+
 /** One line for each person and place. The user's own tabs are left out. */
 function useVisits({ session, place: { view, date } }: HereProps) {
   const clock = useClock();
@@ -49,6 +56,7 @@ function useVisits({ session, place: { view, date } }: HereProps) {
 
 export function Here(props: HereProps) {
   const visits = useVisits(props);
+  const clock = useClock();
   const details = useRef<HTMLDetailsElement>(null);
   const close = (): void => details.current?.removeAttribute('open');
   const [first] = visits;
@@ -66,7 +74,7 @@ export function Here(props: HereProps) {
         {people.slice(0, AVATARS_MAX).map((person) => <Avatar key={person.id} person={person} />)}
         {people.length > AVATARS_MAX && <span>+{people.length - AVATARS_MAX}</span>}
         <span className="here-label">{label}</span>
-        {visits.length === 1 && <span className="here-day">{first.text}</span>}
+        {visits.length === 1 && <span className="here-day">{withUnbrokenDate(first.place, clock)}</span>}
       </summary>
       <ul className="popover">
         {visits.map(({ key, person, place, text }) => (

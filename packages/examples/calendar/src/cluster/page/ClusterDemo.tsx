@@ -2,7 +2,7 @@
 import { Icon } from '../../view/basics/icons.js';
 import { onSingleClick } from '../../view/basics/second-click.js';
 import { Mark } from '../../view/pages.js';
-import { ACTS, type Chapter, type Snapshot } from '../snapshot.js';
+import { ACTS, ledBy, storedOn, type Chapter, type Snapshot } from '../snapshot.js';
 import { Calendars, Transactions } from './Calendars.js';
 import { Clocks } from './Clocks.js';
 import { Exhibit } from './Exhibit.js';
@@ -19,10 +19,22 @@ interface Props {
 
 const STOPPED = 'The cluster has stopped. Start it again with npm run cluster, and this page will reconnect.';
 
+/** How far the new node has come, if the current step adds one. */
+function progressOfJoin({ scene: { ringBefore }, cluster: { nodes, members, ring } }: Snapshot) {
+  const name = ringBefore && nodes.find((node) => storedOn(ringBefore, node.name) === 0)?.name;
+  if (ringBefore === undefined || name === undefined) return undefined;
+  if (!members.includes(name)) return `Node ${name} is starting…`;
+  const shareOf = (total: number): number => Math.floor(total / members.length);
+  const [stored, led] = [storedOn(ring, name), ledBy(ring, name)];
+  const toStore = shareOf(ringBefore.flatMap(({ voters }) => voters).length);
+  if (stored < toStore) return `Node ${name} stores ${stored} of ${toStore}…`;
+  return `Node ${name} leads ${led} of ${shareOf(ring.length)}…`;
+}
+
 function nextOf({ snapshot, isConnected, press }: Props) {
   const { chapter, scene, isBusy, hasFailed, calendarUrl } = snapshot;
   if (!isConnected) return { label: 'Waiting for the cluster…', go: () => undefined };
-  if (isBusy) return { label: 'One moment…', go: () => undefined };
+  if (isBusy) return { label: progressOfJoin(snapshot) ?? 'One moment…', go: () => undefined };
   if (hasFailed) return { label: 'Try again', go: () => press(chapter) };
   if (scene.next !== undefined) return { label: scene.next, go: () => press() };
   if (chapter === 'end') return { label: 'Open the calendar', go: () => void open(calendarUrl) };
