@@ -80,7 +80,9 @@ describe.runIf(chromium)('a page', () => {
     const provider = await listening((_request, response) => response.end('<form>Log in</form>'));
     let session = 'session=1';
     const gate = await listening((request, response) => {
-      if (request.headers.cookie !== session) response.writeHead(302, { location: provider }).end();
+      // A browser sends no cookies with a preflight, so the manual says to let that pass.
+      const mayPass = request.method === 'OPTIONS' || request.headers.cookie === session;
+      if (!mayPass) response.writeHead(302, { location: provider }).end();
       else if (!stage.server.handleRequest(request, response)) response.writeHead(404).end();
     });
     const page = await visit(await site({ 'set-cookie': session }));
