@@ -21,6 +21,12 @@ import { FILES_PATH } from '../drivers/files/files-http.js';
 import { noteConnection } from '../drivers/process/turn-end.js';
 import { ADMIN_PATH, admit } from './admin-http.js';
 
+/**
+ * How many connections may wait in the kernel. Node's default of 511 overflows when many devices
+ * return at once, and a dropped connection is tried again only after a second.
+ */
+export const LISTEN_BACKLOG = 4_096;
+
 export interface Readiness {
   readonly ready: boolean;
   /** `starting`, `ready`, `unavailable`, `draining`, `failed`. */
@@ -122,7 +128,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
   return new Promise((resolve, reject) => {
     const refuse = (error: Error): void => reject(listenError(error, options));
     server.once('error', refuse);
-    server.listen(options.port, options.host, () => {
+    server.listen(options.port, options.host, LISTEN_BACKLOG, () => {
       server.off('error', refuse);
       server.on('error', (error) => options.failedToAccept(error));
       const address = server.address();

@@ -25,7 +25,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order } from '../../cluster/order.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
-import { listenError } from '../../admin/http.js';
+import { LISTEN_BACKLOG, listenError } from '../../admin/http.js';
 import type { Logger } from '../../drivers/process/log.js';
 import { resolveCluster } from '../../engine/embedded/cluster-options.js';
 import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../engine/postgres/operating/options.js';
@@ -209,7 +209,7 @@ export class ProcessTeam implements
     return new Promise((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, { host, port }));
       server.once('error', refuse);
-      server.listen(port, host, () => {
+      server.listen(port, host, LISTEN_BACKLOG, () => {
         server.off('error', refuse);
         server.on('error', (error) => this.#logger.log('error', 'http-accept-failed', { error }));
         // reason: a TCP server that listens has an address with a port.
