@@ -31,7 +31,7 @@ test('a load goes on when the last connection has been accepted', async () => {
   expect(restMs).toBeLessThan(60);
 });
 
-test.each([[20, 60], [60_000, 500]])('in an endless flood, a statement of %i ms is followed by a rest of about %i ms', async (statementMs, expectedMs) => {
+test.each([[20, 180], [60_000, 500]])('in an endless flood, a statement of %i ms is followed by a rest of about %i ms', async (statementMs, expectedMs) => {
   const restMs = await restAfter(statementMs, Infinity);
   expect(restMs).toBeGreaterThanOrEqual(expectedMs);
   expect(restMs).toBeLessThan(expectedMs + 30);

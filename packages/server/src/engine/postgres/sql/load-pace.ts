@@ -11,7 +11,7 @@ import { setImmediate as nextRound } from 'node:timers/promises';
 import { atTurnEnd, isAcceptingConnections } from '../../../drivers/process/turn-end.js';
 
 /** The rest for each millisecond in which a statement was under way. */
-const REST_FACTOR = 3;
+const REST_FACTOR = 9;
 /** A statement may have been slow because of the database, without any work for this process. */
 const REST_MS_MAX = 500;
 
