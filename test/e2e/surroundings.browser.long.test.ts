@@ -81,7 +81,7 @@ describe.runIf(chromium)('a page', () => {
     let session = 'session=1';
     const gate = await listening((request, response) => {
       // A browser sends no cookies with a preflight, so the manual says to let that pass.
-      const mayPass = request.method === 'OPTIONS' || request.headers.cookie === session;
+      const mayPass = request.method === 'OPTIONS' || request.headers.cookie?.split('; ').includes(session);
       if (!mayPass) response.writeHead(302, { location: provider }).end();
       else if (!stage.server.handleRequest(request, response)) response.writeHead(404).end();
     });
