@@ -53,8 +53,9 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
 
   // Ann works as a guest, with and without the server, which hears nothing of it.
   const ann = await visit(app.browser, origin);
-  const sockets: string[] = [];
-  ann.on('websocket', (socket) => sockets.push(socket.url()));
+  // A socket opens while the token is asked for, but without one it must stay unused.
+  const frames: unknown[] = [];
+  ann.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(payload)));
   await shoot(ann, 'welcome');
   await becomeGuest(ann);
   await work(ann, 'Book the hall');
@@ -70,7 +71,7 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
   const annsTab = await ann.context().newPage();
   await annsTab.goto(origin);
   await mustShow(annsTab, GUEST);
-  expect([sockets, textsIn(DATA, ['Book the hall', 'Bake a cake'])]).toEqual([[], []]);
+  expect([frames, textsIn(DATA, ['Book the hall', 'Bake a cake'])]).toEqual([[], []]);
 
   // She signs up, and all her tabs and devices have the work under her name.
   const annAsGuest = await guestOf(ann.context());
