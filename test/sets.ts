@@ -45,7 +45,7 @@ export const QUICK: readonly string[] = [
   'test/{backends/jobs,calls/mutations,files/spaces,groups/groups,import/import,keep/keep,peers/peers}.test.ts',
   'test/{presence/clients,queries/queries,reports/reports,spaces/workspaces,text/plain,text/editors}.test.ts',
   'test/frameworks/client.test.ts',
-  'test/{docs/pages,e2e/storage-laws.browser,install/create-command,released/released,sim/short,ways/ways}.test.ts',
+  'test/{docs/pages,docs/examples,e2e/storage-laws.browser,install/create-command,released/released,sim/short,ways/ways}.test.ts',
 ];
 
 /**
