@@ -7,6 +7,7 @@ import type { AppDefinition } from '../model/index.js';
 import { MemoryStore } from '../drivers/storage/memory-store.js';
 import { failed, succeeded } from '../drivers/storage/store-queue.js';
 import type { Done, Store, StoreCondition } from '../drivers/storage/storage.js';
+import { backoffMs } from '../protocol/data/backoff.js';
 import type { OxbowError} from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
 import { invariant, isSpaceId, ROWS_FIRST, type SpaceId } from '../protocol/index.js';
@@ -18,6 +19,7 @@ import { ReplicaMachine, type MachineConfig } from '../replica/machine.js';
 import type { Profile } from '../replica/disk/profile.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import type { StoredRecords } from '../replica/disk/store-keys.js';
+import { DISK_PAUSES } from '../replica/saving.js';
 import type { HostConfig } from './host-config.js';
 import { badSpace, evicted, FILES_MARK, tooManySpaces } from './host-errors.js';
 import { HostLinks } from './host-links.js';
@@ -395,8 +397,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   /** Updates that could not be read still exist, and newer ones must not overtake them. */
   #retryUnsettled(error: OxbowError): void {
     if (this.#cancelRetry || this.phase !== 'running' || !PASSING.includes(error.code)) return;
-    const pauseMs = limits.persistRetryMsMin * 2 ** this.#failedTries++;
-    this.#cancelRetry = this.config.clock.after(Math.min(pauseMs, limits.persistRetryMsMax), () => {
+    this.#cancelRetry = this.config.clock.after(backoffMs(DISK_PAUSES, this.#failedTries++), () => {
       if (this.phase === 'running' && this.store !== undefined) this.openUnsettled();
       else this.#cancelRetry = undefined;
     });

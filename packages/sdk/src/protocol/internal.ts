@@ -14,6 +14,7 @@ export {
   applyTypes, asType, holderOf, looksLikeDate, withTypes, type Path,
 } from './data/typed-json.js';
 export { decodeStoredRows } from './wire/stored-rows.js';
+export { Backoff, backoffMs } from './data/backoff.js';
 export { copyCommit } from './data/copy-commit.js';
 export { exactJson } from './data/exact-json.js';
 export { fieldsIn, isCount, parseJson } from './data/unchecked.js';

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { limits, type Fail, type ReplicaId, type Welcome } from '../protocol/index.js';
-import { seededRandom } from './primitives/backoff.js';
+import { seededRandom } from './primitives/seeded-random.js';
 import { Session } from './links/session.js';
 import { Recorder } from './testing/recorder.js';
 

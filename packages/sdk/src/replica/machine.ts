@@ -19,7 +19,7 @@ import {
 import { explain } from '../protocol/data/explain.js';
 import { kindNamedIn, type FrameKind } from '../protocol/wire/frames.js';
 import { SLICES } from '../protocol/wire/message.js';
-import { seededRandom } from './primitives/backoff.js';
+import { seededRandom } from './primitives/seeded-random.js';
 import type { LinkId, ReplicaOutputs, Token } from './primitives/outputs.js';
 import {
   EXTENSION_ORDER, type Companion, type Extension, type ExtensionName, type NamedExtensions,

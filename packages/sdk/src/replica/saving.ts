@@ -10,12 +10,15 @@
  * The pages are rewritten in quiet times. That only speeds up the next start, so it is the one
  * kind of write that steps aside if the disk is full.
  */
+import { Backoff } from '../protocol/data/backoff.js';
 import type { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
-import { Backoff } from './primitives/backoff.js';
 import type { Identity } from './identity/identity.js';
 import type { Change, ReplicaOutputs, Token, WriteAhead } from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
+
+/** The pauses before a read or write of the disk is tried again. */
+export const DISK_PAUSES = { baseMs: limits.persistRetryMsMin, maxMs: limits.persistRetryMsMax };
 
 type Space = Pick<OpenSpace,
   | 'hasChanges' | 'hasOwnChanges' | 'needsCheckpoint' | 'isDetached'
@@ -71,8 +74,7 @@ export class Saving {
 
   constructor(config: SavingConfig) {
     this.#config = config;
-    const bounds = { baseMs: limits.persistRetryMsMin, maxMs: limits.persistRetryMsMax };
-    this.#backoff = new Backoff(bounds, config.random);
+    this.#backoff = new Backoff(DISK_PAUSES, config.random);
   }
 
   /** True if every change is on disk. */

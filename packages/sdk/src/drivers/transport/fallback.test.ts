@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as limits from '../../protocol/data/limits.js';
 import { encodeMessage } from '../../protocol/index.js';
-import { seededRandom } from '../../replica/primitives/backoff.js';
+import { seededRandom } from '../../replica/primitives/seeded-random.js';
 import { systemClock } from '../system-clock.js';
 import { withFallback, type Connect } from './fallback.js';
 import type { Link } from './transport.js';

@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../../drivers/clock.js';
 import type { Done, Storage } from '../../drivers/storage/storage.js';
+import { backoffMs } from '../../protocol/data/backoff.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PrimaryCode, PrimaryServer, PrimaryStore, ServeOptions } from './primary-code.js';
 
@@ -43,8 +44,7 @@ interface Loan {
 /**
  * After a failure. A tab that was the leader tab before also needs a moment to release the store.
  */
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 10_000;
+const PAUSES = { baseMs: 100, maxMs: 10_000 };
 
 export class PrimaryRole {
   readonly #parts: PrimaryRoleParts;
@@ -53,7 +53,7 @@ export class PrimaryRole {
   #started: RunningPrimary | undefined;
   #isReady = false;
   #isBusy = false;
-  #retryMs = RETRY_MS_MIN;
+  #failures = 0;
   /** Set while we wait after a failure. */
   #cancelRetry: (() => void) | undefined;
   /** Why the server does not run, or cannot commit. */
@@ -145,7 +145,7 @@ export class PrimaryRole {
     const server = store.serve({ ...this.#parts.options, secret }, {
       ready: () => later(() => {
         this.#isReady = true;
-        this.#retryMs = RETRY_MS_MIN;
+        this.#failures = 0;
         this.error = undefined;
       }),
       troubled: (error) => later(() => { this.error = error; }),
@@ -180,11 +180,10 @@ export class PrimaryRole {
   #failed(error: OxbowError): void {
     this.error = error;
     this.#endPause();
-    this.#cancelRetry = this.#parts.clock.after(this.#retryMs, () => {
+    this.#cancelRetry = this.#parts.clock.after(backoffMs(PAUSES, this.#failures++), () => {
       this.#cancelRetry = undefined;
       this.keepUp();
     });
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
     this.#parts.clock.soon(this.#parts.changed);
   }
 

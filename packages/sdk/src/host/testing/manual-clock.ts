@@ -1,6 +1,6 @@
 /** A clock that a test moves by hand. It also runs the tasks that are due, until none is left. */
 import type { Clock, Entropy } from '../../drivers/clock.js';
-import { seededRandom } from '../../replica/primitives/backoff.js';
+import { seededRandom } from '../../replica/primitives/seeded-random.js';
 
 interface Alarm {
   readonly atMs: number;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { seeds } from '../../../../../test/chance.js';
 import type { Effect, Row } from '../../protocol/index.js';
-import { seededRandom } from '../../replica/primitives/backoff.js';
+import { seededRandom } from '../../replica/primitives/seeded-random.js';
 import { committed, foreign, OneSpace } from '../../replica/testing/one-space.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
 import { entriesOf, reach, rowsAt } from './travel.js';

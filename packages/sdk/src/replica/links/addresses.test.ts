@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../protocol/index.js';
 import { Addresses } from './addresses.js';
-import { seededRandom } from '../primitives/backoff.js';
+import { seededRandom } from '../primitives/seeded-random.js';
 
 const [A, B, C] = ['ws://a/sync', 'ws://b/sync', 'ws://c/sync'];
 const STRANGER = 'ws://stranger/sync';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   limits, OxbowError, protocolVersions, type ReplicaId, type Welcome,
 } from '../../protocol/index.js';
-import { seededRandom } from '../primitives/backoff.js';
+import { seededRandom } from '../primitives/seeded-random.js';
 import { Session } from './session.js';
 import { Recorder } from '../testing/recorder.js';
 

@@ -7,6 +7,7 @@
  * A link counts as healthy only while something is heard on it. The state of the socket is no
  * proof: a socket can stay "open" for minutes after its network has gone.
  */
+import { Backoff } from '../../protocol/data/backoff.js';
 import {
   CLOSE_TOO_LARGE, CLOSE_UNREADABLE, DEFLATE, encodeMessage, OxbowError, protocolVersions,
   SMALL_MESSAGES,
@@ -16,7 +17,6 @@ import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { QUIET } from '../../protocol/wire/message.js';
 import { Addresses } from './addresses.js';
-import { Backoff } from '../primitives/backoff.js';
 import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
 import { KeptSlices } from './link-slices.js';

@@ -21,6 +21,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { backoffMs } from '@oxbow/sdk/internal';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order } from '../../cluster/order.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
@@ -106,8 +107,7 @@ class Member {
 }
 
 const PROGRAM = new URL('./process.js', import.meta.url);
-const PAUSE_MIN_MS = 100;
-const PAUSE_MAX_MS = 30_000;
+const PAUSES = { baseMs: 100, maxMs: 30_000 };
 /** A process that ran for this long was in order. If it ends, it is started again at once. */
 const STEADY_MS = 60_000;
 /** From this failure on, the log calls it an error. */
@@ -345,7 +345,7 @@ export class ProcessTeam implements
     if (this.#started !== undefined && member.isFirst && !mayBeLocked) {
       return this.#started(failure ?? endedEarly(how));
     }
-    const againInMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** (member.failures - 1));
+    const againInMs = backoffMs(PAUSES, member.failures - 1);
     this.#logger.log(member.failures < FAILURES_MANY ? 'warn' : 'error', 'process-ended', {
       name, reason: failure?.message ?? how, code: failure?.code,
       failures: member.failures, againInMs,

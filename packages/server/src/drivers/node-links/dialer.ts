@@ -7,6 +7,7 @@
  * otherwise both would often dial at the same time. It dials anyway if no connection arrives,
  * because the first node may not know its address.
  */
+import { Backoff } from '@oxbow/sdk/internal';
 import type { NodeLinkLimits } from './limits.js';
 
 export interface DialerOptions {
@@ -24,13 +25,16 @@ export interface DialerOptions {
 
 export class Dialer {
   readonly #options: DialerOptions;
+  readonly #backoff: Backoff;
   #timer: NodeJS.Timeout | undefined;
   #callOff: (() => void) | undefined;
-  #failures = 0;
 
   constructor(options: DialerOptions) {
     this.#options = options;
-    this.#wait(options.isPatient ? options.limits.patienceMs : 0);
+    const { limits, isPatient } = options;
+    const bounds = { baseMs: limits.backoffMinMs, maxMs: limits.backoffTakenMaxMs };
+    this.#backoff = new Backoff(bounds, () => options.random());
+    this.#wait(isPatient ? limits.patienceMs : 0);
   }
 
   /**
@@ -45,8 +49,8 @@ export class Dialer {
   /** Call this when the open connection was lost. `ageMs`: how long it was open. */
   cut(ageMs: number): void {
     const { limits, isPatient } = this.#options;
-    if (ageMs >= limits.provenMs) this.#failures = 0;
-    this.#wait(this.#backoffMs(limits.backoffMaxMs) + (isPatient ? limits.patienceMs : 0));
+    if (ageMs >= limits.provenMs) this.#backoff.succeeded();
+    this.#wait(this.#backoff.nextMs(limits.backoffMaxMs) + (isPatient ? limits.patienceMs : 0));
   }
 
   /**
@@ -56,7 +60,7 @@ export class Dialer {
   failed(isTaken: boolean): void {
     const { backoffMaxMs, backoffTakenMaxMs } = this.#options.limits;
     this.#callOff = undefined;
-    this.#wait(this.#backoffMs(isTaken ? backoffTakenMaxMs : backoffMaxMs));
+    this.#wait(this.#backoff.nextMs(isTaken ? backoffTakenMaxMs : backoffMaxMs));
   }
 
   stop(): void {
@@ -69,15 +73,5 @@ export class Dialer {
   #wait(delayMs: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => (this.#callOff = this.#options.dial()), delayMs);
-  }
-
-  /**
-   * Exponential backoff with jitter. Half of the wait is fixed, so that a dead node costs little.
-   */
-  #backoffMs(maxMs: number): number {
-    const { backoffMinMs } = this.#options.limits;
-    const ceilingMs = Math.min(maxMs, backoffMinMs * 2 ** Math.min(this.#failures, 16));
-    this.#failures += 1;
-    return ceilingMs * (0.5 + this.#options.random() / 2);
   }
 }

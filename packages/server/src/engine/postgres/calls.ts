@@ -2,6 +2,7 @@
  * Repeats calls of the database until they succeed, with growing pauses. It also has the timers of
  * their callers, so that one `stop` ends everything that a term has begun.
  */
+import { backoffMs } from '@oxbow/sdk/internal';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Done } from './database.js';
@@ -15,12 +16,10 @@ export interface CallsParts {
 
 type Otherwise = (error: OxbowError) => void;
 
-const PAUSE_MIN_MS = 10;
-/** Well below the time after which other nodes take a silent one for dead. */
-const PAUSE_MAX_MS = 1_000;
+/** The longest pause is well below the time after which other nodes take a silent one for dead. */
+const PAUSES = { baseMs: 10, maxMs: 1_000 };
 
-export const pauseMs = (failures: number): number =>
-  Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** failures);
+export const pauseMs = (failures: number): number => backoffMs(PAUSES, failures);
 
 export class Calls {
   readonly #parts: CallsParts;

@@ -5,7 +5,7 @@
  * Whatever goes wrong with a leader, its names are given out again. The device does not notice,
  * because it is sent only the heads that differ from those that it has.
  */
-import { LIST_BEAT_MS } from '@oxbow/sdk/internal';
+import { backoffMs, LIST_BEAT_MS } from '@oxbow/sdk/internal';
 import {
   HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, type HeadsQuestion, type SpaceAndCsn, type SpaceId,
 } from '@oxbow/sdk/protocol';
@@ -41,7 +41,7 @@ interface Watched {
   head: SpaceAndCsn | undefined;
 }
 
-const RETRY_MS = { min: 100, max: 2_000 };
+const PAUSES = { baseMs: 100, maxMs: 2_000 };
 /** Flow control does not count the answers, so they are small enough for a slow link. */
 const HEADS_TOLD_MAX = 256;
 
@@ -63,7 +63,7 @@ export class ListWatch {
   #turn = 0;
   #isAsked = false;
   #isOver = false;
-  #retryMs = RETRY_MS.min;
+  #retries = 0;
   #cancelRetry: (() => void) | undefined;
   #cancelTimer = (): void => undefined;
 
@@ -134,7 +134,7 @@ export class ListWatch {
 
   /** True if a group has had no leader for some seconds, or one that is too old for lists. */
   get #isStuck(): boolean {
-    return this.#retryMs === RETRY_MS.max && !this.#isPlaced;
+    return backoffMs(PAUSES, this.#retries) === PAUSES.maxMs && !this.#isPlaced;
   }
 
   #maybeTell(): void {
@@ -180,9 +180,9 @@ export class ListWatch {
   }
 
   #followLater(): void {
-    this.#cancelRetry ??= this.#parts.clock.after(this.#retryMs, () => {
+    this.#cancelRetry ??= this.#parts.clock.after(backoffMs(PAUSES, this.#retries), () => {
       this.#cancelRetry = undefined;
-      this.#retryMs = Math.min(RETRY_MS.max, 2 * this.#retryMs);
+      this.#retries += 1;
       this.follow();
     });
   }
@@ -236,7 +236,7 @@ export class ListWatch {
   #take(part: Part, { history, heads, mark }: ListFound): void {
     if (this.#history !== '' && history !== this.#history) return this.end('history-changed');
     this.#history = history;
-    if (this.#retryMs > RETRY_MS.min && this.#isPlaced) this.#retryMs = RETRY_MS.min;
+    if (this.#retries > 0 && this.#isPlaced) this.#retries = 0;
     for (const head of heads) {
       const [space, csn, at] = head;
       const watched = this.#names.get(space);

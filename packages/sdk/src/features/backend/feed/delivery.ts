@@ -8,6 +8,7 @@
  *    the handler gets these changes again.
  * 4. Before a new round (rows/cursors.ts) all calls end. The round is saved, and `onRestore` runs.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { OxbowError, type CommitEntry, type SpaceId } from '../../../protocol/index.js';
 import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watch.js';
 import type { BackendSpace } from '../backend-space.js';
@@ -20,7 +21,7 @@ import { lastOf, SpaceReader, type Place, type Read, type ReaderHost } from './s
 /** The spaces of feeds. A feed that followed them would follow its own cursors for ever. */
 export const FEEDS = 'feeds/';
 const SAVE_MS = 1_000;
-const PAUSE_MS = { min: 100, max: 30_000 };
+const PAUSES = { baseMs: 100, maxMs: 30_000 };
 /** A refusal that passes by itself is reported from this attempt on, after about six seconds. */
 const PASSING_ATTEMPTS = 7;
 
@@ -271,7 +272,7 @@ export class Delivery {
       const held = (mark instanceof OxbowError ? [] : mark.held)
         .filter((space) => this.#isFollowed(space) && awaited?.includes(space) !== false);
       const askAgain = (): void => this.#askDue(done, held);
-      if (held.length > 0) return void this.#timers.after(PAUSE_MS.min, askAgain);
+      if (held.length > 0) return void this.#timers.after(PAUSES.baseMs, askAgain);
       const due = [...this.#dueSince.keys()].filter((space) => this.#isDue(space));
       done(new Map(due.map((space) => [space, this.#watch.heads.get(space) ?? 0])));
     });
@@ -496,7 +497,7 @@ export class Delivery {
   /** The place stays taken for a moment, or a broken handler would race through all spaces. */
   #pause(space: SpaceId, error: OxbowError | undefined): void {
     this.#paused.add(space);
-    this.#timers.after(PAUSE_MS.min, () => this.#free(space));
+    this.#timers.after(PAUSES.baseMs, () => this.#free(space));
     this.#retry(space, error, () => {
       this.#paused.delete(space);
       this.#look(space);
@@ -506,7 +507,8 @@ export class Delivery {
   #retry(name: string, error: OxbowError | undefined, again: () => void): void {
     const failures = this.#failures.get(name) ?? 0;
     this.#failures.set(name, failures + 1);
-    this.#timers.after(Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** failures + 1), again);
+    // Even the first retry comes after `#pause` has freed the place.
+    this.#timers.after(backoffMs(PAUSES, failures) + 1, again);
     if (error === undefined) return;
     this.#errors.set(name, error);
     this.#parts.space.report(error);

@@ -17,7 +17,7 @@ import {
 } from '../../../protocol/index.js';
 import { SessionPool } from '../../../replica/links/session-pool.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import { seededRandom } from '../../../replica/primitives/backoff.js';
+import { seededRandom } from '../../../replica/primitives/seeded-random.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 
 export interface ReaderHost {

@@ -9,10 +9,11 @@
  * The jobs of one turn share one update for each step.
  */
 import { copyValue } from '../../../model/index.js';
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { errorMessage, OxbowError, type Value } from '../../../protocol/index.js';
 import { JOBS_LOCK } from '../../../protocol/wire/returning.js';
 import type { FinalOutcome } from '../../../replica/log/receipt.js';
-import { seededRandom } from '../../../replica/primitives/backoff.js';
+import { seededRandom } from '../../../replica/primitives/seeded-random.js';
 import { mustBeWithin, type BackendSpace } from '../backend-space.js';
 import { Candidate, type Lease } from '../locks/candidate.js';
 import type { Attempt, Failure, JobRow } from '../rows/jobs.js';
@@ -254,7 +255,7 @@ export class Worker {
 
   /** Half of a pause is random, so that jobs do not stay in step with one that crashes. */
   #pauseAfter(attempt: number): number {
-    const spanMs = Math.min(PAUSE_MS_MAX, this.#options.pauseMs * 2 ** (attempt - 1));
+    const spanMs = backoffMs({ baseMs: this.#options.pauseMs, maxMs: PAUSE_MS_MAX }, attempt - 1);
     return Math.ceil(spanMs * (1 + this.#random()) / 2);
   }
 

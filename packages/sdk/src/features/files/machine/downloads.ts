@@ -3,6 +3,7 @@
  * is trusted, so each piece is checked against the id. A file is read from its start, and what
  * arrives goes into the cache. So a download that was cut goes on where it stopped.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { OxbowError, type FileId, type Piece, type SpaceId } from '../../../protocol/index.js';
 import { pieceBytes } from '../../../protocol/files/file-id.js';
 import { fileName, isWhole, type Copies } from './copies.js';
@@ -38,9 +39,9 @@ export interface DownloadParts {
   wake(delayMs: number): void;
 }
 
-const PAUSE_MS = 50;
-const PAUSE_MS_MAX = 1_000;
+const PAUSES = { baseMs: 50, maxMs: 1_000 };
 const KEPT_RETRY_MS = 15_000;
+const GUESS_PAUSES = { baseMs: 1_000, maxMs: KEPT_RETRY_MS };
 /** Fewer than the requests that may be under way, so that a file that the user looks at passes. */
 const KEPT_AT_ONCE = 2;
 const LISTS_MAX = 16;
@@ -53,8 +54,8 @@ export class Downloads {
   readonly #lists = new Map<FileId, Bytes>();
   readonly #running = new Set<string>();
   readonly #pausedUntil = new Map<string, number>();
-  /** The last pause of each kept file that peers have lacked. */
-  readonly #guessPauses = new Map<string, number>();
+  /** How often peers have lacked each kept file. */
+  readonly #failedGuesses = new Map<string, number>();
   #wanted = new Set<string>();
   /** The kept files that are still to be fetched, the next one last. */
   #due: (readonly [SpaceId, FileId])[] = [];
@@ -67,14 +68,14 @@ export class Downloads {
   *patiently<T>(timeoutMs: number, newTask: () => Task<T>): Task<T> {
     const { out, sleep, partsMoved } = this.#parts;
     let endMs: number | undefined;
-    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    for (let failures = 0; ; failures++) {
       const moved = partsMoved();
       const result = yield* attempt(newTask());
       if (result.ok) return result.value;
       if (result.error.code === 'files-unavailable' && partsMoved() > moved) endMs = undefined;
       endMs ??= out.now() + timeoutMs;
       if (out.now() >= endMs) throw result.error;
-      yield* sleep(pauseMs);
+      yield* sleep(backoffMs(PAUSES, failures));
     }
   }
 
@@ -106,8 +107,8 @@ export class Downloads {
       if (untilMs > out.now() && this.#wanted.has(name)) wake(untilMs - out.now());
       else this.#pausedUntil.delete(name);
     }
-    for (const name of this.#guessPauses.keys()) {
-      if (!this.#wanted.has(name)) this.#guessPauses.delete(name);
+    for (const name of this.#failedGuesses.keys()) {
+      if (!this.#wanted.has(name)) this.#failedGuesses.delete(name);
     }
     this.#due = due.reverse();
     this.#fetchKept();
@@ -123,12 +124,13 @@ export class Downloads {
       this.#running.add(name);
       // Files that no peer has must not hold up the others. But a peer may have one in a moment.
       const isGuess = sources.find((source) => source.has(...next))?.isGuess === true;
-      run(this.#complete(...next, isGuess ? 0 : PAUSE_MS_MAX), (result) => {
+      run(this.#complete(...next, isGuess ? 0 : PAUSES.maxMs), (result) => {
         this.#running.delete(name);
         let pauseMs = KEPT_RETRY_MS;
         if (isGuess && !result.ok) {
-          pauseMs = Math.min(pauseMs, 2 * (this.#guessPauses.get(name) ?? PAUSE_MS_MAX / 2));
-          this.#guessPauses.set(name, pauseMs);
+          const failures = this.#failedGuesses.get(name) ?? 0;
+          this.#failedGuesses.set(name, failures + 1);
+          pauseMs = backoffMs(GUESS_PAUSES, failures);
         }
         this.#pausedUntil.set(name, out.now() + pauseMs);
         if (!result.ok && result.error.code === 'file-hash-wrong') out.report(result.error);

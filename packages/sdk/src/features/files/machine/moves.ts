@@ -6,6 +6,7 @@
  * committed row of the new space names the file, because a rejected update must not show it to the
  * readers there. An id that is only copied brings no file along, for the same reason.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { OxbowError, type FileId, type SpaceId } from '../../../protocol/index.js';
 import type { LogEntry, TentativeLog } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
@@ -18,8 +19,7 @@ import type { Copy, FileOutputs, Move } from './outputs.js';
 import { call, run, type Task } from './task.js';
 
 const MOVES_AT_ONCE = 4;
-const PAUSE_MS = 200;
-const PAUSE_MS_MAX = 60_000;
+const PAUSES = { baseMs: 200, maxMs: 60_000 };
 /** A single failure is normal on a mobile link, and the file's author may just be uploading it. */
 const SILENT_FAILURES = 4;
 
@@ -171,8 +171,7 @@ export class Moves {
       const isHopeless = !result.ok && this.#isHopeless(note, result.error);
       const failures = !isHopeless && partsMoved() > moved ? 0
         : (this.#pauses.get(place)?.failures ?? 0) + (result.ok ? 0 : 1);
-      const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** failures);
-      this.#pauses.set(place, { failures, untilMs: out.now() + pauseMs });
+      this.#pauses.set(place, { failures, untilMs: out.now() + backoffMs(PAUSES, failures) });
       if (result.ok || failures <= SILENT_FAILURES) return;
       if (!isHopeless) out.report(result.error);
       else if (move.isReported !== true) {

@@ -3,6 +3,7 @@
  * chunks that it lacks. So the device remembers nothing of an upload, and any tab can go on with it
  * after a break. Small files go first, so that photos do not wait behind a video.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { pieceBytes } from '../../../protocol/files/file-id.js';
 import type { OxbowError } from '../../../protocol/index.js';
 import { damaged, type Copies, type NamedCopy } from './copies.js';
@@ -15,8 +16,7 @@ const FILES_AT_ONCE = 2;
 const LONG_ANSWER = 1_024;
 /** After this many cuts, even the smallest part of a chunk has failed to cross the link. */
 const VAIN_CUTS_MAX = 6;
-const PAUSE_MS = 1_000;
-const PAUSE_MS_MAX = 60_000;
+const PAUSES = { baseMs: 1_000, maxMs: 60_000 };
 
 export interface UploadParts {
   readonly out: FileOutputs;
@@ -80,7 +80,7 @@ export class Uploads {
       const hasMoved = sent.chunks > 0 || (isCut && server.partsMoved > partsMoved);
       // After a success the pause gives the file's row time to arrive.
       const vain = hasMoved ? 0 : (this.#pauses.get(place)?.vain ?? 0) + 1;
-      const untilMs = out.now() + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** vain);
+      const untilMs = out.now() + backoffMs(PAUSES, vain);
       this.#pauses.set(place, { vain, untilMs });
       this.#vainCuts = isCut && !hasMoved ? this.#vainCuts + 1 : 0;
       const isHopeless = this.#vainCuts >= VAIN_CUTS_MAX;

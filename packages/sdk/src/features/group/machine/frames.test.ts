@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { SEED } from '../../../../../../test/chance.js';
 import { OxbowError } from '../../../protocol/index.js';
-import { seededRandom } from '../../../replica/primitives/backoff.js';
+import { seededRandom } from '../../../replica/primitives/seeded-random.js';
 import { decodeGroupMessage, encodeGroupMessage, type GroupMessage } from './frames.js';
 import { answerText, idOf, invitationText, readAnswer, readInvitation } from './invitation.js';
 

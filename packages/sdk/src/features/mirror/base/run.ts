@@ -2,6 +2,7 @@
 import type { Clock } from '../../../drivers/clock.js';
 import { throwIfAborted } from '../../../host/closing.js';
 import type { AppDefinition } from '../../../model/index.js';
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { BackendSpace } from '../../backend/backend-space.js';
 import { causeOf, rowsOf, type Database } from './database.js';
@@ -18,7 +19,8 @@ export interface Run {
 
 /** How often the mirror asks for its fingerprint. */
 export const LOOK_MS = 1_000;
-const PAUSE_MS = { min: 250, max: 30_000 };
+const STEP_PAUSES = { baseMs: 250, maxMs: 5_000 };
+const NAME_PAUSES = { baseMs: 500, maxMs: 30_000 };
 
 /** Resolves early if the signal aborts. */
 export const sleep = (clock: Clock, ms: number, signal: AbortSignal): Promise<void> =>
@@ -59,7 +61,7 @@ export async function repeat(
       failures = 0;
     } catch (cause) {
       if (signal.aborted) return;
-      pauseMs = Math.min(PAUSE_MS.min * 2 ** failures++, 5_000);
+      pauseMs = backoffMs(STEP_PAUSES, failures++);
       const error = cause instanceof OxbowError ? cause : new OxbowError(
         'mirror-database-failed',
         `The mirror '${options.name}' cannot use its database, and tries again: ${causeOf(cause)}.`, { cause });
@@ -74,22 +76,23 @@ export async function repeat(
 /** Exponential backoff for each name. */
 export class Pauses {
   readonly #clock: Clock;
-  readonly #pauses = new Map<string, { readonly ms: number; readonly until: number }>();
+  readonly #pauses = new Map<string, { readonly failures: number; readonly until: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   add(name: string): void {
-    const ms = Math.min(PAUSE_MS.max, 2 * (this.#pauses.get(name)?.ms ?? PAUSE_MS.min));
-    this.#pauses.set(name, { ms, until: this.#clock.now() + ms });
+    const failures = this.#pauses.get(name)?.failures ?? 0;
+    const until = this.#clock.now() + backoffMs(NAME_PAUSES, failures);
+    this.#pauses.set(name, { failures: failures + 1, until });
   }
 
   /** The names whose pauses last. One that has not failed again for long is forgotten. */
   names(): string[] {
     const now = this.#clock.now();
     for (const [name, { until }] of this.#pauses) {
-      if (Math.abs(now - until) > 2 * PAUSE_MS.max) this.#pauses.delete(name);
+      if (Math.abs(now - until) > 2 * NAME_PAUSES.maxMs) this.#pauses.delete(name);
     }
     return [...this.#pauses].filter(([, { until }]) => until > now).map(([name]) => name);
   }

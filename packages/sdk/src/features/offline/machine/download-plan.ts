@@ -14,6 +14,7 @@
  * space does. A space that has left the list stays watched, because an app takes a document off
  * its list before it erases the document.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import type { SpaceId } from '../../../protocol/index.js';
 import type { SpaceHead } from '../../../replica/disk/changes.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
@@ -81,9 +82,10 @@ interface Entry {
 
 /** A space that changes all the time is not loaded again for each commit. */
 const REST_MS = 1_000;
-const RETRY_MS_MAX = 60_000;
-const REFUSED_RETRY_MS = 10_000;
 const HOUR_MS = 3_600_000;
+const PAUSES = { baseMs: REST_MS, maxMs: 60_000 };
+const LONG_PAUSES = { baseMs: REST_MS, maxMs: HOUR_MS };
+const REFUSED_PAUSES = { baseMs: 10_000, maxMs: HOUR_MS, growth: 6 };
 /** With more spaces that have left the list, the oldest are left to the daily check. */
 const UNLISTED_MAX = 50_000;
 /** These failures concern all spaces, so it is no use to try the next one at once. */
@@ -236,7 +238,7 @@ export class DownloadPlan {
     entry.notBeforeMs = now + pauseMs(entry);
     // The server tells a head only to a reader, so the refusal may be older than the right.
     if (refusal !== undefined && typeof this.#config.headOf(space) === 'object') {
-      entry.notBeforeMs = head ? now + Math.min(HOUR_MS, REST_MS * 2 ** entry.setbacks) : 0;
+      entry.notBeforeMs = head ? now + backoffMs(LONG_PAUSES, entry.setbacks) : 0;
     }
     // The files of a space follow its rows without a pause.
     if (!isShort && this.#needOf(space) === 'files') entry.notBeforeMs = 0;
@@ -376,6 +378,6 @@ export class DownloadPlan {
 /** A space that keeps changing after it has left the list is checked ever more rarely. */
 function pauseMs({ isListed, refusal, setbacks }: Entry): number {
   return refusal === undefined
-    ? Math.min(isListed ? RETRY_MS_MAX : HOUR_MS, REST_MS * 2 ** setbacks)
-    : Math.min(HOUR_MS, REFUSED_RETRY_MS * 6 ** (setbacks - 1));
+    ? backoffMs(isListed ? PAUSES : LONG_PAUSES, setbacks)
+    : backoffMs(REFUSED_PAUSES, setbacks - 1);
 }

@@ -18,6 +18,7 @@
  * A replica with a fixed address needs no introducer. When the server is lost, all others connect
  * with it. Then it introduces them to each other, also those that have just started.
  */
+import { backoffMs } from '../../../protocol/data/backoff.js';
 import type { Present, ReplicaId, Signal, SpaceId } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { LinkId, Token } from '../../../replica/primitives/outputs.js';
@@ -309,7 +310,7 @@ export class Meetings {
 
   #pause(replica: ReplicaId, now: number): void {
     const { times } = this.#missed.get(replica) ?? { times: 0 };
-    const pauseMs = Math.min(limits.meetAgainMsMax, limits.meetAgainMsMin * 4 ** times);
+    const pauseMs = backoffMs(PAUSES, times);
     this.#missed.delete(replica);
     this.#missed.set(replica, { times: times + 1, againAtMs: now + pauseMs });
     const [oldest] = this.#missed.keys();
@@ -331,5 +332,6 @@ export function nearestTo(replica: ReplicaId, others: readonly ReplicaId[]): rea
 }
 
 const MISSED_MAX = 256;
+const PAUSES = { baseMs: limits.meetAgainMsMin, maxMs: limits.meetAgainMsMax, growth: 4 };
 /** How the text of an answer begins (invitation.ts). */
 const ANSWER = 'a ';

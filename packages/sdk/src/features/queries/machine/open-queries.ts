@@ -2,11 +2,11 @@
  * The named queries of one replica that are live, or wait for their answers. The core does not
  * import this file: it joins a machine when it is first used.
  */
+import { Backoff } from '../../../protocol/data/backoff.js';
 import type { Value } from '../../../protocol/index.js';
 import type { LinkHealth } from '../../../replica/links/session.js';
 import type { Extension } from '../../../replica/extensions.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import { Backoff } from '../../../replica/primitives/backoff.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { QueryTurn } from './server-line.js';

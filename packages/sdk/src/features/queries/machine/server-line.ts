@@ -1,7 +1,7 @@
 /** Asks the server one query about one space, and asks again after each obstacle that will pass. */
+import type { Backoff } from '../../../protocol/data/backoff.js';
 import type { QueryAnswer, QueryQuestion, QueryResult } from '../../../protocol/wire/queries.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import type { Backoff } from '../../../replica/primitives/backoff.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 import { QueryLines, type Asker } from '../../../replica/query-lines.js';
 
