@@ -221,7 +221,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
 
   test('explains its planned acts in the terminal, without their warnings', () => {
     expect(terminal.match(/Anybody can sign in|was killed by the demo/g)).toHaveLength(2);
-    expect(terminal).not.toMatch(/warn: (insecure|peer-cut)/);
+    expect(terminal).not.toMatch(/warn: (insecure|peer-cut|peer-refused)/);
   });
 
   test('names a node that was killed by hand during an act, and can try again', async () => {

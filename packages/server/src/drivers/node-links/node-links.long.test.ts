@@ -97,6 +97,33 @@ test('a connection that cannot be accepted is logged, and the next one is linked
   await expect.poll(() => b.links.states().some(({ isUp }) => isUp), WAIT).toBe(true);
 });
 
+describe('the log of refusals', () => {
+  let refusals: unknown[] = [];
+  const logger: Logger = { log: (_level, event, { code }) => event === 'peer-refused' && refusals.push(code) };
+  beforeEach(() => void (refusals = []));
+
+  test('leaves out a node that hangs up because both nodes have dialled at the same time', async () => {
+    const [a, b] = [await node('a'), await node('b', { logger })];
+    const slow = await forward(b.address);
+    slow.freeze();
+    want(a, 'b', slow.address);
+    await expect.poll(() => slow.sockets, WAIT).toBe(2 * a.links.states().length);
+    want(b, 'a', a.address);
+    await expect.poll(() => a.links.states().every(({ isUp }) => isUp), WAIT).toBe(true);
+    slow.thaw();
+    await expect.poll(() => slow.sockets, WAIT).toBe(0);
+    // Once this refusal is logged, `b` has seen the earlier connections end.
+    await talk(b.address, [Buffer.from('GET / HTTP/1.1\r\n\r\n')]);
+    await expect.poll(() => refusals, WAIT).toEqual(['bad-frame']);
+  });
+
+  test('tells of a silent caller that is sent away to make room for others', async () => {
+    const a = await node('a', { logger, limits: { ...limits, unprovenMax: 1 } });
+    await Promise.race([talk(a.address, [], WAIT.timeout), talk(a.address, [], WAIT.timeout)]);
+    expect(refusals).toEqual(['too-many-links']);
+  });
+});
+
 describe.each(['a secret', 'mTLS'])('with %s, a pulse of the watchdog', (kind) => {
   test('reaches the linked node with the name of its sender, and leaves nothing in the log', async () => {
     const authority = new TestAuthority();
@@ -435,6 +462,8 @@ function talk(address: string, said: readonly Buffer[], patienceMs = 200): Promi
 
 interface Proxy {
   readonly address: string;
+  /** How many sockets are open. Each connection has two. */
+  readonly sockets: number;
   /** Stops reading and writing, but keeps the connections open. */
   freeze(): void;
   thaw(): void;
@@ -468,6 +497,9 @@ async function forward(address: string, watch: { seen?(bytes: Buffer, connection
   const { port } = server.address() as { port: number };
   return {
     address: `${LOOPBACK}:${port}`,
+    get sockets() {
+      return sockets.size;
+    },
     freeze() {
       isFrozen = true;
       for (const socket of sockets) socket.pause();

@@ -64,6 +64,11 @@ export interface ListeningNodeLinks extends NodeLinks {
 const SECRET_BYTES_MIN = 32;
 /** Problems that usually go away without an operator, such as a node that is not running yet. */
 const PASSING = new Set(['peer-unreachable', 'link-closed', 'peer-unlisted']);
+const TOO_MANY_STRANGERS: Problem = {
+  code: 'too-many-links',
+  message: 'Too many callers have not proven that they are nodes, so the oldest one was sent away. ' +
+    'Check which other programs connect to this port.',
+};
 
 /**
  * Opens the port, but greets no other node before `start`. Errors: `config-invalid`, `port-in-use`,
@@ -295,6 +300,7 @@ class TcpNodeLinks implements ListeningNodeLinks {
       if (this.#strangers.size <= this.#limits.unprovenMax) return;
       this.#strangers.delete(oldestEnd);
       oldest.destroy();
+      this.#logRefusal(TOO_MANY_STRANGERS);
     }
   }
 
@@ -449,7 +455,9 @@ class TcpNodeLinks implements ListeningNodeLinks {
     const known = peer ?? dial;
     const pair = known && this.#pairs.get(keyOf(known.name, known.channel));
     if (pair === undefined) {
-      this.#logRefusal(problem);
+      // A caller that hangs up was not refused. When two nodes dial each other at the same time,
+      // each gives up its own attempt as soon as they are linked.
+      if (problem.code !== 'link-closed') this.#logRefusal(problem);
       return;
     }
     if (pair.open === connection) this.#cut(pair, connection, problem);
