@@ -14,6 +14,7 @@ import { build } from './build.mjs';
 import { ensurePeersFile } from './demo-peers.mjs';
 import { portNear, refusalOnLocalhost } from './ports.mjs';
 import { findProgram } from './programs.mjs';
+import { readable } from './readable-log.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -72,8 +73,6 @@ const database = isOnPostgres ? await startDatabase() : undefined;
 const running = new Map();
 /** Nodes that the guided page has killed. They stay down until it starts them again. */
 const killed = new Set();
-/** Nodes that have been started and are not ready yet. */
-const starting = new Set();
 let isStopping = false;
 let hasStarted = false;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(0));
@@ -142,8 +141,6 @@ async function startDatabase() {
 function startNode(name) {
   if (isStopping || running.has(name)) return;
   killed.delete(name);
-  starting.add(name);
-  void ready(name).then(() => starting.delete(name));
   const list = [...new Set([...names, name])].map((each) => `${each}=127.0.0.1:${ports.get(each).peer}`).join(',');
   const storage = database === undefined
     ? ['--data', join(flags.data, name), '--cluster', list, '--partitions', '--history', '1d'] : ['--engine', database.url];
@@ -183,20 +180,9 @@ function start(name, args) {
 /** True for a warning that the demo causes on purpose, and explains in a sentence of its own. */
 function isPlanned(line) {
   if (!/^\{"level":"warn".*\}$/.test(line)) return false;
-  const { event, warning, peer, code } = JSON.parse(line);
+  const { event, warning, peer } = JSON.parse(line);
   if (event === 'insecure') return warning.startsWith('DEVELOPMENT AUTHENTICATION');
-  // When a node starts, it and the others call each other at once, and one of two callers hangs up.
-  if (event === 'peer-refused') return code === 'link-closed' && starting.size > 0;
   return event === 'peer-cut' && killed.has(peer);
-}
-
-/** Servers log JSON for machines, but a person is reading this terminal. */
-function readable(line) {
-  if (!/^\{"level":.*\}$/.test(line)) return line;
-  const { level, event, message, ...fields } = JSON.parse(line);
-  const details = Object.entries(fields).filter(([key]) => key !== 'time')
-    .map(([key, value]) => `${key} ${typeof value === 'string' ? value : JSON.stringify(value)}`);
-  return `${level}: ${event}${details.length > 0 ? ` (${details.join(', ')})` : ''}${message ? `. ${message}` : ''}`;
 }
 
 async function ready(name) {

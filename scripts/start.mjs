@@ -2,10 +2,12 @@
 // with its own data. The server runs from its source, so nothing else has to be compiled.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { buildCalendar } from './build.mjs';
 import { ensurePeersFile, FROM_SOURCE } from './demo-peers.mjs';
 import { portNear, refusalOnLocalhost } from './ports.mjs';
+import { readable } from './readable-log.mjs';
 import { ensureDemoInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -54,7 +56,8 @@ function stop(code) {
 }
 
 function run(name, args) {
-  const child = spawn(process.execPath, args, { cwd: root, stdio: 'inherit' });
+  const child = spawn(process.execPath, args, { cwd: root, stdio: ['inherit', 'pipe', 'inherit'] });
+  createInterface({ input: child.stdout }).on('line', (line) => console.log(readable(line)));
   child.on('exit', (code, signal) => {
     const how = signal ?? `code ${code}`;
     if (!stopping) console.error(`The ${name} ended (${how}): stopping the rest, too.`);

@@ -1,5 +1,5 @@
 /** Runs the README's first command in a fresh copy of the repository, and plays the first act. */
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../e2e/processes.js';
@@ -36,5 +36,8 @@ test('npm start in a fresh clone installs only the demo, gets no warning from np
   await shoot(page, 'demo');
 
   await first.stop();
-  expect((await start()).output).not.toContain('Installing');
+  chmodSync(join(clone, 'data'), 0o755);
+  const { output } = await start();
+  expect(output).not.toContain('Installing');
+  expect(output).toMatch(/^warn: data-closed-to-others \(data .*\)\. \w/m);
 }, INSTALL_MS);
