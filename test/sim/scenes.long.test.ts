@@ -18,6 +18,9 @@ describe('a simulation of servers and clients with faults', () => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
 
+  test('lets a peer show an update over two spaces whose author has lost its predecessor', () =>
+    mustHold(15, 15, { peers: 1 }));
+
   test('keeps every guarantee with tables in many small pages, for 8 seeds', () => mustHold(1, 8, SMALL_PAGES));
 
   test('heals a group of peers whose links fall silent, for 5 seeds', () => mustHold(1, 5, HEALING));

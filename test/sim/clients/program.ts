@@ -8,6 +8,7 @@ import { limits, OxbowError, updateKey, type SpaceId, type UpdateId } from '@oxb
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { PartEntry } from '../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
 import { Refresher } from '../../../packages/sdk/src/features/stored-spaces/refresh.js';
@@ -636,7 +637,10 @@ export class SimProgram implements Viewer, Customer {
     if (replica === undefined) throw new Error(`${this.name} has not opened ${space}`);
     const shown = shownBy(this, rows);
     checkEqualRows(committedRows(replica), shown, `all replicas converge (${this.name}, committed)`);
-    if (replica.pending().length === 0) {
+    // Another author's update may still wait, here or in another space from which it writes here.
+    const hasWaitingPart = replica.insides.state.layers.log.all
+      .some((entry) => entry instanceof PartEntry && !entry.whole.removed);
+    if (replica.pending().length === 0 && !hasWaitingPart) {
       checkEqualRows(tentativeRows(replica), shown, `all replicas converge (${this.name}, tentative)`);
     }
     const told = this.#toldOfRestores(replica);
