@@ -238,7 +238,7 @@ describe("an offline undo that erases a teammate's edit", () => {
     ann.goOnline();
     await synced(anns);
     expect(only(anns)).toMatchObject({ name: 'remove', args: 'a', overwritten: undefined });
-    expect(() => restoreOverwritten(anns, only(anns))).toThrow('this device does not know them');
+    expect(() => restoreOverwritten(anns, only(anns))).toThrow('keeps none after a snapshot');
   });
 });
 

@@ -8,13 +8,13 @@ import type { AppDefinition, Done, DoneThere, Execution, Reader } from '../../..
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type {
-  CommitEntry, Delays, Outcome, Sending, SpaceId, Update,
+  CommitEntry, Delays, Effect, Outcome, Sending, SpaceId, Update,
 } from '../../../protocol/index.js';
 import { neededElsewhere } from './needed-elsewhere.js';
 import { isOverSpaces, type Predecessors } from './predecessors.js';
 import type { SendOrder } from './send-order.js';
 import type { Batch, ChangeLog, Layers, Neighbours } from '../../../replica/log/layers.js';
-import { JointLog, noRows, PartEntry, type Joint } from './joint-log.js';
+import { JointLog, noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
 import { JointRebase } from './joint-rebase.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import { rowsAt } from '../../../replica/log/overlay.js';
@@ -128,9 +128,17 @@ export class JointSpace implements Neighbours, Joint {
       const rowsWith = rowsAt(app, whole, neighbour.layers.base, neighbour.writtenAfter(entry.csn));
       return { effects: entry.effects, before, rowsWith };
     }
+    if (isGuess) return undefined;
+    if (csn !== undefined) {
+      const arriving = arrivingIn(app, neighbour, whole, csn);
+      if (arriving !== undefined) return arriving;
+      // The commits in between may have edits that the update has replaced and its undo erases.
+      const isUndone = this.find(this.space)?.isTakenBack(whole.update.id);
+      if (isUndone && csn > neighbour.csn + 1) return undefined;
+    }
     const { joint: { log }, layers: { overlay } } = neighbour;
     const part = log.partOf(whole);
-    if (part === undefined || isGuess) return undefined;
+    if (part === undefined) return undefined;
     const { rank, execution: { effects } } = part;
     const below = overlay.readerAt(rank);
     const replaced = effects.map(({ table, key }) => below.row(table, key));
@@ -219,6 +227,23 @@ export class JointSpace implements Neighbours, Joint {
   delays(link: Sending, mustWait?: (update: Update) => boolean): Delays {
     return this.#order.sending.delays(this.space, link, mustWait);
   }
+}
+
+/** What the commit `csn` will do in that space, if it has come with all commits before it. */
+function arrivingIn(
+  app: AppDefinition, neighbour: Neighbour, whole: LogEntry, csn: number,
+): DoneThere | undefined {
+  const { effects } = neighbour.arriving(csn) ?? {};
+  if (effects === undefined || csn <= neighbour.csn) return undefined;
+  const between: Effect[] = [];
+  for (let next = neighbour.csn + 1; next < csn; next++) {
+    const commit = neighbour.arriving(next);
+    if (commit === undefined) return undefined;
+    for (const effect of commit.effects) between.push(effect);
+  }
+  const below = rowsAt(app, whole, neighbour.layers.base)(between);
+  const before = effects.map(({ table, key }) => below.row(table, key));
+  return { effects, before, rowsWith: rowsAt(app, whole, below) };
 }
 
 const unknown = (): never => {

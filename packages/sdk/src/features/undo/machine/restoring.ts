@@ -32,7 +32,9 @@ export function restore<A extends AppDefinition>(
     throw new OxbowError('conflict-unknown', "This conflict is no longer in the list, or its `changed` is not 'undo'.");
   }
   const { name, overwritten, appVersion } = record;
-  if (overwritten === undefined) throw impossible('this device does not know them');
+  if (overwritten === undefined) {
+    throw impossible('this device keeps none after a snapshot, or if the update wrote to several spaces');
+  }
 
   let restored = [record];
   let last: Receipt;
@@ -96,6 +98,10 @@ function mustWork<A extends AppDefinition>(
 ): void {
   mustHaveRoom(state, 2);
   const repeat = trial(state, call, state.layers.overlay.top);
+  const parts = [...repeat.execution.parts?.values() ?? []];
+  if (parts.some(({ effects }) => effects.length > 0)) {
+    throw impossible(`'${call.name}' would now write to another space`);
+  }
   const inverse = restoringInverse(state, repeat, records);
   if (inverse === undefined) return;
   const after = rowsAt(state.runner.app, repeat.entry, repeat.rows)(repeat.execution.effects);
@@ -104,7 +110,8 @@ function mustWork<A extends AppDefinition>(
 
 function trial<A extends AppDefinition>(state: SpaceState<A>, call: Call, rows: Reader): Run {
   const entry = checkedEntry(state, call);
-  const execution = state.runner.run(entry, rows);
+  const { runner, layers } = state;
+  const execution = runner.run(entry, rows, layers.neighbours?.onTop(layers));
   const { outcome } = execution;
   if (outcome.kind === 'rejected') throw impossible(`'${call.name}' is now rejected with '${outcome.code}'`);
   return { entry, execution, rows };
@@ -119,7 +126,7 @@ interface Run {
 
 /** The call that leads from the result of the repeat to the restored rows. */
 function restoringInverse<A extends AppDefinition>(
-  { runner }: SpaceState<A>, { entry, execution, rows }: Run,
+  { runner, layers }: SpaceState<A>, { entry, execution, rows }: Run,
   records: readonly ConflictRecord[],
 ): Inverse | undefined {
   // An erased row is not there for the repeat to write, but the inverse must learn of it.
@@ -138,7 +145,11 @@ function restoringInverse<A extends AppDefinition>(
   });
   const { outcome } = execution;
   const rowsWith = rowsAt(runner.app, entry, rows);
-  return runner.inverse(entry, { outcome, effects: [...effects.values()], before, rowsWith });
+  // The repeat only reads other spaces, so it has no parts there.
+  const others = layers.neighbours?.done(layers, entry, {});
+  return runner.inverse(entry, {
+    outcome, effects: [...effects.values()], before, rowsWith, others,
+  });
 }
 
 /** Takes the values of `theirs`, except where the row has been edited since it was `stale`. */
