@@ -74,4 +74,12 @@ export const SET_BACK_BUGS: readonly PlantedBug[] = [
     find: 'answer.history && answer.history !== this.#history',
     put: 'false',
   },
+  {
+    name: 'anonymous-connection-frees-the-store',
+    what: 'a store forgets its owner when it connects without a token',
+    breaks: 'no update is committed in the name of another user than its author', home,
+    file: 'packages/sdk/src/replica/identity/identity.ts',
+    find: 'user === null ? this.#profile.user ?? this.#profile.owner : undefined',
+    put: 'undefined',
+  },
 ];

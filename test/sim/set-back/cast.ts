@@ -23,12 +23,18 @@ export const SPACES = ['north', 'south', 'west'].map(spaceId);
 export const GUEST = 'guest';
 /** This user may call `transact`. */
 export const BACKEND = 'backend';
+/** The token of somebody who is not signed in, and may only read. */
+export const VISITOR = '';
 
 export const app = defineApp({
   name: 'set-back', version: 1,
-  tables: { note: table<{ id: string }>()({ key: 'id' }), member: table<{ id: string }>()({ key: 'id' }) },
+  tables: {
+    note: table<{ id: string }>()({ key: 'id' }), member: table<{ id: string }>()({ key: 'id' }),
+    signed: table<{ id: string; by: string | null }>()({ key: 'id' }),
+  },
   mutations: {
     note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }) }),
+    sign: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.signed.put({ id, by: tx.user }) }),
     invite: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.member.put({ id }) }),
   },
   access: { from: (space) => space, right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
@@ -92,7 +98,9 @@ export class Server {
       name, app: release, clock, logger, dev: false, limits: { ...nodeLimits, historyMs, keptEntriesMax: keptEntries },
       verifier: {
         warnings: [],
-        verify: (user = '', _replica, done) => clock.soon(() => done({ user, spaces: { '*': user === GUEST ? 'ask' : user === BACKEND ? 'all' : 'rw' } })),
+        verify: (user = VISITOR, _replica, done) => clock.soon(() => done(user === VISITOR
+          ? { user: null, spaces: { '*': 'r' } }
+          : { user, spaces: { '*': user === GUEST ? 'ask' : user === BACKEND ? 'all' : 'rw' } })),
       },
     }, (host) => new PostgresEngine({
       clock, logger, monotonicMs: process.monotonic, isSynchronous: true,

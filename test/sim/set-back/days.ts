@@ -3,7 +3,8 @@
  * commit by its history and its number, and here two commits share both. So this one compares rows.
  *
  * Each day begins with ordinary faults, which must stall nobody. Then the disaster comes, the
- * devices return in any order and work on, and at last the operator accepts the data.
+ * devices return in any order and work on, and at last the operator accepts the data. After the
+ * last day, several people share a computer (shared-computer.ts).
  */
 import { keyText } from '@oxbow/sdk/model';
 import { askPast } from '../../../packages/sdk/src/features/multi-space/machine/past-questions.js';
@@ -14,6 +15,7 @@ import type { Random } from '../world/random.js';
 import type { World } from '../world/world.js';
 import { Device, GUEST, Server, SPACES } from './cast.js';
 import { Keeper } from './keeper.js';
+import { SharedComputer } from './shared-computer.js';
 
 const DAYS = 2;
 const REST_MS = 15_000;
@@ -73,6 +75,8 @@ export class Days {
       for (const { device, space, own } of held) this.#mustKnowOfLosses(device, space, own);
     }
     this.#readThePastAcrossALoss();
+    for (const { host } of [...this.#devices, this.#keeper]) host.goOffline();
+    new SharedComputer(server, random.fork('shared computer'), (deed) => this.#count(deed)).play();
   }
 
   #work(steps: number): void {
