@@ -13,7 +13,8 @@ import { restore } from './machine/restoring.js';
  * The conflict leaves the list once the server has applied both, and a second call is harmless.
  *
  * Errors: `conflict-unknown`, `undo-unknown` (`overwritten` is undefined or comes from another
- * version of the app, or a call is now rejected), `bad-inverse`, and the errors of `mutate`.
+ * version of the app, a call is now rejected, or the mutation would write to another space),
+ * `bad-inverse`, and the errors of `mutate`.
  *
  * @example
  * ```ts
