@@ -2,6 +2,7 @@
  * The receipt that the app gets for an update. It wraps the receipt of the replica's state machine,
  * and adds promises.
  */
+import { sharedCopy } from '../model/values/working-copy.js';
 import type { UpdateId, Value } from '../protocol/index.js';
 import type { FinalOutcome } from '../replica/outcomes/conflict.js';
 import type { Stall } from '../replica/primitives/stall.js';
@@ -63,7 +64,7 @@ export class Receipt {
    * upgraded to the current format.
    */
   get args(): Value {
-    return this.#held.args;
+    return sharedCopy(this.#held.args);
   }
 
   /** When the mutation was called, in milliseconds since 1970. Mutations see this as `tx.now`. */

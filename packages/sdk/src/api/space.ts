@@ -1,6 +1,7 @@
 /** A space, as the app uses it. */
 import type { Clock } from '../drivers/clock.js';
 import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../model/index.js';
+import { sharedCopy } from '../model/values/working-copy.js';
 import type {
   BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
 } from '../protocol/index.js';
@@ -274,8 +275,10 @@ export class Space<A extends AppDefinition> {
   pending(): readonly PendingUpdate[] {
     const of = this.#parts.replica.pending();
     if (this.#pending?.of !== of) {
-      const list = of.map(({ receipt, ...update }) =>
-        ({ ...update, receipt: receipt && this.#receiptOf(receipt) }));
+      const list = of.map(({ args, effects, receipt, ...update }) => ({
+        ...update, args: sharedCopy(args), effects: sharedCopy(effects),
+        receipt: receipt && this.#receiptOf(receipt),
+      }));
       this.#pending = { of, list };
     }
     return this.#pending.list;
@@ -388,7 +391,8 @@ export class Space<A extends AppDefinition> {
   #conflictOf(record: ConflictRecord): ConflictOf<A> {
     const parts = this.#parts;
     const { replica, closing } = parts;
-    const conflict = new Conflict({ ...record, args: replica.askedFor(record) }, {
+    const copy = sharedCopy(record);
+    const conflict = new Conflict({ ...copy, args: replica.askedFor(copy) }, {
       accept: (id) => {
         closing.check();
         parts.replica.accept(id);

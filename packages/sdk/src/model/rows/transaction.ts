@@ -11,7 +11,7 @@ import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
-import { workingCopy } from '../values/working-copy.js';
+import { sharedCopy, workingCopy } from '../values/working-copy.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
 import { SeenRows } from './seen-rows.js';
 
@@ -77,7 +77,7 @@ export class Transaction {
   hasSparedValues = false;
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
-  /** True if the app's code gets its own copies of rows in production (working-copy.ts). */
+  /** True if this run gets copies of its own in production. The queries of a page share theirs. */
   givesCopies: boolean;
   #copies: Map<Row, Row> | undefined;
   #seen: Map<string, SeenRows> | undefined;
@@ -115,7 +115,8 @@ export class Transaction {
 
   /** The row as the app gets it. It is the same object each time, so the app can compare rows. */
   forApp(row: Row): Row {
-    if (this.dev || !this.givesCopies) return row;
+    if (this.dev) return row;
+    if (!this.givesCopies) return sharedCopy(row);
     const copies = (this.#copies ??= new Map<Row, Row>());
     let copy = copies.get(row);
     if (copy === undefined) copies.set(row, (copy = workingCopy(row)));

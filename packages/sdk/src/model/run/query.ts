@@ -46,7 +46,7 @@ export function observe<R>(
   return observeIn(new Transaction(reader, undefined, dev), app, fn);
 }
 
-/** Like `observe`, but `fn` gets copies in production, so it can't change a server's rows. */
+/** Like `observe`, but in production `fn` gets copies of its own, which no other run sees. */
 export function observeCopies<R>(
   app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev: boolean,
 ): Observed<R> {

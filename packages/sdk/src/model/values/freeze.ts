@@ -1,8 +1,8 @@
 /**
- * Queries return the stored rows themselves, not copies. If an app changed such a row by mistake,
- * replicas would show different data, and nobody would know why. So in development rows are frozen,
- * and such code fails at once. It takes a while to freeze a date, so rows are frozen when they are
- * read, not when a space is opened.
+ * All queries of a page share their rows. If an app changed one by mistake, other parts of the page
+ * would show a value that nobody has written. So in development rows are frozen, and such code
+ * fails at once. It takes a while to freeze a date, so rows are frozen when they are read, not when
+ * a space is opened. Production hands out copies instead (working-copy.ts).
  */
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';

@@ -25,3 +25,17 @@ export function workingCopy(value: unknown): unknown {
   if (prototype === Map.prototype) return new Map(workingCopy([...Object(value)]));
   return prototype === Set.prototype ? new Set(workingCopy([...Object(value)])) : value;
 }
+
+const sharedCopies = new WeakMap<object, unknown>();
+
+/**
+ * A copy for the page, which is the same for as long as the original lives. Frameworks compare rows
+ * by identity, so a new copy for each query would render every row of a list again.
+ */
+export function sharedCopy<T>(value: T): T;
+export function sharedCopy(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  let copy = sharedCopies.get(value);
+  if (copy === undefined) sharedCopies.set(value, (copy = workingCopy(value)));
+  return copy;
+}

@@ -8,6 +8,7 @@
 import { ALL, freezeValue, isInRange, keyValue, PRIMARY } from '../../../model/index.js';
 import type { Key, Range, Reader, ReadSet } from '../../../model/index.js';
 import { startBounds } from '../../../model/values/key.js';
+import { sharedCopy } from '../../../model/values/working-copy.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
 import type { Rebased } from '../../../replica/log/layers.js';
 import type { RowChange } from '../../../replica/log/overlay.js';
@@ -135,7 +136,9 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
     const changes: ChangedRow<Row, Key>[] = [];
     for (const [space, entries] of changed) {
       for (const [key, { before, now }] of entries) {
-        changes.push({ space, key: keyValue(key), before, now: this.#shared(now) });
+        changes.push({
+          space, key: keyValue(key), before: this.#shared(before), now: this.#shared(now),
+        });
       }
     }
     return { kind: 'changes', changes };
@@ -154,6 +157,6 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
   }
 
   #shared<T>(row: T): T {
-    return this.#of.dev ? freezeValue(row) : row;
+    return this.#of.dev ? freezeValue(row) : sharedCopy(row);
   }
 }
