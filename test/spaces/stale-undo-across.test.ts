@@ -114,6 +114,18 @@ describe('the undo of an update that writes to two spaces', () => {
     for (const label of labels) await label.undo().until('committed');
     expect(await onServer('board')).toBe("Ben's");
   });
+
+  test('is refused afterwards if a snapshot of the other space hides what the update has replaced', async () => {
+    const { team, bens, unanswered } = await office();
+    const labels: ReturnType<typeof team.mutate.label>[] = [];
+    await unanswered(async () => {
+      await bens.board.mutate.put(BENS).until('committed');
+      labels.push(team.mutate.label(NEW));
+    }, async () => {
+      for (let n = 0; n < 8; n++) await bens.board.mutate.noise(n).until('committed');
+    });
+    expect(() => labels[0]?.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+  });
 });
 
 test('an erased edit is restored if the update only reads the other space', async () => {

@@ -11,7 +11,7 @@
 import { Tables } from '../../../model/index.js';
 import type { AppDefinition, Written } from '../../../model/index.js';
 import { invariant } from '../../../protocol/index.js';
-import type { CommitEntry, SpaceId, UpdateId } from '../../../protocol/index.js';
+import type { CommitEntry, SpaceId } from '../../../protocol/index.js';
 import type { Layers, Rebased } from '../../../replica/log/layers.js';
 import type { RecentEntry } from '../../../replica/log/recent-log.js';
 import { LogEntry, merged, TentativeLog } from '../../../replica/log/log.js';
@@ -44,8 +44,6 @@ export interface Neighbour {
   committed(csn: number): RecentEntry | undefined;
   /** The commit with this number, if it has come and will be applied later in this turn. */
   arriving(csn: number): CommitEntry | undefined;
-  /** True if the user has undone this update of that space, and the undo is pending. */
-  isTakenBack(id: UpdateId): boolean;
   /** What the kept commits after this one have written. */
   writtenAfter(csn: number): readonly Written[];
   /**

@@ -133,8 +133,7 @@ export class JointSpace implements Neighbours, Joint {
       const arriving = arrivingIn(app, neighbour, whole, csn);
       if (arriving !== undefined) return arriving;
       // The commits in between may have edits that the update has replaced and its undo erases.
-      const isUndone = this.find(this.space)?.isTakenBack(whole.update.id);
-      if (isUndone && csn > neighbour.csn + 1) return undefined;
+      if (csn > neighbour.csn + 1) return undefined;
     }
     const { joint: { log }, layers: { overlay } } = neighbour;
     const part = log.partOf(whole);

@@ -82,7 +82,6 @@ function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neig
     joint, layers, csn, at, history, lamport, isLoaded, isForbidden: joint.isForbidden,
     committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
     arriving: (of) => kept.arriving.get(of),
-    isTakenBack: (id) => state.isTakenBack(id),
     writtenAfter: (of) => kept.writtenAfter(of),
     saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
     wrote: (changes) => {
