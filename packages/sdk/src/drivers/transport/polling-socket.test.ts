@@ -16,3 +16,19 @@ test.each<[string, Record<string, object>, string]>([
   const reason = await new Promise((resolve) => { socket.onclose = (event) => resolve(event.reason); });
   expect(reason).toContain(expected);
 });
+
+test('each request has a signal of its own, and the end of the link aborts those that are under way', async () => {
+  const signals = new Map<string, AbortSignal>();
+  vi.stubGlobal('fetch', async (url: string, { signal }: { signal: AbortSignal }) => {
+    const { poll, step = '' } = Object.fromEntries(new URL(url).searchParams);
+    signals.set(step, signal);
+    if (step === 'down-1') await new Promise(() => undefined);
+    return Response.json({ to: `${poll}/${step}`, link: 'a', key: 'b' });
+  });
+  const socket = new PollingSocket('wss://sync.example/sync', {});
+  await expect.poll(() => signals.has('down-1')).toBe(true);
+  socket.close();
+  await new Promise((resolve) => { socket.onclose = resolve; });
+  expect([...signals].map(([step, { aborted }]) => [step, aborted]))
+    .toEqual([['open', false], ['down-0', false], ['down-1', true], ['up-0', false]]);
+});

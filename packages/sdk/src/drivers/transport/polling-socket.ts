@@ -166,10 +166,15 @@ export class PollingSocket implements Socket {
     step: string, body: string, [pauseMs, ...later]: readonly number[],
   ): Promise<PollAnswer> {
     const { signal } = this.#abort;
+    // Node's `fetch` leaves a listener on its signal, and warns when a link has gathered 1,500.
+    const own = new AbortController();
+    const abort = (): void => own.abort();
+    signal.addEventListener('abort', abort);
+    if (signal.aborted) abort();
     try {
       // A socket sends cookies to other origins, too, and load balancers route by them.
       const response = await fetch(`${this.#url}${this.#link}&step=${step}`, {
-        method: 'POST', body, signal, credentials: 'include',
+        method: 'POST', body, signal: own.signal, credentials: 'include',
       });
       const answer = parsed(await response.text());
       if (answer.to !== `${this.#name}/${step}`) throw new ForeignAnswer(response.status, response.redirected);
@@ -179,6 +184,8 @@ export class PollingSocket implements Socket {
       // A hidden tab may run its timers only once a minute.
       if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
       return this.#request(step, body, later);
+    } finally {
+      signal.removeEventListener('abort', abort);
     }
   }
 
