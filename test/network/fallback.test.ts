@@ -57,6 +57,14 @@ test.concurrent('a device whose handshake gets no answer syncs over HTTP', async
   expect(ann.link()?.via).toBe('http');
 }, 90_000);
 
+test.concurrent("a device whose frames are swallowed syncs over HTTP, although it gets the server's complaint", async (context) => {
+  const { proxy, device } = await behindProxy(context, { server: { limits: { helloMs: 2_000 } } });
+  proxy.sockets = 'muted';
+  const ann = await device();
+  expect(await ann.put('roof')).toBe('applied');
+  expect(ann.link()?.via).toBe('http');
+}, 90_000);
+
 test.concurrent('a server that is mounted in another one takes links over HTTP, and leaves other requests for /sync alone', async (context) => {
   const { stage, route, device, logged } = await behindProxy(context);
   const web = createServer((request, response) => stage.server.handleRequest(request, response) || response.end('own'));

@@ -23,8 +23,11 @@ const page = (status: number, type: string, text: string): Answer =>
   ({ status, headers: { 'content-type': type }, body: Buffer.from(text) });
 
 export class WebProxy {
-  /** `ignored`: the handshake gets no answer. `muted`: it succeeds, and then nothing passes. */
-  sockets: 'removed' | 'passed' | 'ignored' | 'muted' = 'removed';
+  /**
+   * `ignored`: the handshake gets no answer. `muted`: only the server's frames pass after it.
+   * `muted later`: so does the client's first frame.
+   */
+  sockets: 'removed' | 'passed' | 'ignored' | 'muted' | 'muted later' = 'removed';
   /** Chooses what happens to a request. */
   faultOf: (url: string, body: Buffer) => Fault | undefined = () => undefined;
   /** The addresses of all requests, without handshakes. */
@@ -68,7 +71,8 @@ export class WebProxy {
     const back = connect(this.portOf(url), '127.0.0.1');
     back.write(`GET ${url} HTTP/1.1\r\n${Object.entries(passed).map(([name, value]) => `${name}: ${String(value)}\r\n`).join('')}\r\n`);
     back.on('error', () => front.destroy()).pipe(front).on('close', () => back.destroy());
-    if (this.sockets === 'muted') front.resume().on('end', () => front.destroy());
+    if (this.sockets === 'muted later') front.once('data', (first: Buffer) => back.write(first));
+    if (this.sockets.startsWith('muted')) front.resume().on('end', () => front.destroy());
     else front.pipe(back);
   }
 

@@ -54,9 +54,10 @@ export class HostLinks {
     this.#links.get(id)?.link?.send(frame);
   }
 
-  cut(id: LinkId): void {
+  cut(id: LinkId, isSilent?: boolean): void {
     const attempt = this.#links.get(id);
     this.#links.delete(id);
+    if (isSilent) attempt?.link?.fellSilent?.();
     if (attempt?.link === undefined) attempt?.abandon();
     else attempt.link.close();
   }

@@ -726,7 +726,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       askToken: (transport, ask) => this.#askToken(transport, ask),
       connect: (transport, link, address) => this.#links.connect(transport, link, address),
       send: (link, frame) => this.send(link, frame),
-      cut: (link, reason) => this.cut(link, reason),
+      cut: (link, reason, isSilent) => this.cut(link, reason, isSilent),
       persist: (ops, token) => this.persist(ops, token),
       wakeAt: (atMs) => this.#wakeAt(atMs),
       endTurnSoon: () => this.#endTurnSoon(),
@@ -748,8 +748,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.#links.send(link, frame);
   }
 
-  protected cut(id: LinkId, _reason: string): void {
-    this.#links.cut(id);
+  protected cut(id: LinkId, _reason: string, isSilent?: boolean): void {
+    this.#links.cut(id, isSilent);
   }
 
   protected persist(ops: readonly PersistOp[], token: Token): void {

@@ -8,15 +8,18 @@ import type { Link } from './transport.js';
 import { untilSocketWorks } from './until-socket-works.js';
 
 const BEHAVIOURS = ['works', 'slow', 'refused', 'hangs', 'mute'] as const;
-/** `fades`: only the first frame is answered. */
-type Behaviour = typeof BEHAVIOURS[number] | 'fades';
+/** `only greets` answers the first frame, and `fades` the first two, as a probe needs. */
+type Behaviour = typeof BEHAVIOURS[number] | 'only greets' | 'fades';
 /** Enough for a probe that hangs, the longest pause, and two mute sockets. */
 const SETTLED_MS = 3 * limits.socketProbeMsMax;
+const ANSWERS: Partial<Record<Behaviour, number>> = { 'mute': 0, 'only greets': 1, 'fades': 2 };
+const PONG = encodeMessage({ kind: 'pong' });
+const LATE = encodeMessage({ kind: 'fail', code: 'hello-timeout', message: 'No hello.' });
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** One kind of link. An open link echoes frames, and ends if its network stops working. */
+/** One kind of link. An open link answers frames, and ends if its network stops working. */
 function wire(via: 'websocket' | 'http') {
   const state = { behaviour: 'works' as Behaviour, attempts: 0, open: new Set<() => void>() };
   const connect: Connect = (events) => {
@@ -25,10 +28,11 @@ function wire(via: 'websocket' | 'http') {
     const later = (delayMs: number, task: () => void) => setTimeout(() => state.open.has(end) && task(), delayMs);
     const end = (): void => void later(1, () => state.open.delete(end) && events.closed(via));
     state.open.add(end);
-    let answers = behaviour === 'mute' ? 0 : behaviour === 'fades' ? 1 : Infinity;
+    let answers = ANSWERS[behaviour] ?? Infinity;
     const link: Link = {
-      via, close: end, send: (frame) => answers-- > 0 && later(50, () => events.received(frame)),
+      via, close: end, send: () => answers-- > 0 && later(50, () => events.received(PONG)),
     };
+    if (behaviour === 'mute' && via === 'websocket') later(limits.helloTimeoutMs, () => events.received(LATE));
     if (behaviour === 'refused') end();
     else if (behaviour !== 'hangs') later(behaviour === 'slow' ? 2 * limits.socketPatienceMs : 50, () => events.opened(link));
     return () => state.open.delete(end);
@@ -55,18 +59,25 @@ function client() {
       const pause = setTimeout(attempt, 1_000);
       seen.stop = () => clearTimeout(pause);
     };
-    let deadline = setTimeout(again, limits.connectTimeoutMs);
+    const giveUp = (): void => {
+      link?.fellSilent?.();
+      again();
+    };
+    let deadline = setTimeout(giveUp, limits.connectTimeoutMs);
     const abandon = connect({
       opened(opened) {
         expect([isOver, link]).toEqual([false, undefined]);
+        clearTimeout(deadline);
+        deadline = setTimeout(giveUp, limits.helloTimeoutMs);
         (link = opened).send('hello');
       },
-      received() {
+      received(frame) {
         expect(isOver).toBe(false);
+        if (frame === LATE) return giveUp();
         clearTimeout(deadline);
         seen.via = link?.via;
         deadline = setTimeout(() => {
-          deadline = setTimeout(again, limits.pongTimeoutMs);
+          deadline = setTimeout(giveUp, limits.pongTimeoutMs);
           link?.send(encodeMessage({ kind: 'ping' }));
         }, limits.pingIntervalMs);
       },
@@ -121,6 +132,26 @@ describe('the choice between a socket and HTTP', () => {
     socket.become('works');
     secondsOnHttp(660);
     expect(seen.via).toBe('websocket');
+  });
+
+  it.each(['mute', 'only greets'] as const)('turns to HTTP and stays there if each socket is "%s"', (behaviour) => {
+    const { socket, http, seen, start } = client();
+    socket.become(behaviour);
+    start();
+    vi.advanceTimersByTime(10 * SETTLED_MS);
+    expect([seen.via, seen.attempts, http.state.attempts]).toEqual(['http', 3, 1]);
+  });
+
+  it('waits for a slow socket if HTTP has opened sooner and then carried nothing', () => {
+    const { socket, http, seen, start } = client();
+    socket.become('slow');
+    http.become('mute');
+    start();
+    vi.advanceTimersByTime(1.5 * limits.socketPatienceMs);
+    // This is how a link ends behind a load balancer without sticky routing.
+    http.become('mute');
+    vi.advanceTimersByTime(3 * limits.socketPatienceMs);
+    expect([seen.via, seen.attempts]).toEqual(['websocket', 2]);
   });
 
   it('stays with sockets after one of them has fallen silent', () => {

@@ -7,7 +7,6 @@
  * This code has no I/O of its own, so tests run it in virtual time.
  */
 import * as limits from '../../protocol/data/limits.js';
-import { encodeMessage } from '../../protocol/index.js';
 import type { Clock } from '../clock.js';
 import type { LinkEvents } from './transport.js';
 
@@ -23,14 +22,15 @@ export type ConnectOverHttp = (
 ) => () => void;
 
 export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Clock): Connect {
-  const ping = encodeMessage({ kind: 'ping' });
   /**
-   * How many sockets in a row have left their hello or a ping unanswered. Some firewalls let a
-   * socket open, and swallow all of its frames, or all but the first ones.
+   * How many sockets in a row have left their hello unanswered, or were given up for their silence.
+   * Some firewalls let a socket open, and swallow its frames in one direction or in both.
    */
   let muteSockets = 0;
   /** On a slow network HTTP opens sooner, and would win against a working socket for ever. */
   let isSocketProven = false;
+  /** The same holds if HTTP opens and leaves the hello unanswered, as without sticky routing. */
+  let isHttpMute = false;
 
   return (events, address) => {
     /** The attempts that are under way, or the one that has opened. */
@@ -38,8 +38,9 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
     const muteBefore = muteSockets;
     const areSocketsMute = muteBefore > 1;
     const untried = areSocketsMute ? [http, socket] : [socket, http];
-    const isRace = !areSocketsMute && !isSocketProven;
+    const isRace = !areSocketsMute && !isSocketProven && !isHttpMute;
     isSocketProven = false;
+    isHttpMute = false;
     muteSockets = Math.min(muteSockets, 1);
     let failure: string | undefined;
 
@@ -52,14 +53,21 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
       const way = untried.shift();
       if (way === undefined) return;
       let isUnused = true;
+      const fellSilent = (): void => {
+        if (way === socket) muteSockets = muteBefore + 1;
+      };
       attempts.set(way, way({
         opened(link) {
           abandon(way);
           failure = undefined;
           events.opened({
             ...link,
+            fellSilent,
             send(frame) {
-              if (way === socket && (isUnused || frame === ping)) muteSockets = muteBefore + 1;
+              if (isUnused) {
+                fellSilent();
+                isHttpMute = way === http;
+              }
               isUnused = false;
               link.send(frame);
             },
@@ -67,6 +75,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
         },
         received(frame) {
           if (way === socket) muteSockets = 0;
+          isHttpMute = false;
           events.received(frame);
         },
         closed(reason) {

@@ -11,6 +11,8 @@ export interface Link {
   readonly via?: 'websocket' | 'http';
   /** Sends one frame. It never throws, and does nothing once the link has ended. */
   send(frame: string): void;
+  /** Called before `close` if one side has waited in vain for the other's frames. @internal */
+  fellSilent?(): void;
   /** Ends the link. */
   close(): void;
 }

@@ -7,13 +7,15 @@ import * as limits from '../../protocol/data/limits.js';
 import { encodeMessage } from '../../protocol/index.js';
 import type { Clock } from '../clock.js';
 import type { Connect, ConnectOverHttp } from './fallback.js';
-import type { LinkEvents } from './transport.js';
+import type { Link, LinkEvents } from './transport.js';
 
 /** Only a link that has been live for `resumeMs` is replaced without showing as offline. */
 const STAY_MS_MIN = 2 * limits.resumeMs;
 /** The longest time on HTTP before the first test. A socket that lasts as long is trusted. */
 const STAY_MS_MAX = 600_000;
 const STAY_GROWTH = 4;
+/** A session needs more than its first frame to get through. */
+const PROBE_PINGS = 2;
 
 export function untilSocketWorks(http: Connect, socket: Connect, clock: Clock): ConnectOverHttp {
   /** When a link last made way for a socket, and how long it had waited before its first test. */
@@ -51,7 +53,10 @@ export function untilSocketWorks(http: Connect, socket: Connect, clock: Clock): 
   };
 }
 
-/** A socket works if it brings an answer. A server answers a ping even without a token. */
+/**
+ * A socket works if the server answers its pings, which it does even without a token. Other frames
+ * prove nothing, because a server that hears no frame at all sends `hello-timeout`.
+ */
 function probe(
   socket: (events: LinkEvents) => () => void, clock: Clock, firstPauseMs: number, works: () => void,
 ): () => void {
@@ -63,9 +68,17 @@ function probe(
         after(Math.min(2 * pauseMs, limits.socketProbeMsMax));
       };
       const stopTimer = clock.after(limits.connectTimeoutMs, again);
+      let link: Link | undefined;
+      let pongs = 0;
+      const ping = (): void => link?.send(encodeMessage({ kind: 'ping' }));
       const abandon = socket({
-        opened: (link) => link.send(encodeMessage({ kind: 'ping' })),
-        received() {
+        opened(opened) {
+          link = opened;
+          ping();
+        },
+        received(frame) {
+          if (frame !== encodeMessage({ kind: 'pong' })) return;
+          if (++pongs < PROBE_PINGS) return ping();
           stop();
           works();
         },

@@ -648,9 +648,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (this.waiting.size > 0 || this.#tabs?.isKept === false) this.#election.expectAnswer();
   }
 
-  protected override cut(link: LinkId, reason: string): void {
+  protected override cut(link: LinkId, reason: string, isSilent?: boolean): void {
     const end = this.#ends.get(link);
-    if (end === undefined) return super.cut(link, reason);
+    if (end === undefined) return super.cut(link, reason, isSilent);
     this.#forgetEnd(link);
     end.close(reason);
   }

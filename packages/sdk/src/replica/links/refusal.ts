@@ -44,3 +44,7 @@ const OF_ALL_NODES: ReadonlySet<string> = new Set(['superseded', 'app-newer', 'c
 
 /** True if another server of the same service may accept us. */
 export const isOfOneNode = (code: string): boolean => !OF_ALL_NODES.has(code);
+
+/** True if the reason begins with a code by which a server says that our frames don't arrive. */
+export const isUnheard = (reason: string): boolean =>
+  /^(hello-timeout|link-silent|link-stalled)/.test(reason);

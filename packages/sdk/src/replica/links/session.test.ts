@@ -1,9 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import {
   limits, OxbowError, protocolVersions, type ReplicaId, type Welcome,
 } from '../../protocol/index.js';
 import { seededRandom } from '../primitives/seeded-random.js';
-import { Session } from './session.js';
+import { Session, type SessionConfig } from './session.js';
 import { Recorder } from '../testing/recorder.js';
 
 // reason: test data may use any text as an id.
@@ -60,6 +60,19 @@ describe('a session, which keeps up a connection to a server', () => {
     session.onMessage(WELCOME, 2);
     expect(told).toEqual([`live ${link} ann`]);
     expect(session.health).toEqual({ transport: 'wire', state: 'live' });
+  });
+
+  it.each<[string, boolean, (session: Session) => void]>([
+    ['a ping without an answer', true, (session) => [1, 2].forEach(() => session.tick(session.deadlineMs ?? 0))],
+    ['data without an ack', true, (session) => session.cut('no ack', 3, { isSilent: true })],
+    ['a closed socket', false, (session) => session.cut('code 1006', 3)],
+    ...['hello-timeout', 'link-silent', 'link-stalled', 'server-stopping'].map((code): [string, boolean, (session: Session) => void] =>
+      [code, code !== 'server-stopping', (session) => session.onMessage({ kind: 'fail', code, message: '' }, 3)]),
+  ])('tells the transport whether %s is silence: %s', (_what, isSilent, end) => {
+    const { session, out } = live();
+    const cut = vi.spyOn(out as SessionConfig['out'], 'cut');
+    end(session);
+    expect(cut.mock.calls.map((call) => call[2])).toEqual([isSilent]);
   });
 
   it('connects while it waits for the token, and greets as soon as it has both', () => {

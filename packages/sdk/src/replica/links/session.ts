@@ -20,7 +20,7 @@ import { Addresses } from './addresses.js';
 import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
 import { KeptSlices } from './link-slices.js';
-import { isOfOneNode, remedyFor } from './refusal.js';
+import { isOfOneNode, isUnheard, remedyFor } from './refusal.js';
 import { alsoUnavailable } from './token-errors.js';
 
 type State =
@@ -766,7 +766,7 @@ export class Session {
   #lost(reason: string, now: number, { pauseMs = 0, isSilent = false }: Loss = {}): void {
     const wasLive = this.isLive;
     this.#noteLoss(now);
-    this.#drop(reason);
+    this.#drop(reason, isSilent || isUnheard(reason));
     this.#roundPauseMs = Math.min(this.#roundPauseMs, pauseMs);
     if (this.#addresses.failed(now, { isSilent, wasLive })) this.#attempt(now);
     else this.#wait(reason, now, this.#roundPauseMs);
@@ -820,11 +820,11 @@ export class Session {
   }
 
   /** Ends the link, if there is one. */
-  #drop(reason: string): void {
+  #drop(reason: string, isSilent?: boolean): void {
     const { isLive, link } = this;
     if (link === undefined) return;
     this.#state = { kind: 'offline' };
-    this.#config.out.cut(link, reason);
+    this.#config.out.cut(link, reason, isSilent);
     if (isLive && this.#config.owner.onDown(link)) this.#backoff.succeeded();
   }
 }

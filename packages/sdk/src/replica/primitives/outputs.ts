@@ -60,9 +60,9 @@ export interface ReplicaOutputs {
   send(link: LinkId, frame: string): void;
   /**
    * Close the connection, or stop trying to connect. Messages that were passed to `send` before are
-   * still sent. The host does not answer.
+   * still sent. The host does not answer. `isSilent`: one side has waited in vain for the other.
    */
-  cut(link: LinkId, reason: string): void;
+  cut(link: LinkId, reason: string, isSilent?: boolean): void;
   /**
    * Write all these operations to disk, or none of them. The host answers with `persisted` or
    * `persistFailed`, and passes `token`. Only one write is under way at a time.

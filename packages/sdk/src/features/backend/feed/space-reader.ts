@@ -93,7 +93,7 @@ export class SpaceReader {
         }),
         connect: (transport, link, address) => links.connect(transport, link, address),
         send: (link, frame) => links.send(link, frame),
-        cut: (link) => links.cut(link),
+        cut: (link, _reason, isSilent) => links.cut(link, isSilent),
         report: (error) => host.machine.report(error),
       },
       owner: {
