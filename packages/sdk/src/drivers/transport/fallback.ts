@@ -27,10 +27,11 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
    * Some firewalls let a socket open, and swallow its frames in one direction or in both.
    */
   let muteSockets = 0;
-  /** On a slow network HTTP opens sooner, and would win against a working socket for ever. */
-  let isSocketProven = false;
-  /** The same holds if HTTP opens and leaves the hello unanswered, as without sticky routing. */
-  let isHttpMute = false;
+  /**
+   * On a slow network HTTP opens sooner, and would win against a working socket for ever. So there
+   * is no race after a socket has passed its test, or HTTP has left a hello unanswered.
+   */
+  let mayRace = true;
 
   return (events, address) => {
     /** The attempts that are under way, or the one that has opened. */
@@ -38,9 +39,8 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
     const muteBefore = muteSockets;
     const areSocketsMute = muteBefore > 1;
     const untried = areSocketsMute ? [http, socket] : [socket, http];
-    const isRace = !areSocketsMute && !isSocketProven && !isHttpMute;
-    isSocketProven = false;
-    isHttpMute = false;
+    const isRace = mayRace && !areSocketsMute;
+    mayRace = true;
     muteSockets = Math.min(muteSockets, 1);
     let failure: string | undefined;
 
@@ -52,7 +52,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
     const tryNext = (): void => {
       const way = untried.shift();
       if (way === undefined) return;
-      let isUnused = true;
+      let isHeard = false;
       const fellSilent = (): void => {
         if (way === socket) muteSockets = muteBefore + 1;
       };
@@ -64,18 +64,18 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
             ...link,
             fellSilent,
             send(frame) {
-              if (isUnused) {
+              if (!isHeard) {
                 fellSilent();
-                isHttpMute = way === http;
+                mayRace = way === socket;
               }
-              isUnused = false;
               link.send(frame);
             },
           });
         },
         received(frame) {
           if (way === socket) muteSockets = 0;
-          isHttpMute = false;
+          if (!isHeard) mayRace = true;
+          isHeard = true;
           events.received(frame);
         },
         closed(reason) {
@@ -88,7 +88,7 @@ export function withFallback(socket: Connect, http: ConnectOverHttp, clock: Cloc
           events.closed(failure);
         },
       }, address, () => {
-        isSocketProven = true;
+        mayRace = false;
       }, areSocketsMute));
     };
 
