@@ -148,7 +148,9 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     for (const person of [ann, bob]) await person.at('nearby-met').waitFor();
     for (const camera of cameras) expect(await camera.tracks()).toEqual(['ended']);
     expect(asked.filter((url) => url.endsWith('.wasm'))).toHaveLength(1);
-    expect(asked.filter((url) => !url.startsWith(pages.url))).toEqual([]);
+    // While the server is away, the page also tries to reach it over HTTP.
+    const ownHosts = [pages.url, server.url].map((url) => new URL(url).host);
+    expect(asked.filter((url) => !ownHosts.includes(new URL(url).host))).toEqual([]);
     for (const person of [ann, bob]) await person.at('nearby-next').click();
     await bob.seesBooking('Lunch', 'tentative');
     // Ann never meets the server again.
