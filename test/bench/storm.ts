@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { scratch } from './own-server.js';
 import { MISSING, Postgres } from './postgres.js';
 import { startClock } from './processor-time.js';
+import { median } from './statistics.js';
 import { Crowd, itemOf, times, type CrowdOptions } from './storm/crowd.js';
 
 type Figures = Record<string, number>;
@@ -21,6 +22,8 @@ interface StormOptions {
 
 const HEAP_MB = 512;
 const TEAM_SIZE = 10;
+/** The wait of a single health check varies by a factor of two from one restart to the next. */
+const RESTARTS = 7;
 const WRITES_PER_S = 50;
 
 export async function measureStorm({ isQuick, before, metrics }: StormOptions): Promise<Figures> {
@@ -35,13 +38,24 @@ export async function measureStorm({ isQuick, before, metrics }: StormOptions): 
       await crowd.stop();
     }
   };
+  const runOnPostgres = async (name: string, options: Partial<CrowdOptions> = {}): Promise<void> => {
+    const database = await Postgres.start(scratch);
+    if (database === undefined) {
+      console.error(MISSING);
+      return;
+    }
+    try {
+      await run(name, returnToTeams(3_000), { ...options, engine: database.url });
+    } finally {
+      await database.stop();
+    }
+  };
 
   await run('young', returnToTeams(30));
   await run('old', returnToTeams(3_000));
   await run('cluster', returnToTeams(3_000), { count: 3 });
-  const database = await Postgres.start(scratch);
-  if (database === undefined) console.error(MISSING);
-  else await run('postgres', returnToTeams(3_000), { engine: database.url }).finally(() => database.stop());
+  await runOnPostgres('postgres');
+  if (before !== undefined) await runOnPostgres('postgres_before', { checkout: resolve(before) });
   await run('users', smallSpaces);
   await run('busy', returnToBusySpace);
   await run('loads', firstLoads);
@@ -54,10 +68,19 @@ const returnToTeams = (commits: number): Scene => async (crowd, count) => {
   const teams = times(count / TEAM_SIZE, (team) => `team/${team}`);
   await crowd.fill(teams, [times(100, (key) => itemOf(key))]);
   await crowd.fill(teams, times(commits - 1, (commit) => [itemOf(commit % 100, commit)]));
-  const node = await crowd.replaceServer();
-  const figures = await arrive(crowd, node, times(count, (user) => [`team/${user % teams.length}`]));
-  return { ...figures, heap_mb: await crowd.heapBytes(node) / 1e6 };
+  const rounds: Figures[] = [];
+  // A cluster of three survives the loss of only one leader.
+  while (rounds.length < (crowd.nodes.numbers.length > 1 ? 1 : RESTARTS)) {
+    crowd.closeDevices();
+    const node = await crowd.replaceServer();
+    const figures = await arrive(crowd, node, times(count, (user) => [`team/${user % teams.length}`]));
+    rounds.push({ ...figures, heap_mb: await crowd.heapBytes(node) / 1e6 });
+  }
+  return mediansOf(rounds);
 };
+
+const mediansOf = (rounds: readonly Figures[]): Figures => Object.fromEntries(
+  Object.keys(rounds[0] ?? {}).map((name) => [name, median(rounds.map((round) => round[name] ?? NaN))]));
 
 /** Each user has a private space, a team, and one space that everybody shares. */
 const smallSpaces: Scene = async (crowd, count) => {

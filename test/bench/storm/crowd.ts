@@ -128,8 +128,12 @@ export class Crowd {
     return Number(printed());
   }
 
+  closeDevices(): void {
+    for (const device of this.#devices.splice(0)) device.close();
+  }
+
   async stop(): Promise<void> {
-    for (const device of this.#devices) device.close();
+    this.closeDevices();
     await this.nodes.stop();
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
