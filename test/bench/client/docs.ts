@@ -103,6 +103,7 @@ const NOTES = `- **Durable** means what each library does by default, which is t
   [What a page carries](decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
   [Sync servers](#sync-servers) has the weight of Zero.
 - **Memory.** Libraries that read from disk keep nothing in memory, while those that answer at once keep all rows.
+  Oxbow also keeps a copy of each row that a query has returned, so that a page can't change the original by mistake.
 - **Noise.** Three runs are enough to show differences of about 30 % or more.`;
 
 function cellsOf(run: ClientRun, metric: MetricName): string[] {
