@@ -1,6 +1,6 @@
 /**
- * Gives a component of Vue or Svelte its own copy of a query's result. All queries share their rows,
- * so `v-model` or `bind:value` would otherwise change what every other component shows.
+ * Gives a component of Vue or Svelte its own copy of a query's result. All queries share their
+ * rows, so `v-model` or `bind:value` would otherwise change what every other component shows.
  * Frozen rows would not do, because Svelte's `$state` cannot make a draft of a frozen object.
  */
 import { sameResult } from '../model/index.js';
