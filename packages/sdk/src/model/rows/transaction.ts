@@ -117,9 +117,8 @@ export class Transaction {
   forApp(row: Row): Row {
     if (this.dev) return row;
     if (!this.givesCopies) return sharedCopy(row);
-    const copies = (this.#copies ??= new Map<Row, Row>());
-    let copy = copies.get(row);
-    if (copy === undefined) copies.set(row, (copy = workingCopy(row)));
+    const copy = this.#copies?.get(row) ?? workingCopy(row);
+    (this.#copies ??= new Map()).set(row, copy);
     return copy;
   }
 
