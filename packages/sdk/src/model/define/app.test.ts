@@ -79,8 +79,12 @@ describe('a query', () => {
     expect(reads.keys.get('things')).toEqual(new Set(['a']));
   });
 
-  it('returns rows by reference', () => {
-    expect(runQuery(app, tables, (tx) => tx.things.get('a')).result).toBe(tables.row('things', 'a'));
+  it('returns the same copy of a row each time', () => {
+    const read = () => runQuery(app, tables, (tx) => tx.things.get('a')).result;
+    const stored = tables.row('things', 'a');
+    expect(read()).toBe(read());
+    expect(read()).toEqual(stored);
+    expect(read()).not.toBe(stored);
   });
 
   it('cannot write, and has no tx.now or tx.user', () => {
