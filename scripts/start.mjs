@@ -42,7 +42,7 @@ if (!stopping) {
 
   Plain calendar:  http://localhost:${pagePort}/
   Sync server:     ws://localhost:${syncPort}/sync
-  Data:            ${data}   (Ctrl-C stops, npm start goes on from there)
+  Data folder:     ${data}   (Ctrl-C stops the demo, and the next start keeps its data)
 
   Anybody can sign in under any name, so this demo listens only on this machine.
 `);
