@@ -64,5 +64,5 @@ test('a headline gives the range of runs that differ, and can come from a later 
 
 `);
   expect(summary).toMatch(/\| 0.1 × Zero \| +\| [\d.]+ to 9 × Hocuspocus/);
-  expect(summary).toContain('| 2 × Replicache, 8 × Dexie |');
+  expect(summary).toMatch(/\| 2 to [\d.]+ × Replicache, 8 to [\d.]+ × Dexie \|/);
 });
