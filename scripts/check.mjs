@@ -9,12 +9,15 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 ensureInstalled(root);
 const isSourceOnly = process.argv.includes('--source');
 const OF_TESTS = true;
+const OXLINT = 'node_modules/oxlint/bin/oxlint';
+const WITHOUT_TESTS = ['*.test.ts', '*.test-d.ts', 'testing'].map((pattern) => `--ignore-pattern=${pattern}`);
 /** The steps of a stage need those of the earlier stages, and run two at a time. */
 const stages = [[
-  ['lint of the packages', ['node_modules/eslint/bin/eslint.js', 'packages', '--max-warnings', '0']],
-  ['lint of tests and tools', ['node_modules/eslint/bin/eslint.js', 'test', 'scripts', 'site/.vitepress', '--max-warnings', '0']],
-], [
   ['types of the packages (pure folders without timers, DOM and Node types)', ['node_modules/typescript-7/bin/tsc', '-b']],
+  ['lint', [OXLINT]],
+], [
+  // Only one rule needs types, and oxlint would compile every file that it is given.
+  ['exhaustive switches', [OXLINT, '--type-aware', 'packages/sdk/src', 'packages/server/src', ...WITHOUT_TESTS]],
   ['import boundaries', ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err']],
   ['types of create-oxbow', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/create-oxbow']],
 ], [

@@ -17,7 +17,7 @@ export function ensureInstalled(root) {
 export function ensureDemoInstalled(root) {
   if (isInstalled(root, DEMO_WORKSPACES)) return;
   // `npm ci` empties node_modules, so it would take a contributor's other packages away.
-  if (existsSync(join(root, 'node_modules/eslint'))) return ensureInstalled(root);
+  if (existsSync(join(root, 'node_modules/vitest'))) return ensureInstalled(root);
   console.error('Installing what the demo needs …');
   // --legacy-peer-deps leaves out the optional peers of the SDK and the server.
   install(root, ['--omit=dev', '--legacy-peer-deps', ...DEMO_WORKSPACES.map((folder) => `--workspace=${folder}`)]);

@@ -144,6 +144,7 @@ async function withYWebsocket(use: (room: Room) => Promise<Figures>): Promise<Fi
       if (at !== undefined) delays.push(performance.now() - Number(at));
     });
     const movers = await Promise.all(Array.from({ length: CURSORS }, enter));
+    // oxlint-disable-next-line no-unused-vars -- the linter misses the read in the loop below.
     let clock = 0;
     const cursors = movers.map((socket, client) => (cursor: Cursor): void => {
       const update = lib.encode((encoder) => {
