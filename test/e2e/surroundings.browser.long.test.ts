@@ -76,7 +76,7 @@ describe.runIf(chromium)('a page', () => {
   });
 
   it('syncs and uploads through a sign-in proxy on another origin, and names its redirect', async () => {
-    const stage = await Stage.start(app);
+    const stage = await Stage.start(app, { server: { mountFallback: true } });
     const provider = await listening((_request, response) => response.end('<form>Log in</form>'));
     let session = 'session=1';
     const gate = await listening((request, response) => {

@@ -30,6 +30,16 @@ async function behindProxy({ onTestFinished }: TestContext, options: StageOption
   return { stage, proxy, route, device, logged, metric };
 }
 
+async function mountedBehindProxy(context: TestContext, options: NonNullable<StageOptions['server']>) {
+  const scene = await behindProxy(context, { server: options });
+  const web = createServer((request, response) => scene.stage.server.handleRequest(request, response) || response.end('own'));
+  await once(web.listen(0, '127.0.0.1'), 'listening');
+  context.onTestFinished(() => web.close().closeAllConnections());
+  const { port } = web.address() as AddressInfo;
+  scene.route.portOf = () => port;
+  return { ...scene, port };
+}
+
 test.concurrent('devices sync over HTTP, say so, and return to WebSockets when the proxy allows them', async (context) => {
   const { stage, proxy, device, logged, metric } = await behindProxy(context);
   const ann = await device();
@@ -66,16 +76,35 @@ test.concurrent("a device whose frames are swallowed syncs over HTTP, although i
 }, 90_000);
 
 test.concurrent('a server that is mounted in another one takes links over HTTP, and leaves other requests for /sync alone', async (context) => {
-  const { stage, route, device, logged } = await behindProxy(context);
-  const web = createServer((request, response) => stage.server.handleRequest(request, response) || response.end('own'));
-  await once(web.listen(0, '127.0.0.1'), 'listening');
-  context.onTestFinished(() => web.close().closeAllConnections());
-  const { port } = web.address() as AddressInfo;
-  route.portOf = () => port;
+  const { port, device, logged } = await mountedBehindProxy(context, { mountFallback: true });
   expect(await (await device()).put('roof')).toBe('applied');
   expect(logged('upgrade-removed')).toHaveLength(1);
   expect(await (await fetch(`http://127.0.0.1:${port}/sync`, { method: 'POST' })).text()).toBe('own');
+  expect(logged('fallback-not-mounted')).toEqual([]);
 }, 90_000);
+
+test.concurrent('a mounted server refuses links over HTTP unless its program asks for them, and logs the option once', async (context) => {
+  const { stage, route, device, logged } = await mountedBehindProxy(context, {});
+  const ann = await device();
+  const bob = await device();
+  for (const { space } of [ann, bob]) {
+    await context.expect.poll(() => space.health.stalled?.message, PATIENT).toContain('websocket-only');
+  }
+  expect(logged('client-connected')).toEqual([]);
+  expect(logged('fallback-not-mounted'))
+    .toMatchObject([{ level: 'warn', fields: { message: expect.stringContaining('`mountFallback: true`') } }]);
+  expect(logged('upgrade-removed')).toMatchObject([{ fields: { message: expect.stringContaining('cannot sync') } }]);
+
+  route.portOf = () => stage.port;
+  expect(await ann.put('roof')).toBe('applied');
+}, 90_000);
+
+test.concurrent.for([{ websocketOnly: true }, { websocketOnly: true, mountFallback: true }])('a mounted server with %o refuses links over HTTP without a warning', { timeout: 90_000 }, async (options, context) => {
+  const { device, logged } = await mountedBehindProxy(context, options);
+  const { space } = await device();
+  await context.expect.poll(() => space.health.stalled?.message, PATIENT).toContain('websocket-only');
+  expect(logged('fallback-not-mounted')).toEqual([]);
+});
 
 test.concurrent('a long update passes a firewall that blocks large requests', async (context) => {
   const { proxy, device } = await behindProxy(context);

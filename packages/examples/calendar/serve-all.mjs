@@ -33,6 +33,7 @@ try {
     port: Number(flags['sync-port']),
     auth: { devAuth: true },
     peers: { file: flags.peers },
+    mountFallback: true,
     logger,
     onFailure: () => process.exit(1),
   });

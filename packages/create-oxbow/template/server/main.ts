@@ -44,6 +44,8 @@ async function start(): Promise<void> {
     auth: { authorize },
     backendToken: token,
     calls: true,
+    // Users whose network blocks WebSockets sync over HTTP instead.
+    mountFallback: true,
     limits,
     dev: false,
     logger: createLogger({ level: 'warn' }),

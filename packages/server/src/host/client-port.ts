@@ -2,6 +2,7 @@
  * The one port of a server for clients, health checks and operators. This file sets its bounds, and
  * logs whom it refuses.
  */
+import type { IncomingMessage, RequestListener } from 'node:http';
 import { limits } from '@oxbow/sdk/protocol';
 import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
 import { listenHttp, type HttpOptions, type HttpServer } from '../admin/http.js';
@@ -24,6 +25,7 @@ export interface PortOptions extends
   readonly origins: readonly string[] | 'near' | undefined;
   readonly behindProxy: boolean;
   readonly websocketOnly: boolean;
+  readonly mountFallback: boolean;
   readonly privateMetrics: boolean;
   readonly accept: Accept;
   readonly admin: AdminOptions;
@@ -36,7 +38,7 @@ export type ClientRoutes = Pick<HttpOptions, 'upgrade' | 'files' | 'poll' | 'upg
 export interface OpenPort {
   readonly http: HttpServer;
   /** For another HTTP server of the process (mount.ts). */
-  readonly routes: ClientRoutes;
+  readonly mounted: ClientRoutes;
   /** Closes the connections of all clients with this code. */
   readonly endLinks: (code: string) => void;
   /** How many clients are connected over HTTP. */
@@ -55,6 +57,7 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const strangers = new RefusalLog(logger, 'operator-refused');
   const removals = new RefusalLog(logger, 'upgrade-removed');
   const strays = new RefusalLog(logger, 'sticky-routing-missing');
+  const unmounted = new RefusalLog(logger, 'fallback-not-mounted');
   const links = new LinkTable({
     accept, origins,
     greetingBytesMax: socketLimits.greetingBytesMax,
@@ -71,18 +74,28 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const failedToAccept = (error: Error): void => logger.log('error', 'http-accept-failed', { error });
   const relay = options.shared?.siblings && new SiblingRelay(options.shared.siblings);
   const polling = new PollingHttp(links, {
-    isOff: options.websocketOnly,
     relay: (place, request, response) => relay?.pass(place, request, response) ?? false,
     misrouted: (address) => strays.refused(NOT_STICKY, performance.now(), address),
   });
-  const poll: ClientRoutes['poll'] = (request, response) => polling.answer(request, response);
+  const poll: RequestListener = options.websocketOnly
+    ? (request, response) => polling.refuse(request, response)
+    : (request, response) => polling.answer(request, response);
   await relay?.listen(polling.place, poll, failedToAccept);
-  const removed = upgradeRemoved(options.websocketOnly);
+  const report = (log: RefusalLog, problem: Problem, request: IncomingMessage): void =>
+    log.refused(problem, performance.now(), clientAddress(request, behindProxy));
   const routes: ClientRoutes = {
     upgrade: socketLinks(links), poll,
-    upgradeRemoved: (request) =>
-      removals.refused(removed, performance.now(), clientAddress(request, behindProxy)),
+    upgradeRemoved: (request) => report(removals, upgradeRemoved(options.websocketOnly), request),
     files: (request, response) => files.answer(request, response),
+  };
+  // An app may guard only its `upgrade` listener, and the fallback would go around that check.
+  const mounted: ClientRoutes = options.mountFallback || options.websocketOnly ? routes : {
+    ...routes,
+    poll(request, response) {
+      report(unmounted, NOT_MOUNTED, request);
+      polling.refuse(request, response);
+    },
+    upgradeRemoved: (request) => report(removals, upgradeRemoved(true), request),
   };
   const http = await listenHttp({
     ...options, ...routes, failedToAccept,
@@ -105,7 +118,7 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
     links.closeAll(code);
     relay?.close();
   };
-  return { http, routes, endLinks, httpLinks: () => polling.served };
+  return { http, mounted, endLinks, httpLinks: () => polling.served };
 }
 
 /**
@@ -129,6 +142,14 @@ const NOT_STICKY: Problem = {
   code: 'link-elsewhere',
   message: 'A client without WebSockets cannot sync, because its requests reach different nodes. ' +
     'Let your load balancer route by the query parameter `poll` (docs/networks.md).',
+};
+
+const NOT_MOUNTED: Problem = {
+  code: 'websocket-only',
+  message: 'A client without a WebSocket was refused, because `handleRequest` serves the fallback ' +
+    'to HTTP only if you pass `mountFallback: true` to createServer. If your `upgrade` listener ' +
+    'checks who may connect, first put the same check before `handleRequest` (docs/server.md). ' +
+    'To go on refusing these clients without this warning, pass `websocketOnly: true`.',
 };
 
 function upgradeRemoved(isWebsocketOnly: boolean): Problem {

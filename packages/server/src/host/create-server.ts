@@ -479,10 +479,11 @@ export class NodeServer implements OxbowServer {
 
   async #listenHttp(): Promise<HttpServer> {
     const { behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
-    const { http, routes, endLinks, httpLinks } = await openPort({
+    const { http, mounted, endLinks, httpLinks } = await openPort({
       host, port, behindProxy, shared: shared?.port, logger: this.#logger,
       origins: this.#origins, calls: this.#calls?.http,
       websocketOnly: this.#options.websocketOnly ?? false,
+      mountFallback: this.#options.mountFallback === true,
       accept: (link) => this.#node?.accept(link) ?? notYet(link),
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),
@@ -491,7 +492,7 @@ export class NodeServer implements OxbowServer {
     });
     this.#endLinks = endLinks;
     this.#httpLinks = httpLinks;
-    this.#routes = routes;
+    this.#routes = mounted;
     return http;
   }
 

@@ -1,7 +1,7 @@
 /** The server inside the HTTP servers of common frameworks, as docs/server.md shows it. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer as createWebServer, type Server } from 'node:http';
+import { createServer as createWebServer, type IncomingMessage, type Server } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2 } from 'node:http2';
 import { connect, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -61,7 +61,7 @@ const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Ser
 async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>, logger = silentLogger) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-mount-'));
   onTestFinished(() => rmSync(data, { recursive: true }));
-  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, logger });
+  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, mountFallback: true, logger });
   onTestFinished(() => sync.close());
   const web = await host(sync);
   web.on('upgrade', (request, socket, head) => sync.handleUpgrade(request, socket, head) || socket.destroy());
@@ -74,7 +74,7 @@ async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>, lo
     onTestFinished(() => replica.close());
     return replica.open('home');
   };
-  return { sync, port, open, get: (path: string) => fetch(`http://127.0.0.1:${port}${path}`) };
+  return { sync, web, port, open, get: (path: string) => fetch(`http://127.0.0.1:${port}${path}`) };
 }
 
 test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all other routes alone', async (_, host) => {
@@ -92,6 +92,40 @@ test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all 
   const odd = connect(port, '127.0.0.1').end('GET /sync/files/a HTTP/1.1\r\nHost: a\r\nTrailer: X-Checksum\r\nConnection: close\r\n\r\n');
   expect(await text(odd)).toMatch(/^HTTP\/1.1 400/);
   for (const path of ['/', '/metrics', '/readyz', '/cluster/status']) expect(await (await get(path)).text()).toBe('own');
+});
+
+test.each(Object.entries(HOSTS))('in %s it syncs over HTTP if no WebSocket gets through', async (_, host) => {
+  const { sync, web, open } = await mounted(host);
+  web.removeAllListeners('upgrade').on('upgrade', (_request, socket) => socket.destroy());
+  await sync.listen();
+  const ann = await open('ann');
+  await ann.mutate.put({ id: 'roof' }).until('committed');
+  expect(ann.health.links[0]?.via).toBe('http');
+});
+
+test('one check in both listeners keeps a client out until it passes the check', async () => {
+  let hasSession = false;
+  const refused = new Set<string | undefined>();
+  function isRefused({ url = '', method }: IncomingMessage): boolean {
+    if (!url.startsWith('/sync') || hasSession) return false;
+    refused.add(method);
+    return true;
+  }
+  const events: string[] = [];
+  const { sync, web, open } = await mounted((made) => createWebServer((request, response) => {
+    if (isRefused(request)) response.writeHead(403).end();
+    else if (!made.handleRequest(request, response)) response.end('own');
+  }), { log: (_level, event) => events.push(event) });
+  web.removeAllListeners('upgrade').on('upgrade', (request, socket, head) => {
+    if (isRefused(request) || !sync.handleUpgrade(request, socket, head)) socket.destroy();
+  });
+  await sync.listen();
+  const ann = await open('ann');
+  await expect.poll(() => [...refused], { timeout: 20_000 }).toEqual(['GET', 'POST']);
+  expect(events).not.toContain('client-connected');
+  hasSession = true;
+  await ann.mutate.put({ id: 'roof' }).until('committed');
+  expect(events).toContain('client-connected');
 });
 
 test('Fastify closes while a device is connected', async () => {

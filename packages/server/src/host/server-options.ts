@@ -145,6 +145,12 @@ export interface ServerOptions {
    */
   readonly websocketOnly?: boolean;
   /**
+   * Lets `handleRequest` serve the clients that fall back to HTTP because their network blocks
+   * WebSockets. They never pass your `upgrade` listener, so any check that you make there must also
+   * come before `handleRequest`. Default: false.
+   */
+  readonly mountFallback?: boolean;
+  /**
    * Lets replicas sync with each other while the server is unreachable. By default, they sync only
    * through the server.
    */
@@ -190,9 +196,9 @@ export interface OxbowServer {
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
    * Use this together with `handleUpgrade` to mount Oxbow in your own HTTP server. If the request
-   * is for a file, a call or a client without WebSockets, it answers and returns true. Otherwise,
-   * it leaves the request alone and returns false. Call it before anything reads the request's
-   * body. The routes for operators are never served this way.
+   * is for a file, a call or a client without WebSockets (see `mountFallback`), it answers and
+   * returns true. Otherwise, it leaves the request alone and returns false. Call it before anything
+   * reads the request's body. The routes for operators are never served this way.
    */
   handleRequest(
     request: IncomingMessage | Http2ServerRequest, response: ServerResponse | Http2ServerResponse,

@@ -49,6 +49,7 @@ const sync = createServer({
   auth: { jwks: new URL('/api/auth/jwks', origin), issuer: origin, audience: AUDIENCE },
   // Reports read all spaces at one moment, which is in the past while they run.
   limits: { historyMs: 3_600_000 },
+  mountFallback: true,
   logger: createLogger({ level: 'warn' }),
   dev: false,
   onFailure: () => process.exit(1),

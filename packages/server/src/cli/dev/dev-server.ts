@@ -246,7 +246,7 @@ export class DevServer {
     await mustFitRows(app, data);
     const isNew = !existsSync(data);
     const server = createServer({
-      ...this.#options, app, data, host: '127.0.0.1', port: 0,
+      ...this.#options, app, data, host: '127.0.0.1', port: 0, mountFallback: true,
       ...(this.#backend && { backendToken: this.#backend.token }),
       onFailure: (error) => {
         if (this.#server !== server) return;

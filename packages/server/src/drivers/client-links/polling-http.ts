@@ -16,8 +16,6 @@ import { KEY_CHARS, PolledLink, type Poll } from './polled-link.js';
 import { bytesOfRequest, StrangerMemory } from './stranger-memory.js';
 
 export interface PollingOptions {
-  /** Refuses every link. */
-  readonly isOff: boolean;
   /** Passes a request to the process of this server that has the place. False: there is none. */
   readonly relay?: (place: string, request: IncomingMessage, response: ServerResponse) => boolean;
   /** Called when the first requests of a link have reached another server than its opening. */
@@ -58,20 +56,16 @@ export class PollingHttp {
     return count;
   }
 
+  /** Tells the client that it can't have a link over HTTP here. */
+  refuse(request: IncomingMessage, response: ServerResponse): void {
+    this.#checkOrigin(request, response)?.(403, { closed: OFF });
+  }
+
   answer(request: IncomingMessage, response: ServerResponse): void {
-    const { headers, url = '' } = request;
-    const [, name, id, place = '', step, way, number] = QUERY.exec(url) ?? [];
-    const reply: Reply = (status, content) => send(response, status, { to: `${name}/${step}`, ...content });
+    const reply = this.#checkOrigin(request, response);
+    if (reply === undefined) return;
+    const [, , id, place = '', step, way, number] = QUERY.exec(request.url ?? '') ?? [];
     const address = clientAddress(request, this.#table.options.isProxied);
-    if (!this.#table.allowsOrigin(request, address)) return reply(403, { closed: 'origin-refused' });
-    // Any page that may open a socket sends its cookies with it. They prove nothing here either.
-    response.setHeader('Access-Control-Allow-Origin', headers.origin ?? '*');
-    response.setHeader('Access-Control-Allow-Credentials', 'true');
-    if (request.method === 'OPTIONS') {
-      response.setHeader('Access-Control-Allow-Headers', headers['access-control-request-headers'] ?? '');
-      return endResponse(response.writeHead(204));
-    }
-    if (this.#options.isOff) return reply(403, { closed: OFF });
     if (request.readableEnded) return reply(500, { closed: READ_BEFORE });
     if (step === 'open') return this.#open(address, reply);
     if (id === undefined) return reply(400, { closed: 'bad-request' });
@@ -92,6 +86,24 @@ export class PollingHttp {
       response.once('close', () => link.pollCut(poll));
       if (!link.poll(Number(number), poll)) reply(409, { closed: 'bad-request' });
     });
+  }
+
+  /** Answers a preflight or a page that may not connect. The caller answers any other. */
+  #checkOrigin(request: IncomingMessage, response: ServerResponse): Reply | undefined {
+    const { headers, url = '' } = request;
+    const [, name, , , step] = QUERY.exec(url) ?? [];
+    const reply: Reply = (status, content) => send(response, status, { to: `${name}/${step}`, ...content });
+    if (!this.#table.allowsOrigin(request, clientAddress(request, this.#table.options.isProxied))) {
+      reply(403, { closed: 'origin-refused' });
+      return undefined;
+    }
+    // Any page that may open a socket sends its cookies with it. They prove nothing here either.
+    response.setHeader('Access-Control-Allow-Origin', headers.origin ?? '*');
+    response.setHeader('Access-Control-Allow-Credentials', 'true');
+    if (request.method !== 'OPTIONS') return reply;
+    response.setHeader('Access-Control-Allow-Headers', headers['access-control-request-headers'] ?? '');
+    endResponse(response.writeHead(204));
+    return undefined;
   }
 
   #open(address: string, reply: Reply): void {
