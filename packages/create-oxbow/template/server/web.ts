@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import type { OxbowServer } from '@oxbow/server';
-import sirv from 'sirv';
+import { pageFiles } from './page-files.ts';
 
 type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => void) => void;
 
@@ -13,17 +13,7 @@ type Middleware = (request: IncomingMessage, response: ServerResponse, next: () 
 const KEEP_ALIVE_MS = 620_000;
 
 export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): Server {
-  const page = sirv(join(import.meta.dirname, '../page'), {
-    etag: true,
-    // The build has compressed the files.
-    brotli: true,
-    gzip: true,
-    setHeaders(response, path) {
-      // The name of an asset changes with its content.
-      const isAsset = path.startsWith('/assets/');
-      response.setHeader('cache-control', isAsset ? 'max-age=31536000, immutable' : 'no-cache');
-    },
-  });
+  const page = pageFiles(join(import.meta.dirname, '../page'));
 
   async function route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     // This serves files and calls. The routes for operators stay on the sync server's own port.
@@ -32,8 +22,6 @@ export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): S
       response.writeHead(await healthOf(sync)).end();
       return;
     }
-    // The page doesn't need range requests, and sirv throws if a range ends before it starts.
-    delete request.headers.range;
     accountRoutes(request, response, () => page(request, response));
   }
 
@@ -49,9 +37,15 @@ export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): S
   return web;
 }
 
-async function healthOf({ address }: OxbowServer): Promise<number> {
+/** The sync server's own port, which has the routes for operators. */
+export function adminUrlOf({ address }: OxbowServer): string {
+  const host = address?.host.includes(':') ? `[${address.host}]` : address?.host;
+  return `http://${host}:${address?.port}`;
+}
+
+async function healthOf(sync: OxbowServer): Promise<number> {
   try {
-    const { status } = await fetch(`http://127.0.0.1:${address?.port}/readyz`, { method: 'HEAD' });
+    const { status } = await fetch(`${adminUrlOf(sync)}/readyz`, { method: 'HEAD' });
     return status;
   } catch {
     return 503;
