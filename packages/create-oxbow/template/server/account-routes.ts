@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { fromNodeHeaders, toNodeHandler } from 'better-auth/node';
 import type { Auth } from './accounts.ts';
 import type { AddressOf } from './client-address.ts';
+import { wasDeleted } from './lost-accounts.ts';
 
 const BODY_BYTES_MAX = 10_000;
 
@@ -33,17 +34,20 @@ export function accountRoutes(auth: Auth, addressOf: AddressOf) {
     });
     // Using a session extends it, and its cookie with it.
     response.setHeader('set-cookie', headers.getSetCookie());
-    const status = session === null ? await whyNoSession(request) : 200;
+    const { status, ...body } =
+      session === null
+        ? await whyNoSession(request)
+        : { status: 200, token: headers.get('set-auth-jwt') };
     response.writeHead(status, { 'content-type': 'application/json' });
-    response.end(JSON.stringify({ token: headers.get('set-auth-jwt') }));
+    response.end(JSON.stringify(body));
   }
 
-  /** Tells an expired session (401) from a deleted account (410), where signing in can't help. */
-  async function whyNoSession({ url = '' }: IncomingMessage): Promise<401 | 410> {
+  /** Tells an expired session (401) from an account that was deleted or lost (410). */
+  async function whyNoSession({ url = '' }: IncomingMessage) {
     const user = new URLSearchParams(url.split('?')[1]).get('user');
     const { internalAdapter } = await auth.$context;
-    const isDeleted = user !== null && (await internalAdapter.findUserById(user)) === null;
-    return isDeleted ? 410 : 401;
+    if (user === null || (await internalAdapter.findUserById(user))) return { status: 401 };
+    return { status: 410, isDeleted: await wasDeleted(internalAdapter, user) };
   }
 
   return (request: IncomingMessage, response: ServerResponse, next: () => void): void => {

@@ -7,6 +7,7 @@ import { createLocalJWKSet, jwtVerify } from 'jose';
 import { rightsOf } from '../src/base.ts';
 import type { AccountStore } from './account-store.ts';
 import { guestHooks } from './guests.ts';
+import { lostAccounts, recordDeletion } from './lost-accounts.ts';
 import { MAILS, type SendMail } from './mail.ts';
 
 export interface AccountsOptions {
@@ -76,7 +77,10 @@ export async function openAccounts(options: AccountsOptions) {
       deleteUser: {
         enabled: true,
         // The data goes first, so that after a failure the user still exists and can try again.
-        beforeDelete: (user) => eraseOrRefuse(user.id),
+        beforeDelete: async (user): Promise<void> => {
+          await eraseOrRefuse(user.id);
+          await recordDeletion(internalAdapter, user.id);
+        },
         // Until now the user's other devices could write, so cut them off and erase once more.
         afterDelete: async (user): Promise<void> => {
           await reauthorize(user.id);
@@ -92,13 +96,21 @@ export async function openAccounts(options: AccountsOptions) {
     },
     advanced: { cookiePrefix: 'oxbow-app' },
     telemetry: { enabled: false },
-    plugins: [jwt({ jwt: { ...TOKENS, definePayload: ({ session }) => ({ sid: session.id }) } })],
+    plugins: [
+      jwt({ jwt: { ...TOKENS, definePayload: ({ session }) => ({ sid: session.id }) } }),
+      lostAccounts,
+    ],
   } satisfies BetterAuthOptions;
 
   const { runMigrations } = await getMigrations(config);
   await runMigrations();
   const auth = betterAuth(config);
   const { adapter, internalAdapter } = await auth.$context;
+  // With another secret, the app would look healthy although nobody could get a token.
+  await auth.api.signJWT({ body: { payload: {} } }).catch((cause: Error) => {
+    const cure = 'The secret must be the one with which the accounts were created.';
+    throw new Error(`Tokens cannot be signed. ${cure} (${cause.message})`, { cause });
+  });
 
   /** The sync server calls this for each connection. A token is valid only while its session is. */
   const authorize: Authorize = async (token = '') => {

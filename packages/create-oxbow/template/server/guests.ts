@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { BetterAuthOptions } from 'better-auth';
 import { createAuthMiddleware } from 'better-auth/api';
+import { wasDeleted } from './lost-accounts.ts';
 
 const NEVER = new Date('9999-01-01');
 
@@ -24,6 +25,7 @@ export const guestHooks = {
           // The account then gets a random ID, and the page copies the guest's work into it.
           if (await internalAdapter.findUserById(id)) return;
           if (await internalAdapter.findVerificationValue(`guest:${id}`)) return;
+          if (await wasDeleted(internalAdapter, id)) return;
           return { data: { ...user, id } };
         },
       },

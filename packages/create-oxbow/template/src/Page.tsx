@@ -1,7 +1,7 @@
 /** Chooses which screen to show, based on the URL and on whether a user is signed in. */
 import { Account } from './account/Account.tsx';
 import { MailLinkResult, ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
-import { SignIn } from './account/SignIn.tsx';
+import { isSignInScreen, SignIn } from './account/SignIn.tsx';
 import { Frame } from './frame/Frame.tsx';
 import { useHash } from './frame/hash.ts';
 import { NewVersion } from './frame/NewVersion.tsx';
@@ -61,7 +61,7 @@ function SignedInScreen({ session }: { session: Session }) {
   const screen = useHash('screen');
   const invitation = useHash('invitation');
   if (screen === 'account') return <Account session={session} />;
-  if (screen === 'sign-in') return <SignIn email={session.user.email} />;
+  if (isSignInScreen(screen)) return <SignIn key={screen} user={session.user} />;
   if (invitation !== null) {
     return <Invitation key={invitation} session={session} code={invitation} />;
   }

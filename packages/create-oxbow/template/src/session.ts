@@ -4,8 +4,8 @@
  */
 import { defineClient, warnBeforeUnload } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
-import { callAuth, UnverifiedError } from './account/auth.ts';
-import { setAccountDeleted } from './account/deleted.ts';
+import { authenticate, callAuth } from './account/auth.ts';
+import { noteTokenResponse, setAccountMissing } from './account/missing.ts';
 import app from './app.ts';
 import { navigate, restart } from './frame/hash.ts';
 import { confirmLoss } from './frame/unsent.ts';
@@ -17,6 +17,8 @@ export interface User {
   /** Use the name only for display, because two users can choose the same name. */
   name: string;
   email: string;
+  /** Lets the user create the account again if it gets lost. See server/lost-accounts.ts. */
+  proof?: string;
   /** True for a visitor without an account, whose work stays on this device. */
   isGuest?: boolean;
 }
@@ -35,7 +37,7 @@ export function rememberedUser(): User | null {
 }
 
 function remember(user: User | null): void {
-  setAccountDeleted(false);
+  setAccountMissing(null);
   localStorage.setItem(USER_KEY, JSON.stringify(user));
   restart();
 }
@@ -61,7 +63,7 @@ async function fetchToken(id: string): Promise<string> {
   const signal = AbortSignal.timeout(15_000);
   const response = await fetch(`/api/auth/token?user=${id}`, { signal });
   const { ok, status } = response;
-  if (ok || status === 410) setAccountDeleted(!ok);
+  await noteTokenResponse(response);
   // The status 401 turns on `health.loginRequired`.
   if (!ok) throw Object.assign(new Error(`The token route answered with ${status}.`), { status });
   const { token } = await response.json();
@@ -70,19 +72,12 @@ async function fetchToken(id: string): Promise<string> {
 
 /**
  * Signs in, and first creates the account if the form has a name. Throws an `UnverifiedError` if
- * the user must confirm their address, in which case the server has sent them a link.
+ * the user must confirm their address, in which case the server has sent them a link. `headers`
+ * say which ID a new account gets.
  */
-export async function signIn(form: FormData): Promise<void> {
+export async function signIn(form: FormData, headers = guestHeaders()): Promise<void> {
   await finishSignOut();
-  const login = { email: String(form.get('email')), password: String(form.get('password')) };
-  const name = form.get('name');
-  const { user, token } =
-    name === null
-      ? await callAuth((auth) => auth.signIn.email(login))
-      : await callAuth((auth) =>
-          auth.signUp.email({ ...login, name: String(name) }, { headers: guestHeaders() }),
-        );
-  if (token === null) throw new UnverifiedError();
+  const user = await authenticate(form, headers);
 
   const previous = rememberedUser();
   if (previous !== null && previous.id !== user.id) {
@@ -95,15 +90,14 @@ export async function signIn(form: FormData): Promise<void> {
     remember(null);
     return;
   }
-  const signedIn = { id: user.id, name: user.name, email: user.email };
   const replica = client.replicaOf(user.id);
   if (replica?.health.cannotSave) {
     // Restarting the page would lose the changes that are only in its memory.
-    localStorage.setItem(USER_KEY, JSON.stringify(signedIn));
+    localStorage.setItem(USER_KEY, JSON.stringify(user));
     replica.wake();
     return navigate({ screen: null });
   }
-  remember(signedIn);
+  remember(user);
 }
 
 /**

@@ -2,29 +2,42 @@
 import { useState } from 'react';
 import { Card, Form, NameField } from '../frame/Form.tsx';
 import { useHash } from '../frame/hash.ts';
-import { signIn } from '../session.ts';
-import { callAuth, UnverifiedError } from './auth.ts';
+import { signIn, type User } from '../session.ts';
+import { callAuth, PROOF_HEADER, UnverifiedError } from './auth.ts';
 import { EmailField, PasswordField } from './fields.tsx';
 import { keepInvitation } from './MailLinks.tsx';
 
-type Step = 'sign-in' | 'sign-up' | 'forgot' | 'check-mail';
+type Step = 'sign-in' | 'sign-up' | 'create-again' | 'forgot' | 'check-mail';
 
-/** Pass `email` to let a known user sign in again after their session has expired. */
-export function SignIn({ email }: { email?: string }) {
+export const isSignInScreen = (screen: string | null) =>
+  screen === 'sign-in' || screen === 'create-again';
+
+/** Pass `user` to let a known user sign in again, or create their lost account again. */
+export function SignIn({ user }: { user?: User }) {
+  const email = user?.email;
   const invitation = useHash('invitation');
   const comesFromMail = useHash('done') !== null;
-  const wantsAccount = useHash('screen') === 'sign-up';
-  const firstStep = wantsAccount || (invitation && !comesFromMail) ? 'sign-up' : 'sign-in';
-  const [step, setStep] = useState<Step>(firstStep);
+  const screen = useHash('screen');
+  const wantsAccount = screen === 'sign-up' || (invitation && !comesFromMail);
+  const [step, setStep] = useState<Step>(() => {
+    if (user && screen === 'create-again') return 'create-again';
+    return wantsAccount ? 'sign-up' : 'sign-in';
+  });
 
-  async function submit(form: FormData) {
+  async function submit(form: FormData, headers?: Record<string, string>) {
     try {
-      await signIn(form);
+      await signIn(form, headers);
     } catch (error) {
       if (!(error instanceof UnverifiedError)) throw error;
       keepInvitation(invitation);
       setStep('check-mail');
     }
+  }
+
+  async function createAgain(form: FormData) {
+    // Without the proof, the account would get a new ID, under which this device has no work.
+    if (!user?.proof) throw new Error('Try this on a device on which you have signed in lately.');
+    await submit(form, { [PROOF_HEADER]: user.proof });
   }
 
   async function requestReset(form: FormData) {
@@ -50,6 +63,11 @@ export function SignIn({ email }: { email?: string }) {
           </Form>
           {email === undefined && linkTo('sign-up', 'Create an account')}
           {linkTo('forgot', 'Forgot your password?')}
+          {user && (
+            <a className="link" href="#">
+              Go back
+            </a>
+          )}
         </Card>
       );
     case 'sign-up':
@@ -61,6 +79,21 @@ export function SignIn({ email }: { email?: string }) {
             <PasswordField isNew />
           </Form>
           {linkTo('sign-in', 'I already have an account')}
+        </Card>
+      );
+    case 'create-again':
+      return (
+        <Card
+          key={step}
+          title="Create the account again"
+          hint="If you have made a new account with this address meanwhile, delete that one first."
+        >
+          <Form button="Create the account again" onSubmit={createAgain}>
+            <NameField label="Name" autoComplete="name" defaultValue={user?.name} />
+            <EmailField fixed={email} />
+            <PasswordField isNew />
+          </Form>
+          {linkTo('sign-in', 'Sign in instead')}
         </Card>
       );
     case 'forgot':

@@ -1,4 +1,7 @@
 /** The client for the accounts in server/accounts.ts. */
+import type { User } from '../session.ts';
+
+export const PROOF_HEADER = 'x-account-proof';
 
 /** The client loads on demand, because a user who is signed in rarely needs it. */
 async function loadClient() {
@@ -32,4 +35,22 @@ export async function callAuth<Data>(call: (auth: Client) => Promise<Answer<Data
   if (error?.code === 'EMAIL_NOT_VERIFIED') throw new UnverifiedError();
   const message = MESSAGES[error?.code ?? ''] ?? error?.message;
   throw new Error(message || 'Something went wrong on the server. Try again later.');
+}
+
+/** Starts a session. If the form has a name, this creates the account, and sends `headers`. */
+export async function authenticate(form: FormData, headers: Record<string, string>): Promise<User> {
+  const login = { email: String(form.get('email')), password: String(form.get('password')) };
+  const name = form.get('name');
+  let proof: string | undefined;
+  function onSuccess({ response }: { response: Response }) {
+    proof = response.headers.get(PROOF_HEADER) ?? undefined;
+  }
+  const { user, token } =
+    name === null
+      ? await callAuth((auth) => auth.signIn.email(login, { onSuccess }))
+      : await callAuth((auth) =>
+          auth.signUp.email({ ...login, name: String(name) }, { headers, onSuccess }),
+        );
+  if (token === null) throw new UnverifiedError();
+  return { id: user.id, name: user.name, email: user.email, proof };
 }

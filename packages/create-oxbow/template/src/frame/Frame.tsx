@@ -1,9 +1,11 @@
 /** The layout around every screen of a signed-in user: the top bar and the notices. */
 import { useHealth, useReplica } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
-import { useAccountDeleted } from '../account/deleted.ts';
-import { client, confirmRemoval, signOut, type Session } from '../session.ts';
-import { Card, Form } from './Form.tsx';
+import { useAccountMissing } from '../account/missing.ts';
+import { MissingAccount } from '../account/MissingAccount.tsx';
+import { isSignInScreen } from '../account/SignIn.tsx';
+import { client, signOut, type Session } from '../session.ts';
+import { Card } from './Form.tsx';
 import { navigate, useHash } from './hash.ts';
 import { Outdated } from './NewVersion.tsx';
 import { countOf, Notice } from './Notice.tsx';
@@ -13,31 +15,18 @@ import { unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
   const replica = useReplica(client, session.user.id);
-  const isAccountDeleted = useAccountDeleted();
+  const missing = useAccountMissing();
+  const isSigningIn = isSignInScreen(useHash('screen'));
   const isOutdated = useHealth(session.home, (health) => health.reloadRequired);
   const askAndSignOut = () => signOut(session.user);
 
-  async function removeData() {
-    if (!(await confirmRemoval(session.user, 'Sign out anyway?'))) return;
-    await signOut(session.user, { discard: true });
-  }
-
   if (replica === undefined) return <Card title="Signing out…" />;
-  if (isAccountDeleted) {
-    return (
-      <Card
-        title="This account no longer exists"
-        hint="It was deleted, or lost when the server was restored from a backup. Signing out removes its data from this device, so if you did not delete it, contact us first."
-      >
-        <Form button="Sign out" onSubmit={removeData} />
-      </Card>
-    );
-  }
+  if (missing && !isSigningIn) return <MissingAccount user={session.user} missing={missing} />;
   return (
     <>
       <TopBar session={session} onSignOut={askAndSignOut} />
       <UnsavedChanges session={session} />
-      <ExpiredSession session={session} />
+      {!isSigningIn && <ExpiredSession session={session} />}
       <UnfinishedWork replica={replica} />
       <StuckWork session={session} />
       {isOutdated ? <Outdated session={session} /> : children}
@@ -89,8 +78,7 @@ function UnsavedChanges({ session }: { session: Session }) {
 function ExpiredSession({ session }: { session: Session }) {
   const isExpired = useHealth(session.replica, (health) => health.loginRequired);
   const unsent = useHealth(session.replica, unsentOf);
-  const isSigningIn = useHash('screen') === 'sign-in';
-  if (!isExpired || isSigningIn) return null;
+  if (!isExpired) return null;
   return (
     <Notice button="Sign in again" onClick={() => navigate({ screen: 'sign-in' })}>
       Your session has expired.
