@@ -32,13 +32,15 @@ export function nameOf(folder) {
  * @param {string} manager the package manager
  */
 export function copyTemplate(template, folder, manager) {
+  /** @param {string} text */
+  const withName = (text) => text.replaceAll(NAME_IN_TEXT, nameOf(folder));
   for (const file of readdirSync(template, { recursive: true, encoding: 'utf8' })) {
     if (STRAY.test(basename(file)) || statSync(join(template, file)).isDirectory()) continue;
     if (file === 'pnpm-workspace.yaml' && manager !== 'pnpm') continue;
     // npm leaves .gitignore out of a package.
-    const target = join(folder, file === '_gitignore' ? '.gitignore' : file);
+    const target = join(folder, file === '_gitignore' ? '.gitignore' : withName(file));
     mkdirSync(dirname(target), { recursive: true });
     const text = readFileSync(join(template, file), 'utf8');
-    writeFileSync(target, text.replaceAll(NAME_IN_TEXT, nameOf(folder)), { flag: 'wx' });
+    writeFileSync(target, withName(text), { flag: 'wx' });
   }
 }

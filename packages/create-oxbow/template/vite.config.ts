@@ -31,11 +31,13 @@ export default defineConfig(async ({ command, mode, isSsrBuild }) => {
   return {
     plugins,
     build: {
-      outDir: 'dist/page',
+      outDir: isSsrBuild ? 'dist/server' : 'dist/page',
       copyPublicDir: !isSsrBuild,
       sourcemap: isSsrBuild === true,
       chunkSizeWarningLimit: 1000,
-      rolldownOptions: { output: { codeSplitting: { groups: chunks } } },
+      rolldownOptions: isSsrBuild
+        ? { input: { main: 'server/main.ts', operate: 'server/operate/main.ts' } }
+        : { output: { codeSplitting: { groups: chunks } } },
     },
   };
 });

@@ -1,31 +1,26 @@
 /** Stores the accounts. The secret signs the cookies and encrypts the key that signs tokens. */
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createDatabasePool } from '@oxbow/server';
 import type { BetterAuthOptions } from 'better-auth';
 import { PostgresDialect, SqliteDialect } from 'kysely';
 import Sqlite from 'libsql';
+import { ACCOUNTS } from './data-folder.ts';
 
 export type AccountStore = Pick<BetterAuthOptions, 'secret' | 'database'>;
 
-export function storeInFolder(folder: string): AccountStore {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const secretFile = join(folder, 'secret');
-  if (!existsSync(secretFile)) {
-    writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600, flush: true });
-  }
-
-  const database = new Sqlite(join(folder, 'accounts.sqlite'));
+export function storeInFolder(folder: string, secret: string): AccountStore {
+  const database = new Sqlite(join(folder, ACCOUNTS));
+  // A write has to wait while a backup copies the file.
+  database.exec('pragma busy_timeout = 5000');
   // Otherwise a deleted account would stay in the unused parts of the file.
   database.exec('pragma secure_delete = on');
   return {
-    secret: readFileSync(secretFile, 'utf8'),
+    secret,
     database: { dialect: new SqliteDialect({ database }), type: 'sqlite', transaction: true },
   };
 }
 
-export function storeInPostgres(url: string, secret = ''): AccountStore {
+export function storeInPostgres(url: string, secret: string): AccountStore {
   if (secret.length < 32) {
     throw new Error('With ENGINE, set SECRET to at least 32 random characters.');
   }

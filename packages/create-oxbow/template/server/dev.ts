@@ -6,10 +6,11 @@ import { accountRoutes } from './account-routes.ts';
 import { storeInFolder } from './account-store.ts';
 import { openAccounts } from './accounts.ts';
 import { withoutProxy } from './client-address.ts';
+import { openDataFolder } from './data-folder.ts';
 import { limits } from './limits.ts';
 import { printMail } from './mail.ts';
 
-const DATA_FILES = ['**/.data/**'];
+const DATA_FILES = ['**/.data/**', '**/.backups/**'];
 
 export async function devServers(): Promise<Plugin[]> {
   const token = randomUUID();
@@ -21,7 +22,7 @@ export async function devServers(): Promise<Plugin[]> {
       fallback: 'http://localhost',
       protocol: 'http',
     },
-    store: storeInFolder('.data'),
+    store: storeInFolder('.data', openDataFolder('.data').secret),
     sendMail: printMail,
     verifiesEmail: true,
     reauthorize: async (user) => sync.api.server?.reauthorize(user),

@@ -1,5 +1,6 @@
-/** `npm start`: runs sync, the accounts and the backend. README.md explains the variables. */
+/** `npm start`: runs sync, the accounts and the backend. */
 import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createLogger, createServer } from '@oxbow/server';
 import app from '../src/app.ts';
@@ -8,14 +9,12 @@ import { storeInFolder, storeInPostgres } from './account-store.ts';
 import { openAccounts } from './accounts.ts';
 import backend, { eraseData } from './backend.ts';
 import { behindProxies, withoutProxy } from './client-address.ts';
+import { ADMIN_URL_FILE, openDataFolder, SYNC } from './data-folder.ts';
 import { limits } from './limits.ts';
 import { printMail, smtpSender } from './mail.ts';
-import { createWebServer } from './web.ts';
-
-const { PORT = '3000', HOST = 'localhost', DATA = '.data' } = process.env;
-const { ENGINE, SECRET, SMTP_URL, MAIL_FROM, PROXIES, ADMIN_TOKEN } = process.env;
-const { PEER, PEER_HOST } = process.env;
-const ORIGIN = process.env.ORIGIN ?? `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}`;
+import { ADMIN_HOST, ADMIN_TOKEN, DATA, ENGINE, PEER, PEER_HOST, SECRET } from './settings.ts';
+import { HOST, MAIL_FROM, ORIGIN, PORT, PROXIES, SMTP_URL } from './settings.ts';
+import { adminUrlOf, createWebServer } from './web.ts';
 
 async function start(): Promise<void> {
   // This server has no HTTPS of its own, so an https origin means that a proxy is in front.
@@ -25,10 +24,11 @@ async function start(): Promise<void> {
     console.warn('SMTP_URL is not set, so addresses are not verified and emails are printed here.');
   }
 
+  const { secret = '', adminToken } = ENGINE ? { secret: SECRET } : openDataFolder(DATA);
   const token = randomUUID();
   const { auth, authorize } = await openAccounts({
     baseURL: ORIGIN,
-    store: ENGINE ? storeInPostgres(ENGINE, SECRET) : storeInFolder(DATA),
+    store: ENGINE ? storeInPostgres(ENGINE, secret) : storeInFolder(DATA, secret),
     sendMail: SMTP_URL ? smtpSender(SMTP_URL, MAIL_FROM) : printMail,
     verifiesEmail: Boolean(SMTP_URL),
     reauthorize: (user) => sync.reauthorize(user),
@@ -39,8 +39,9 @@ async function start(): Promise<void> {
     app,
     ...(ENGINE
       ? { engine: { url: ENGINE, peer: PEER || undefined, peerHost: PEER_HOST || undefined } }
-      : { data: join(DATA, 'sync') }),
-    ...(ADMIN_TOKEN ? { port: 8787, adminToken: ADMIN_TOKEN } : { port: 0 }),
+      : { data: join(DATA, SYNC) }),
+    host: ADMIN_HOST || '127.0.0.1',
+    ...(ADMIN_TOKEN ? { port: 8787, adminToken: ADMIN_TOKEN } : { port: 0, adminToken }),
     auth: { authorize },
     backendToken: token,
     calls: true,
@@ -52,6 +53,7 @@ async function start(): Promise<void> {
     onFailure: fail,
   });
   const { url } = await sync.listen();
+  if (!ENGINE) writeFileSync(join(DATA, ADMIN_URL_FILE), adminUrlOf(sync));
 
   const stopping = new AbortController();
   const backendEnded = backend({ url, token, signal: stopping.signal }).catch(fail);
