@@ -15,6 +15,7 @@ export const FOLLOWS = 'an update follows what its author saw';
 const GONE = 'its device is gone, or has forgotten the space';
 const ERASED = 'its commit was erased';
 const COUNTED = 'its device no longer kept it, and said how many updates were lost';
+const UNKNOWN = 'its device had listed its outcome as unknown, and said how many updates were lost';
 const UNVERIFIED = 'its author was told that it could not be compared';
 
 /** A space as one device shows it. */
@@ -155,6 +156,7 @@ export class ShownChecks {
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
       else if (isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
       else if (final === undefined && this.#wasTooOld(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
+      else if (final === undefined && wasUnknown(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], UNKNOWN);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
     for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
@@ -287,6 +289,11 @@ function warnsOfOrder({ record, commits }: Listed, late: CommitEntry): boolean {
   const { changed, outcome: { kind } } = record;
   return kind === 'rolled-back' || ((changed !== undefined || kind === 'unknown') && (commits.includes(late) || isAbout(record, late)));
 }
+
+/** True if the device got the rows of this commit without its outcome, and so never kept it. */
+const wasUnknown = ({ conflicts }: Made, entry: CommitEntry): boolean =>
+  [...conflicts.values()].some(({ record, commits }) =>
+    record.outcome.kind === 'unknown' && record.changed === undefined && commits.includes(entry));
 
 /** True if the two differ only in other spaces, or if a backup has brought an earlier run back. */
 const isBeyondComparison = (confirmed: CommitEntry, final: CommitEntry | undefined): boolean =>

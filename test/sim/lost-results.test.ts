@@ -1,0 +1,98 @@
+/**
+ * Shows a real replica to the check "a confirmed result stays" while a restore takes its commits
+ * away, to see which losses the check excuses.
+ */
+import { describe, expect, test } from 'vitest';
+import { OneSpace } from '../../packages/sdk/src/replica/testing/one-space.js';
+import { Primary } from '../../packages/sdk/src/replica/testing/primary.js';
+import { shelfApp } from '../../packages/sdk/src/replica/testing/shelf-app.js';
+import { emptyCoverage } from './checks/coverage.js';
+import { ShownChecks, STAYS } from './checks/shown.js';
+import { countIn } from './clients/open-space.js';
+
+class Laptop {
+  readonly one = new OneSpace(shelfApp);
+  readonly server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+  readonly checks = new ShownChecks();
+
+  get #screen() {
+    return { device: 'laptop', space: 'shelves', replica: this.one.space, commits: this.server.entries };
+  }
+
+  /** The server commits a new update, but the laptop does not hear of that yet. */
+  put(id: string): void {
+    const receipt = this.one.mutate('put', { id, shelf: id, rank: 0 });
+    this.checks.wrote(this.#screen, receipt);
+    this.one.write();
+    this.server.receive(this.one.space.tentative);
+    this.server.commit(0);
+  }
+
+  receiveCommits(): void {
+    this.one.commit(...this.server.entries.slice(this.one.space.csn));
+    this.checks.look(this.#screen);
+  }
+
+  /** Like the rows in a bundle, these do not tell the outcomes of the updates that they include. */
+  receiveRows(): void {
+    this.one.space.receiveBase(this.server.base());
+    this.checks.look(this.#screen);
+  }
+
+  /** Restores the server to an empty backup, and returns the number of losses that are reported. */
+  restore(): number {
+    this.server.rollBack(0, 'restored');
+    this.receiveRows();
+    return this.one.errors.reduce((sum, { message }) => sum + countIn(message), 0);
+  }
+
+  check() {
+    const coverage = emptyCoverage();
+    this.checks.check('shelves', this.server.entries, coverage);
+    return coverage[STAYS];
+  }
+}
+
+describe('a lost update that is newer than a commit which its device keeps', () => {
+  function withUnknownOutcome(): Laptop {
+    const laptop = new Laptop();
+    laptop.put('kept');
+    laptop.receiveCommits();
+    laptop.put('skipped');
+    laptop.receiveRows();
+    return laptop;
+  }
+
+  test('is excused if it was listed with an unknown outcome, and its loss was counted', () => {
+    const laptop = withUnknownOutcome();
+    const reported = laptop.restore();
+    expect(reported).toBe(1);
+    expect(laptop.one.space.conflicts()).toMatchObject([
+      { args: { id: 'kept' }, outcome: { kind: 'rolled-back' } },
+      { args: { id: 'skipped' }, outcome: { kind: 'unknown' } },
+    ]);
+    laptop.checks.counted('laptop', reported);
+    const { examined, excused } = laptop.check();
+    expect(examined).toBe(1);
+    expect(Object.values(excused)).toEqual([1]);
+  });
+
+  test('is not excused by its unknown outcome alone', () => {
+    const laptop = withUnknownOutcome();
+    laptop.restore();
+    expect(() => laptop.check()).toThrow(/put me\/2 .* is missing/);
+  });
+
+  test('is not excused by the count alone', () => {
+    const laptop = new Laptop();
+    laptop.put('kept');
+    laptop.put('dropped');
+    laptop.receiveCommits();
+    const { kept } = laptop.one.space.insides.state;
+    const oldest = kept.entries().slice(0, 1);
+    kept.dropBefore();
+    kept.older = oldest;
+    laptop.checks.counted('laptop', laptop.restore());
+    expect(() => laptop.check()).toThrow(/put me\/2 .* is missing/);
+  });
+});
