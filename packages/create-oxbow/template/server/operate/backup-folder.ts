@@ -30,6 +30,12 @@ export function listBackups(): string[] {
 
 export const isWhole = (name: string): boolean => !name.endsWith(DAMAGED);
 
+/** The secret tells the app's real data from what it created when it started on an empty folder. */
+export function secretIn(folder: string): string | undefined {
+  const file = join(folder, SECRET_FILE);
+  return fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : undefined;
+}
+
 export function checkFolders(): void {
   if ((resolve(BACKUPS) + sep).startsWith(resolve(DATA) + sep)) {
     throw new Error(`Set BACKUPS to a folder outside ${DATA}, or you would lose both together.`);

@@ -17,6 +17,7 @@ import {
   isWhole,
   listBackups,
   ROWS,
+  secretIn,
   timeAsName,
   verify,
   writeChecksums,
@@ -35,7 +36,12 @@ export async function backUp(): Promise<void> {
   if ((!isAppStopped && !tryLock(DATA, 'shared')) || fs.existsSync(join(DATA, RESTORE_MARK))) {
     throw new Error('A restore is running, or was interrupted. Finish it first.');
   }
-  mustContinueBackups();
+  if (listBackups().length > 0 && backupsOfThisData().length === 0) {
+    throw new Error(
+      `The backups in ${BACKUPS} were made of other data than ${DATA} has now. If the data was ` +
+        'lost, run `npm run restore`. If you meant to start over, move those backups away.',
+    );
+  }
 
   const unfinished = join(BACKUPS, 'unfinished');
   let name = timeAsName();
@@ -62,18 +68,8 @@ export async function backUp(): Promise<void> {
   console.log(`Saved ${join(BACKUPS, name)}`);
 }
 
-/** An app that has lost its folder starts empty, and its backups would push out the real ones. */
-function mustContinueBackups(): void {
-  const secretIn = (folder: string) => fs.readFileSync(join(folder, SECRET_FILE), 'utf8').trim();
-  const secrets = listBackups()
-    .map((name) => join(BACKUPS, name))
-    .filter((backup) => fs.existsSync(join(backup, SECRET_FILE)))
-    .map(secretIn);
-  if (secrets.length === 0 || secrets.includes(secretIn(DATA))) return;
-  throw new Error(
-    `The backups in ${BACKUPS} were made of other data than ${DATA} has now. If the data was ` +
-      'lost, run `npm run restore`. If you meant to start over, move those backups away.',
-  );
+function backupsOfThisData(): string[] {
+  return listBackups().filter((name) => secretIn(join(BACKUPS, name)) === secretIn(DATA));
 }
 
 function saveRows(backup: string, isAppStopped: boolean): Promise<'whole' | 'damaged'> {
@@ -101,7 +97,7 @@ function saveAccounts(backup: string): void {
 
 /** A damaged backup replaces only other damaged ones. `latest` stays even if the clock is wrong. */
 async function deleteOldBackups(latest: string): Promise<void> {
-  const others = listBackups().filter((name) => name !== latest);
+  const others = backupsOfThisData().filter((name) => name !== latest);
   const old = others.filter((name) => !isWhole(name));
   if (isWhole(latest)) {
     const newestFirst = others.filter(isWhole).reverse();

@@ -16,6 +16,7 @@ import {
   isWhole,
   listBackups,
   ROWS,
+  secretIn,
   timeAsName,
   verify,
 } from './backup-folder.ts';
@@ -65,6 +66,13 @@ function chooseBackup(asked: string | undefined): string {
     throw new Error(`There is no backup in ${BACKUPS}. Copy yours there, or set BACKUPS.`);
   }
   if (!names.includes(name)) throw new Error(`${BACKUPS} has no backup ${name}. ${howToChoose()}`);
+  const secrets = new Set(names.map((each) => secretIn(join(BACKUPS, each))));
+  if (asked === undefined && secrets.size > 1) {
+    throw new Error(
+      'These backups have different secrets, so the newest may be of an app that had started ' +
+        `empty. ${howToChoose()}`,
+    );
+  }
   return name;
 }
 
