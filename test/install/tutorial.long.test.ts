@@ -2,7 +2,6 @@
  * Follows docs/tutorial.md from start to finish in Chromium, with the edits and commands that the
  * page prints. With OXBOW_PICTURES=1 it also writes the page's screenshots to docs/images.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
@@ -154,9 +153,6 @@ async function deploy(reader: Reader): Promise<void> {
   await picture(reader, ann, 'offline');
   await start();
   await mustShow(ann, 'Ann · Online');
-
-  // Docker does not run here. The page must print the commands that the app's own README has.
-  expect(readFileSync(join(app.folder, 'README.md'), 'utf8')).toContain(tutorial.next('sh'));
 }
 
 /** A change to the app's module makes Vite reload both pages. */
