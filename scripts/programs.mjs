@@ -27,6 +27,7 @@ const NEEDS = {
   postgres: ['postgres'],
   patroni: ['postgres', 'patroni', 'etcd'],
   nginx: ['nginx'],
+  caddy: ['caddy', 'rsync'],
   squid: ['squid'],
   promtool: ['promtool'],
   actionlint: ['actionlint'],

@@ -1,13 +1,10 @@
 /** One account of the built app goes from sign-up to deletion, with mail over SMTP. */
-import { once } from 'node:events';
 import { appendFileSync, rmSync } from 'node:fs';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { Dialog, Page } from 'playwright-core';
-import { SMTPServer } from 'smtp-server';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { textsIn } from '../spaces/workspace-site.js';
+import { startMailbox } from './mailbox.js';
 import {
   add, click, createAccount, found, invite, job, mustShow, opened, PASSWORD, press, pressAndAnswer, production,
   setOffline, shoot, stored, submit, titles, visit, type MadeApp,
@@ -17,31 +14,6 @@ const ZOLTAN = { name: 'Zoltan Quill', email: 'zoltan.quill@example.com' };
 const NEW_PASSWORD = 'another long password';
 const PRIVATE = { workspace: 'Private diary', job: 'Buy a unicycle', file: 'Contents of a private file' };
 const PATIENT = { timeout: 60_000, interval: 300 };
-
-/** A mail server. `next` returns the oldest mail to an address that has not been read yet. */
-async function startMailbox() {
-  const unread: { to: string | undefined; body: string }[] = [];
-  const server = new SMTPServer({
-    authOptional: true, disabledCommands: ['STARTTLS'], disableReverseLookup: true,
-    onData(stream, { envelope }, done) {
-      text(stream).then((quoted) => {
-        unread.push({ to: envelope.rcptTo[0]?.address, body: quoted.replaceAll('=\r\n', '').replaceAll('=3D', '=') });
-        done();
-      }, done);
-    },
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => new Promise<void>((done) => server.close(done)));
-  async function next(address: string): Promise<string> {
-    const find = () => unread.findIndex(({ to }) => to === address);
-    await expect.poll(find, PATIENT).not.toBe(-1);
-    return unread.splice(find(), 1)[0]?.body ?? '';
-  }
-  return {
-    url: `smtp://127.0.0.1:${(server.server.address() as AddressInfo).port}`, next,
-    nextLink: async (address: string) => /http:\S+/.exec(await next(address))?.[0] ?? '',
-  };
-}
 
 async function newTab(beside: Page, url: string): Promise<Page> {
   const page = await beside.context().newPage();
