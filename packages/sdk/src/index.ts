@@ -5,9 +5,9 @@ export {
 export type { SpacesOptions, SpacesPage } from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
 export type {
-  AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MutationContext, MutationName,
-  MutationOptions, Patch, ReadTx, RefusalPolicy, RowOf, ScanOf, ServerContext, ServerRulesOf,
-  SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
+  AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MergeContext, MutationContext,
+  MutationName, MutationOptions, Patch, ReadTx, RefusalPolicy, RowOf, ScanOf, ServerContext,
+  ServerRulesOf, SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
 } from './model/index.js';
 // With `declaration: true`, TypeScript must be able to name the type of everything that an app
 // exports, and it can only use the entries of packages on which the app itself depends.

@@ -5,8 +5,8 @@
 export { defineApp } from './define/app.js';
 export { copyValue } from './values/copy.js';
 export type {
-  AccessRule, AppDefinition, Deed, Inverse, MutationContext, MutationDefinition, RefusalPolicy,
-  ServerContext,
+  AccessRule, AppDefinition, Deed, Inverse, MergeContext, MutationContext, MutationDefinition,
+  RefusalPolicy, ServerContext,
 } from './define/definition.js';
 export { execute } from './run/execute.js';
 export type { Execution, Invocation, NamedSpaces } from './run/execution.js';

@@ -127,12 +127,16 @@ export const inspections = defineApp({
       version: 2,
       args: Answered,
       upgrade: { 1: (answered: Answered) => answered },
-      check: (tx, answered) =>
-        mustBe(tx, answered.inspection, 'open') === true && !wouldOverwrite(tx, answered),
+      check: (tx, answered) => {
+        const isOpen = mustBe(tx, answered.inspection, 'open');
+        if (isOpen !== true) return isOpen;
+        // This stays the last rule, because `merge` goes on after it.
+        return !wouldOverwrite(tx, answered) || reject('note-changed');
+      },
       apply: putAnswer,
       // The answer counts without its note, and the page shows the author those words.
-      merge: (tx, answered) => (tx.inspection.get(answered.inspection)?.state === 'open'
-        ? putAnswer(tx, answered) : reject('not-open')),
+      merge: (tx, answered, { rejection }) =>
+        (rejection.code === 'note-changed' ? putAnswer(tx, answered) : rejection),
     }),
     writeNote,
     indexNotes,

@@ -36,6 +36,15 @@ export interface MutationContext {
   readonly space: string;
 }
 
+/** The last parameter of a mutation's `merge`. */
+export interface MergeContext extends MutationContext {
+  /**
+   * Why the original arguments failed `check` or `server.check`. Its code is `check-failed` if the
+   * check returned `false`. Return it unless your `merge` was written for this code.
+   */
+  readonly rejection: Rejection;
+}
+
 /** The last parameter of a mutation's server rules: what only the server knows. */
 export interface ServerContext extends MutationContext {
   /**
@@ -114,7 +123,7 @@ export interface MutationDefinition {
   readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
   readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];
-  readonly merge?: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
+  readonly merge?: (tx: TxCore, args: Value, context: MergeContext) => void | Rejection;
   readonly server?: ServerRules;
 }
 

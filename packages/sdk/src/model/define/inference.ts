@@ -4,7 +4,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type {
-  AppDefinition, Deed, Inverse, MutationContext, RefusalPolicy, ServerContext,
+  AppDefinition, Deed, Inverse, MergeContext, MutationContext, RefusalPolicy, ServerContext,
 } from './definition.js';
 import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
@@ -333,7 +333,8 @@ export interface MutationOptions<T, S, Names = string, N = string> {
   /**
    * Returns true if the update can be applied to the current rows, which it reads through a
    * {@link CheckTx}. Return `reject(…)` instead of `false` to give a reason. Without a check, the
-   * update is always applied.
+   * update is always applied. If the mutation has a `merge`, a failed check runs that instead of
+   * rejecting the update.
    */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: MutationContext,
@@ -353,9 +354,12 @@ export interface MutationOptions<T, S, Names = string, N = string> {
   /**
    * Runs if the original arguments and all alternatives fail the check. By default, the update is
    * rejected with the reason that `check` gave, or with `check-failed`.
+   *
+   * It runs whichever rule has failed, even one in `server.check`, and what it writes isn't checked
+   * again. So return `context.rejection` unless it has the code that you mean to resolve.
    */
   readonly merge?: (
-    tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext,
+    tx: TxOf<T>, args: ArgsOut<S>, context: MergeContext,
   ) => void | Rejection | Hints['write'];
   /**
    * Rules that only the server runs, for things that a client cannot know or must not decide. Code
@@ -377,7 +381,10 @@ export interface ServerRulesOf<T, S> {
   readonly authorize?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
   ) => boolean | Rejection | Hints['check'];
-  /** A second check, which runs after the mutation's own `check` and has the same effect. */
+  /**
+   * A second check, which runs only if the mutation's own `check` has passed. If it fails, the
+   * `alternatives` and `merge` still run, so put a rule that also binds `merge` into `authorize`.
+   */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
   ) => boolean | Rejection | Hints['check'];

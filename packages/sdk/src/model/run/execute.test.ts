@@ -108,6 +108,15 @@ describe('an execution', () => {
     });
   });
 
+  it('tells merge why the original arguments failed, so that it can pass that on', () => {
+    const check: Book['check'] = (_tx, a) => reject('closed', a.hour);
+    const merge: Book['merge'] = (_tx, _a, { rejection }) => rejection;
+    const closed = run({ ...book, check, merge }, { ...ARGS, orElse: [10] });
+    expect(closed.outcome).toEqual({ kind: 'rejected', code: 'closed', detail: ARGS.hour });
+    const taken = run({ ...book, merge }, ARGS, isTaken);
+    expect(taken.outcome).toEqual({ kind: 'rejected', code: 'check-failed' });
+  });
+
   it('that merge rejects has the detail of the rejection and no writes', () => {
     const merge: Book['merge'] = (tx, a) => {
       tx.refusal.put({ id: a.id, wanted: a.hour });
@@ -277,6 +286,13 @@ describe('the server', () => {
     expect(run(ruled, { ...ARGS, id: 'old', hour: 10 }, { ...onServer, ...isTaken }).outcome).toEqual({
       kind: 'rejected', code: 'check-failed',
     });
+  });
+
+  it('tells merge that its own check has failed', () => {
+    const server = { check: () => reject('settled') };
+    const merge: Book['merge'] = (_tx, _a, { rejection }) => rejection;
+    const { outcome } = run({ ...book, merge, server }, ARGS, onServer);
+    expect(outcome).toEqual({ kind: 'rejected', code: 'settled' });
   });
 
   it('can still reject or add writes in server.after', () => {

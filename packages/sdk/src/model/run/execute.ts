@@ -171,7 +171,7 @@ function decide(run: Run, args: Value): Outcome {
   // those of the original arguments again.
   nameSpaces(run, args);
   run.transaction.enter('writing');
-  return settle(run, args, MERGED, merge(run.tx, args, run.context));
+  return settle(run, args, MERGED, merge(run.tx, args, { ...run.context, rejection: misfit }));
 }
 
 /**
