@@ -208,7 +208,9 @@ export class SpaceHealth extends ReplicaHealth {
   get loading(): boolean {
     const { isLoaded, stalled, links } = this.#source.facts();
     if (isLoaded) return false;
-    return this.online ? stalled === undefined : links.some(({ state }) => state === 'connecting');
+    if (this.online) return stalled === undefined;
+    // A link has a `reason` once an attempt has failed, and its further attempts don't count.
+    return links.some(({ state, reason }) => state === 'connecting' && reason === undefined);
   }
 
   /**
