@@ -101,6 +101,21 @@ test('while an invitation is open, a stranger reads nothing, and changes neither
   expect([eve.sees(), ann.sees().slice(1)]).toEqual([[['Trip'], [], []], [['ann admin'], ['cake']]]);
 });
 
+test('a reader whom the app adds with `??` keeps the members while an invitation is open', async () => {
+  const { tables, mutations, access } = defineWorkspaces({ roles });
+  const right: typeof access.right = (tx, user, ...rest) =>
+    access.right(tx, user, ...rest) ?? (user === 'vic' ? 'r' : undefined);
+  const app = defineApp({ name: 'notes', version: 1, tables, mutations, access: { ...access, right } });
+  const server = await testServer({ app, rights: workspaceRights });
+  onTestFinished(server.close);
+  const ann = await server.device('ann');
+  const { id } = foundWorkspace(await ann.open(homeSpace('ann')), { name: 'Trip', memberName: 'Ann' });
+  await outcomeOf(createInvitation(await ann.open(workspaceSpace(id)), 'member').receipt);
+
+  const seen = await (await server.device('vic')).open(workspaceSpace(id));
+  await expect.poll(() => seen.query((tx) => tx.member.all().length), { timeout: 20_000 }).toBe(1);
+});
+
 test('only managers change members, and `setRole` and `removeMember` never change their own author', async () => {
   const { ann, opened } = await founded();
   const bob = await opened('bob');

@@ -228,7 +228,9 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       const workspace = tx.workspace.get(id);
       if (workspace?.isDeleted) return undefined;
       if (tx.member.has(user)) return memberRight(roles, tx, user);
-      if (!isMembersSpace || !isWorkspaceId(id)) return undefined;
+      // Strangers write here only from their homes. For anything else they get no answer, so that
+      // an app can add its own readers with `??`.
+      if (!isMembersSpace || !isWorkspaceId(id) || mutationName === undefined) return undefined;
       return workspace === undefined ? 'w' : invitations.guestRight(tx, space);
     },
   };
