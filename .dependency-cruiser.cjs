@@ -33,7 +33,7 @@ module.exports = {
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
     ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'words', 'define', 'run', '.']),
-    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'pages', 'presence', 'across', 'listing', 'heads', 'offline', 'files', 'watch', 'search', 'queries', 'calls', 'order', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group', 'pairing']),
+    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'pages', 'presence', 'across', 'listing', 'heads', 'offline', 'files', 'watch', 'search', 'queries', 'calls', 'order', 'forms', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group', 'pairing']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),

@@ -33,6 +33,7 @@ const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>
   '@oxbow/sdk/files': ['Attach photos, PDFs and videos to rows', 'files.md'],
   '@oxbow/sdk/watch': ['Find out which rows have changed', 'live-queries.md'],
   '@oxbow/sdk/search': ['Rank the results of a full-text search', 'search.md'],
+  '@oxbow/sdk/forms': ['Save only the fields that a user has changed', 'forms.md'],
   '@oxbow/sdk/order': ['Let users reorder lists', 'lists.md'],
   '@oxbow/sdk/calls': ['Run a query over HTTP, for example during server rendering', 'calls.md'],
   '@oxbow/sdk/queries': ['Query spaces that are not open on the device', 'queries.md'],

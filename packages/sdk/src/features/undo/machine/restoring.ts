@@ -16,7 +16,8 @@ import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { byRow } from '../../../replica/space/stale-undos.js';
 import type { SpaceState } from '../../../replica/space/state.js';
-import { checkedEntry, mustHaveRoom, type Call } from '../../../replica/space/writing.js';
+import { runOnTrial } from '../../../replica/space/trial.js';
+import { mustHaveRoom, type Call } from '../../../replica/space/writing.js';
 
 /**
  * Returns the receipt of the last update that it has made. The conflict stays until the server has
@@ -109,9 +110,7 @@ function mustWork<A extends AppDefinition>(
 }
 
 function trial<A extends AppDefinition>(state: SpaceState<A>, call: Call, rows: Reader): Run {
-  const entry = checkedEntry(state, call);
-  const { runner, layers } = state;
-  const execution = runner.run(entry, rows, layers.neighbours?.onTop(layers));
+  const { entry, execution } = runOnTrial(state, call, rows);
   const { outcome } = execution;
   if (outcome.kind === 'rejected') throw impossible(`'${call.name}' is now rejected with '${outcome.code}'`);
   return { entry, execution, rows };
