@@ -39,9 +39,10 @@ export class Scene {
   readonly #build: string;
   readonly #ends: (() => unknown)[] = [];
 
-  constructor(build: string) {
+  /** `dated` is the stored file that says when the data was written. */
+  constructor(build: string, dated = 'accounts.json') {
     this.#build = build;
-    this.times = JSON.parse(readFileSync(this.stored('accounts.json'), 'utf8')) as Times;
+    this.times = JSON.parse(readFileSync(this.stored(dated), 'utf8')) as Times;
     onTestFinished(async () => {
       for (const end of this.#ends.reverse()) await end();
       rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });

@@ -1,7 +1,8 @@
-/** The released builds. Each has a folder beside this file, with its data, client and server. */
+/** The released builds. Each has a folder beside this file, with its client, server and data. */
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
+/** The newest build that has stored every kind of data. Version 0.9 has only its additions. */
 const NEWEST = 'a6fa1693';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })

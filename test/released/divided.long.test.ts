@@ -13,7 +13,7 @@ import type { StateStore } from '../../packages/server/src/space/store/state-sto
 import type { StateExport } from '../../packages/server/src/snapshots/state-transfer.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
-import { builds } from './builds.js';
+import { buildsWith } from './accounts-scene.js';
 import { unpackFolder } from './packed-folder.js';
 import { startCluster, statusOf } from './servers.js';
 
@@ -31,7 +31,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const data = builds.flatMap((build) => [
+const data = buildsWith('node.gz').flatMap((build) => [
   { build, what: 'one server', packed: 'node.gz', into: 'a', names: ['a'], commits: 18 },
   { build, what: 'a cluster of three', packed: 'cluster.gz', into: '', names: ['a', 'b', 'c'], commits: 6 },
 ]);

@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundleForPage, chromiumFor, launchBrowser, servePage, type PageServer } from '../e2e/browser.js';
-import { builds, isInThisRun } from './builds.js';
+import { buildsWith } from './accounts-scene.js';
+import { isInThisRun } from './builds.js';
 import { COMMITS, committedRows, conflictsOf, storedContents } from './expected.js';
 import { unpackFolder } from './packed-folder.js';
 import type { ReleasedPage, StoredSite } from './released.page.js';
@@ -18,7 +19,7 @@ declare const releasedPage: ReleasedPage;
 
 const chromium = chromiumFor('stores of released builds');
 
-describe.runIf(chromium !== undefined).each(builds.filter(isInThisRun))('in Chromium, the data that build %s stored:', (build) => {
+describe.runIf(chromium !== undefined).each(buildsWith('browser.json').filter(isInThisRun))('in Chromium, the data that build %s stored:', (build) => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-'));
   let browser: Browser;
   let pages: PageServer;

@@ -15,7 +15,8 @@ import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { app } from './app.js';
 import { Author } from './author.js';
-import { builds, isBefore05, isInThisRun } from './builds.js';
+import { buildsWith } from './accounts-scene.js';
+import { isBefore05, isInThisRun } from './builds.js';
 import { contentsOf, rowsOf } from './contents.js';
 import { COMMITS, committedRows, conflictsOf, homeRows, storedContents } from './expected.js';
 import { unpackFolder } from './packed-folder.js';
@@ -46,7 +47,7 @@ afterEach(async () => {
   expect(reports).toEqual([]);
 });
 
-describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (build) => {
+describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s stored:', (build) => {
   const stored = (name: string): string => join(import.meta.dirname, build, name);
 
   async function browserStore(dump: string): Promise<sdk.Storage> {

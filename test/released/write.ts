@@ -21,6 +21,7 @@ import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
 import { writeCafe } from './write-cafe.js';
 import { writeDepot } from './write-depot.js';
+import { writeKiosk } from './write-kiosk.js';
 import { writeLab } from './write-lab.js';
 import { writeOffice } from './write-office.js';
 import { writeShop } from './write-shop.js';
@@ -140,6 +141,7 @@ async function writeClient(): Promise<void> {
         "export { shop } from './shop-app.ts';", "export { yard } from './yard-app.ts';",
         "export { lab } from './lab-app.ts';", "export { cafe, menus } from './cafe-app.ts';",
         "export * from '@oxbow/sdk/undo';", "export { depots } from './depot-app.ts';",
+        "export { kiosks } from './kiosk-app.ts';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
@@ -188,6 +190,7 @@ try {
   await writeLab(folder, into);
   await writeCafe(folder, into);
   await writeDepot(folder, into);
+  await writeKiosk(folder, into);
   await writeClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
