@@ -264,6 +264,7 @@ export class TentativeLog {
   #arrivals = 0;
   #removals = 0;
   #ownCount = 0;
+  #awaitedCount = 0;
   /** How many own updates are in each stage. */
   readonly #ownAt: Record<Stage, number> = { local: 0, saved: 0, shared: 0, committed: 0 };
   #revision = 0;
@@ -303,6 +304,11 @@ export class TentativeLog {
   /** How many updates in the log were made in this browser or program. */
   get ownCount(): number {
     return this.#ownCount;
+  }
+
+  /** How many updates in the log this replica must bring to the server. */
+  get awaitedCount(): number {
+    return this.#awaitedCount;
   }
 
   get(id: UpdateId): LogEntry | undefined {
@@ -456,9 +462,16 @@ export class TentativeLog {
    */
   ascend(entry: LogEntry, stage: Reached): void {
     if (stage === 'saved') this.#saves += 1;
-    this.#countOwn(entry, -1);
+    this.#count(entry, -1);
     entry.stage = stage;
-    this.#countOwn(entry, 1);
+    this.#count(entry, 1);
+  }
+
+  /** From now on this replica must bring another one's update to the server. */
+  rescue(entry: LogEntry): void {
+    this.#count(entry, -1);
+    entry.update = { ...entry.update, rescued: true };
+    this.#count(entry, 1);
   }
 
   /** Own updates that may not be passed on yet, in stamp order. */
@@ -573,7 +586,7 @@ export class TentativeLog {
     entry.removed = true;
     this.#revision += 1;
     this.#removals += 1;
-    this.#countOwn(entry, -1);
+    this.#count(entry, -1);
     this.#noteNames(entry);
     const { replica, seq } = entry.update.id;
     const held = this.#held.get(replica);
@@ -604,7 +617,8 @@ export class TentativeLog {
     return array.slice(low, low + entriesMax);
   }
 
-  #countOwn({ own, stage }: LogEntry, by: 1 | -1): void {
+  #count({ own, stage, isAwaited }: LogEntry, by: 1 | -1): void {
+    if (isAwaited) this.#awaitedCount += by;
     if (!own) return;
     this.#ownCount += by;
     this.#ownAt[stage] += by;
@@ -619,7 +633,7 @@ export class TentativeLog {
 
   #hold(entry: LogEntry): void {
     entry.watchedIn = this.watched;
-    this.#countOwn(entry, 1);
+    this.#count(entry, 1);
     this.#noteNames(entry);
     const { replica, seq } = entry.update.id;
     let held = this.#held.get(replica);

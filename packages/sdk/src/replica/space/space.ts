@@ -428,9 +428,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * a file.
    */
   get awaitedCount(): number {
-    const { log } = this.#state.layers;
-    if (log.size === log.ownCount) return log.size;
-    return log.entries.filter(({ isAwaited }) => isAwaited).length;
+    return this.#state.layers.log.awaitedCount;
   }
 
   /** How many own updates are not committed yet. */

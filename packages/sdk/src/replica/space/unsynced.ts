@@ -31,7 +31,7 @@ export function bringShown<A extends AppDefinition>(
   if (shown.length === 0) return;
   for (const held of shown) {
     if (held === undefined) continue;
-    held.update = { ...held.update, rescued: true };
+    state.layers.log.rescue(held);
     owner.changes.updateAdded({ update: held.update });
   }
   // Until now these updates were skipped when we sent updates to a server. So offer all waiting
