@@ -172,7 +172,7 @@ const bugs: readonly CombinedBug[] = [
     what: 'leaving a workspace does not wait for earlier work in it',
     breaks: 'what a member wrote before giving up access is committed first',
     features: ['workspaces'],
-    file: `${sdk}/features/multi-space/machine/predecessors.ts`,
+    file: `${sdk}/features/multi-space/machine/placed.ts`,
     find: 'endsAccessTo(space, parsed.args, home)',
     put: 'false',
   },

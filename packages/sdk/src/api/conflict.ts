@@ -67,6 +67,7 @@ export class Conflict<N extends string = string, Args = Value> {
    *
    * - `result`: a server had lost it, and it came back with another outcome or other rows.
    * - `order`: it arrived after updates whose authors had seen it, and changed rows that they used.
+   *   Or it used rows from a peer's update that the server lacked, which may still change them.
    * - `undo`: the user undid it before its commit, but it had replaced newer values than the undo
    *   brought back. See `overwritten`.
    *

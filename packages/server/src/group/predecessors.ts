@@ -1,6 +1,6 @@
 /**
- * Executes an update only after its *predecessors*: earlier updates of its author that were made in
- * other spaces and use a space in common with it. The update names them (`Update.order`).
+ * Executes an update only after its *predecessors*: pending updates that its author had, which were
+ * made in other spaces and use a space in common with it. The update names them (`Update.order`).
  *
  * A client sends an update right after its predecessors. So those of this group have been executed
  * when the update's turn comes, or they were refused. For a predecessor in another group, this
@@ -32,8 +32,15 @@ import { SpaceOpener } from './spaces/space-opener.js';
 export const UPDATE_WAITS = 'update-waits';
 
 export type Checked =
-  /** `refusal`: the update must get this outcome. `isAfterUnchosen`: see `Pipeline.seal`. */
-  | { readonly kind: 'ready'; readonly refusal?: Outcome | undefined; isAfterUnchosen: boolean }
+  | {
+      readonly kind: 'ready';
+      /** The update must get this outcome. */
+      readonly refusal?: Outcome | undefined;
+      /** See `Author.isEarly`. */
+      readonly isEarly: boolean;
+      /** See `Pipeline.seal`. */
+      readonly isAfterUnchosen: boolean;
+    }
   | (Intake & { readonly kind: 'spaces-missing' | 'refused' })
   | { readonly kind: 'waits'; readonly wait: Wait };
 
@@ -84,11 +91,15 @@ export class Predecessors {
     const missing = new Set<SpaceId>();
     const elsewhere: Remote[] = [];
     let isAfterUnchosen = false;
+    let isEarly = update.order?.isIncomplete === true;
     for (const one of update.order?.follows ?? []) {
       const { space } = one;
-      if (one.standing !== undefined) continue;
       // The answer would tell what has happened in that space.
       const readers = this.#readersOf(space, author);
+      if (one.standing !== undefined) {
+        isEarly ||= one.ofPeer === 'used' && !this.#hasComeAfterAll(one, readers);
+        continue;
+      }
       if (readers === 'refused') return this.#refusal(update, space);
       const isHere = this.#hasSpace(space);
       const mayRead = !isHere || this.#mayRead(space, readers);
@@ -109,7 +120,15 @@ export class Predecessors {
     if (missing.size > 0) return { kind: 'spaces-missing', spaces: [...missing] };
     if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
     const refusal = refusalByPredecessors(update, (one) => standings.get(one) ?? 'unknown');
-    return { kind: 'ready', refusal, isAfterUnchosen };
+    return { kind: 'ready', refusal, isEarly, isAfterUnchosen };
+  }
+
+  /** For a predecessor that the sender has given up. Nobody waits for another group's answer. */
+  #hasComeAfterAll(one: Predecessor, readers: Readers | 'refused'): boolean {
+    const { space } = one;
+    if (readers === 'refused' || !this.#hasSpace(space)) return false;
+    const standing = this.#spaces.actor(space)?.standingOf(one);
+    return standing !== undefined && this.#mayRead(space, readers) === true;
   }
 
   /** The users whom the app's `access` must let read the space. Undefined: the token does. */

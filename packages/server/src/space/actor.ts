@@ -292,7 +292,7 @@ export class SpaceActor {
     const { missing } = ran;
     if (missing !== undefined) return { kind: 'spaces-missing', spaces: missing };
     if (ran.isIndexing === true) return INDEXING;
-    const decision = this.#review.of(update, ran, now);
+    const decision = this.#review.of(update, author, ran, now);
     const malformed = author.call && refusalOfArgs(decision);
     if (malformed !== undefined) return malformed;
     const { outcome } = decision;
@@ -465,7 +465,7 @@ export class SpaceActor {
     // are reported only in one more run, with the rows that have counted in the end.
     const ran = this.#decider.decide(update, author, now, { ...elsewhere, isUnwatched: true });
     if (ran.missing !== undefined) return { kind: 'spaces-missing', spaces: ran.missing };
-    const decision = this.#review.of(update, ran, now);
+    const decision = this.#review.of(update, author, ran, now);
     const { here = [], elsewhere: used = new Map<SpaceId, PartElsewhere>() } = decision;
     const plan = this.#plan(update, author.user, decision, now);
     const parts = plan.isWhole ? used : withoutEffects(used);

@@ -12,6 +12,7 @@ import { calledAt, invariant, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
+import type { Author } from './ledger/author.js';
 import { begunMs } from './ledger/history-ids.js';
 import type { RecoveredRow } from './ledger/recovered.js';
 import { NewWork } from './new-work.js';
@@ -49,10 +50,14 @@ export class Review {
   }
 
   /** Returns the decision that counts. It is the same object for nearly all updates. */
-  of<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
+  of<N extends Named>(
+    update: Update, { isEarly = false }: Author, given: Decision<N>, now: number,
+  ): Decision<N> {
     // Without `steps` no mutation has run, for example because the update is a repeat.
     if (given.steps === undefined) return this.#ofNotRun(update, given);
-    if (this.#mayBeOutOfPlace(update)) return this.#ofOutOfPlace(update, given, now);
+    if (isEarly || this.#mayBeOutOfPlace(update)) {
+      return this.#ofOutOfPlace(update, isEarly, given, now);
+    }
     const isNewWork = this.#newWork !== undefined && !this.#isText(update);
     return isNewWork ? adding(given, this.#recording(given.effects, {}, now)) : given;
   }
@@ -73,7 +78,9 @@ export class Review {
   }
 
   /** Records what the update skips, and rejects it or adds a remark if it comes too late itself. */
-  #ofOutOfPlace<N extends Named>(update: Update, given: Decision<N>, now: number): Decision<N> {
+  #ofOutOfPlace<N extends Named>(
+    update: Update, isEarly: boolean, given: Decision<N>, now: number,
+  ): Decision<N> {
     invariant(given.steps !== undefined, 'the mutation has run');
     const { awaited, lost, was } = update.context;
     const { peers, nextCsn, space } = this.#parts;
@@ -96,7 +103,7 @@ export class Review {
     const madeIn = this.madeIn(update);
     // Only its author's clock says that an unplaced update is new, so blind writes still count.
     const seemsNew = this.#isUnplaced(update) && madeIn === undefined && byId.length === 0;
-    const isOutOfOrder = given.replacesNewWork === true
+    const isOutOfOrder = isEarly || given.replacesNewWork === true
       || this.#newWork?.isReplacedBy(madeIn, given.effects, now) === true
       || this.#overtaken.disturbs(this.#gapsOfEarlierLoss(update), given.effects, now)
       || this.#overtaken.disturbs(late, seemsNew ? blind : given.effects, now);

@@ -140,13 +140,20 @@ export interface Predecessor extends UpdateId {
   readonly at: number;
   /** True if the update is rejected with its predecessor, as for `Needs`. */
   readonly isNeeded?: boolean | undefined;
-  /** Set by the sender if the server must not wait for a needed update, and why. */
+  /**
+   * Set if another device has made it. `used`: the update may have read or written its rows, so
+   * the update's author gets a conflict if the server runs the update first.
+   */
+  readonly ofPeer?: 'seen' | 'used' | undefined;
+  /** Set by the sender if the server must not wait for a needed or used update, and why. */
   readonly standing?: 'refused' | 'unknown' | undefined;
 }
 
-/** The place of an update among those of its author in other spaces. */
+/** The place of an update among those of other spaces that its author had. */
 export interface Order {
   readonly follows: readonly Predecessor[];
+  /** True if it has used the rows of more peers than it can name. Its author gets a conflict. */
+  readonly isIncomplete?: boolean | undefined;
   /** True if later updates have gone before this one. Then the server must reject it. */
   readonly isOvertaken?: boolean | undefined;
 }

@@ -60,6 +60,8 @@ export interface Sending {
   readonly keepsOrder: boolean;
   /** True if the server has got that update of another space, or will get it before the next. */
   hasSent(space: SpaceId, id: UpdateId): boolean;
+  /** True if this server takes that update of a peer from us. Undefined: it takes none. */
+  carries?(space: SpaceId, id: UpdateId): boolean;
 }
 
 /**

@@ -249,18 +249,20 @@ export function readUpdate(value: unknown): Update {
 }
 
 function readOrder(value: unknown): Order {
-  const { follows, isOvertaken } = fieldsOf(value, 'order');
+  const { follows, isOvertaken, isIncomplete } = fieldsOf(value, 'order');
   return {
     follows: list(follows, 'order', limits.needsMax, (one): Predecessor => {
       const fields = fieldsOf(one, '');
-      const { space, at, isNeeded, standing } = fields;
+      const { space, at, isNeeded, ofPeer, standing } = fields;
       return {
         space: spaceId(space, 'space'), ...idIn(fields), at: integer(at, 'at', 0, limits.atMax),
         ...(isNeeded === true && { isNeeded }),
+        ...((ofPeer === 'seen' || ofPeer === 'used') && { ofPeer }),
         ...((standing === 'refused' || standing === 'unknown') && { standing }),
       };
     }),
     ...(isOvertaken === true && { isOvertaken }),
+    ...(isIncomplete === true && { isIncomplete }),
   };
 }
 

@@ -67,7 +67,7 @@ export const isSameOutcome = (a: Outcome, b: { kind: string; index?: number }): 
  *
  * - `result`: it was recovered, and has another outcome or other rows than before.
  * - `order`: it came after newer updates, or ones whose authors had seen it, and
- *   has changed their rows.
+ *   has changed their rows. Or it came before a peer's update whose rows it has used.
  * - `unverified`: it was recovered, but its rows could not be compared.
  */
 export type Remark = 'result' | 'order' | 'unverified';

@@ -21,6 +21,8 @@ export interface Author {
   readonly signature?: string;
   /** Set if updates of other spaces have decided the outcome of this one (predecessors.ts). */
   readonly refusal?: Outcome;
+  /** True if the update runs without a peer's update from whose rows it was made. */
+  readonly isEarly?: boolean;
   /** Set for a recovered update that reads other spaces, if the operator holds new work. */
   readonly replay?: Replay | undefined;
   /** Set if the update is a call over HTTP, which no device keeps or waits for. */

@@ -11,7 +11,7 @@
  */
 import { byReplica, type Predecessor, type SpaceId, type UpdateId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-import { accessEndedBy, isOverSpaces, laneOf, spacesOf, type Placed } from './predecessors.js';
+import { accessEndedBy, isOverSpaces, laneOf, spacesOf, type Placed } from './placed.js';
 
 type RecordOf = (entry: LogEntry) => readonly Predecessor[];
 

@@ -88,7 +88,7 @@ export class PartEntry extends LogEntry {
 
 export class JointLog extends TentativeLog {
   readonly #space: SpaceId;
-  readonly #onArrival: () => void;
+  readonly #onArrival: (entries: readonly LogEntry[]) => void;
   /**
    * In the order of their stamps. Parts and updates share one sequence of ranks. Removed parts stay
    * until `compact`, like removed updates.
@@ -100,8 +100,8 @@ export class JointLog extends TentativeLog {
   /** The last result of `all`. Undefined if it must be created again. */
   #all: LogEntry[] | undefined;
 
-  /** `onArrival` is called when updates of this device enter the log other than by `push`. */
-  constructor(space: SpaceId, onArrival: () => void) {
+  /** `onArrival` is called when updates enter the log other than by `push`. */
+  constructor(space: SpaceId, onArrival: (entries: readonly LogEntry[]) => void) {
     super();
     this.#space = space;
     this.#onArrival = onArrival;
@@ -186,7 +186,7 @@ export class JointLog extends TentativeLog {
     if (arrived.length === 0) return;
     super.insert(arrived);
     this.#rankAll();
-    if (arrived.some(({ isAwaited }) => isAwaited)) this.#onArrival();
+    this.#onArrival(arrived);
   }
 
   override compact(): void {

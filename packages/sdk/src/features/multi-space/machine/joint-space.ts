@@ -11,7 +11,8 @@ import type {
   CommitEntry, Delays, Effect, Outcome, Sending, SpaceId, Update,
 } from '../../../protocol/index.js';
 import { neededElsewhere } from './needed-elsewhere.js';
-import { isOverSpaces, type Predecessors } from './predecessors.js';
+import { isOverSpaces } from './placed.js';
+import type { Predecessors } from './predecessors.js';
 import type { SendOrder } from './send-order.js';
 import type { Batch, ChangeLog, Layers, Neighbours } from '../../../replica/log/layers.js';
 import { JointLog, noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
@@ -34,7 +35,7 @@ export class JointSpace implements Neighbours, Joint {
 
   constructor(space: SpaceId, find: Joint['find'], order: AuthorOrder) {
     this.space = space;
-    this.log = new JointLog(space, () => order.predecessors.forget());
+    this.log = new JointLog(space, (entries) => order.predecessors.arrived(space, entries));
     this.#order = order;
     this.find = find;
   }

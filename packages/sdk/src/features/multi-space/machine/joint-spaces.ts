@@ -9,6 +9,8 @@ import { JointSpace } from './joint-space.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { JoinSpaces } from '../../../replica/machine.js';
 import { lacksRight } from '../../../replica/primitives/stall.js';
+import { PeerUpdates } from './peer-updates.js';
+import type { Placed } from './placed.js';
 import { Predecessors } from './predecessors.js';
 import { SendOrder } from './send-order.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
@@ -16,9 +18,13 @@ import type { SpaceReplica } from '../../../replica/space/space.js';
 
 export const joinSpaces: JoinSpaces = (machine) => {
   const { spaces } = machine;
-  const predecessors = new Predecessors(() => [...spaces].flatMap(([home, { replica }]) =>
-    replica.insides.state.layers.log.entries
-      .flatMap((entry) => (entry.isAwaited && !entry.removed ? [{ home, entry }] : []))));
+  const pending = (isAwaited: boolean): Placed[] => [...spaces].flatMap(([home, { replica }]) =>
+    replica.insides.state.layers.log.entries.flatMap((entry) =>
+      (entry.isAwaited === isAwaited && !entry.removed ? [{ home, entry }] : [])));
+  const ofPeers = new PeerUpdates(
+    () => pending(false), (space) => spaces.get(space)?.replica.insides.state.layers,
+  );
+  const predecessors = new Predecessors(() => pending(true), ofPeers);
   const sending = new SendOrder(machine, predecessors);
   const find = (space: SpaceId): Neighbour | undefined => {
     const replica = spaces.get(space)?.replica;
@@ -35,13 +41,13 @@ export const joinSpaces: JoinSpaces = (machine) => {
     newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
     neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
     opened: () => {
-      predecessors.forget();
+      predecessors.spacesChanged();
       const due = new Map<JointSpace, readonly LogEntry[]>();
       forEach((joint) => due.set(joint, joint.addLackingParts()));
       forEach((joint, { insides }) => joint.rerun(due.get(joint) ?? [], insides.settler.change));
     },
     closed: (space) => {
-      predecessors.forget();
+      predecessors.spacesChanged();
       sending.closed(space);
       forEach((joint, { insides: { settler } }) => {
         joint.closed(space, settler.change);

@@ -8,7 +8,7 @@ import type { SpaceId } from '../../../protocol/index.js';
 import { PartEntry, type Joint } from './joint-log.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import { writersOf } from '../../../replica/space/built-on.js';
-import type { Placed } from './predecessors.js';
+import type { Placed } from './placed.js';
 
 /** `run`: the first run of the new update, which is in no log yet. */
 export function neededElsewhere(

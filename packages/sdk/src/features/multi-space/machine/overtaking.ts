@@ -10,7 +10,7 @@ import { OxbowError } from '../../../protocol/index.js';
 import type { Predecessor, SpaceId, UpdateId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import { isOverSpaces, spacesOf, type Placed } from './predecessors.js';
+import { isOverSpaces, spacesOf, type Placed } from './placed.js';
 
 interface Lookups {
   predecessorsOf(entry: LogEntry): readonly Predecessor[];

@@ -1,13 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Predecessor } from '../../../protocol/index.js';
-import { Predecessors, type Placed } from './predecessors.js';
+import { PeerUpdates } from './peer-updates.js';
+import type { Placed } from './placed.js';
+import { Predecessors } from './predecessors.js';
 
 const FIRST_TAB = '13eb52d8-034e-469c-8421-4ed642c591ae';
 const SECOND_TAB = `${FIRST_TAB}_1`;
 
 test("an update follows its own tab's earlier one, although an unsaved update of another tab lies between", () => {
   const waiting: Placed[] = [];
-  const predecessors = new Predecessors(() => waiting);
+  const predecessors = new Predecessors(() => waiting, new PeerUpdates(() => [], () => undefined));
   const make = (replica: string, home: string, others: readonly string[]): readonly Predecessor[] => {
     const id = { replica, seq: 1 };
     const execution = { parts: new Map(others.map((space) => [space, {}])) };

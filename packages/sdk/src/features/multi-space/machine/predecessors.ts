@@ -1,33 +1,27 @@
 /**
- * Records in each new update which waiting updates of this device it follows: its *predecessors*.
+ * Records in each new update which pending updates it follows: its *predecessors*.
  * Two updates that use a common space must take effect in the order in which they were made. Within
  * one home, their numbers say so. Between homes only this record does, because the common space may
  * be closed here, and the updates may reach the server in a file or with a peer.
  *
- * An update names only the last update that has used each of its spaces. That one names the one
- * before it, so the record stays short.
+ * Of this device's updates, it names only the last one that has used each of its spaces. That one
+ * names the one before it, so the record stays short. peer-updates.ts finds those of other devices.
  */
 import type { Execution } from '../../../model/index.js';
-import { alternativesIn } from '../../../model/run/execute.js';
-import { namedSpaces } from '../../../model/run/other-spaces.js';
-import { workingCopy } from '../../../model/values/working-copy.js';
 import { OxbowError, profileOf } from '../../../protocol/index.js';
 import type { Predecessor, ReplicaId, SpaceId } from '../../../protocol/index.js';
 import { needsMax } from '../../../protocol/data/limits.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-
-/** A waiting update, and the space in which it was made. */
-export interface Placed {
-  readonly home: SpaceId;
-  readonly entry: LogEntry;
-}
+import type { PeerUpdates } from './peer-updates.js';
+import { accessEndedBy, isOverSpaces, laneOf, spacesOf, type Placed } from './placed.js';
 
 /** For one space: the updates that use it and that no other one follows there, by `laneOf`. */
 type Heads = Map<string, Placed>;
 
 export class Predecessors {
   readonly waiting: () => readonly Placed[];
-  /** Counts the calls of `forget`. */
+  readonly ofPeers: PeerUpdates;
+  /** Grows whenever `waiting` must be read again. */
   revision = 0;
   /** Undefined: the logs have changed, and must be read again. */
   #heads: Map<SpaceId, Heads> | undefined;
@@ -37,12 +31,24 @@ export class Predecessors {
   #derived = new WeakMap<LogEntry, readonly Predecessor[]>();
 
   /** `waiting` returns the updates of all open spaces that this device must bring to the server. */
-  constructor(waiting: () => readonly Placed[]) {
+  constructor(waiting: () => readonly Placed[], ofPeers: PeerUpdates) {
     this.waiting = waiting;
+    this.ofPeers = ofPeers;
   }
 
-  /** Call it when a space was opened or closed, or when updates have arrived in a log. */
-  forget(): void {
+  /** Call it when a space was opened or closed. */
+  spacesChanged(): void {
+    this.#forget();
+    this.ofPeers.forget();
+  }
+
+  /** Call it when updates have entered a log other than by a call in this tab. */
+  arrived(home: SpaceId, entries: readonly LogEntry[]): void {
+    if (entries.some(({ isAwaited }) => isAwaited)) this.#forget();
+    for (const entry of entries) if (!entry.isAwaited) this.ofPeers.arrived({ home, entry });
+  }
+
+  #forget(): void {
     this.#heads = undefined;
     this.revision += 1;
   }
@@ -56,7 +62,7 @@ export class Predecessors {
     // An update that has left its log without a commit no longer stands for those before it.
     const isGone = ({ entry: { removed, stage } }: Placed): boolean => removed && stage !== 'committed';
     for (const space of spacesOf(made, run)) {
-      if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.forget();
+      if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.#forget();
     }
     const heads = this.#headsOf(made, spacesOf(made, run), this.#read());
     if (entry.update.needs?.undoes !== undefined) {
@@ -70,7 +76,8 @@ export class Predecessors {
       heads.push(...there.filter((head) => !heads.includes(head)).slice(0, room));
     }
     const count = heads.length + needed.length;
-    if (count === 0 && !isOverSpaces(entry)) return;
+    const { used, seen } = this.ofPeers.followedBy(made, run);
+    if (count + used.length + seen.length === 0 && !isOverSpaces(entry)) return;
     if (count > needsMax) {
       throw new OxbowError('too-many-needed', `This follows ${count} updates of other spaces that are not committed yet. The limit is ${needsMax}. Sync first.`);
     }
@@ -79,11 +86,16 @@ export class Predecessors {
     if (needed.length > 0 && (policy === 'reject' || policy === 'review')) {
       entry.update = { ...entry.update, needs: { policy, seqs: {} } };
     }
-    const others = heads.filter((head) => !needed.some((one) => one.entry === head.entry));
-    const follows = [
-      ...others.map(nameOf), ...needed.map((one) => ({ ...nameOf(one), isNeeded: true })),
-    ];
-    entry.update = { ...entry.update, order: { follows } };
+    const isNotNeeded = (head: Placed): boolean => !needed.some((one) => one.entry === head.entry);
+    const others = heads.filter(isNotNeeded);
+    const required = [...others.map(nameOf), ...needed.map(asNeeded)];
+    // Peers must not be able to make a write fail, so their updates get only the room that is left.
+    const ofUsed = used.filter(isNotNeeded).map((one) => asOfPeer(one, 'used'));
+    const ofSeen = seen.filter(isNotNeeded).map((one) => asOfPeer(one, 'seen'));
+    const follows = [...required, ...ofUsed, ...ofSeen].slice(0, needsMax);
+    const isIncomplete = required.length + ofUsed.length > needsMax;
+    const order = isIncomplete ? { follows, isIncomplete } : { follows };
+    entry.update = { ...entry.update, order };
   }
 
   /** Call it when the new update is in its log. */
@@ -91,10 +103,11 @@ export class Predecessors {
     const all = this.#read();
     enter(all, made);
     dropFollowed(all, made, this.of(made.entry));
+    this.ofPeers.add(made);
     // `#heads` would keep large arguments in memory long after their commit.
     const { parsed } = made.entry;
     const isLarge = parsed?.kind === 'ready' && parsed.definition.argsToKeep !== undefined;
-    if (isLarge || accessEndedBy(made) || all.size > this.#sizeMax) this.forget();
+    if (isLarge || accessEndedBy(made) || all.size > this.#sizeMax) this.#forget();
   }
 
   of(entry: LogEntry): readonly Predecessor[] {
@@ -157,63 +170,18 @@ export class Predecessors {
 const NONE: readonly never[] = [];
 const SPARE_SPACES = 1_024;
 
-export const isOverSpaces = ({ parsed }: LogEntry): boolean =>
-  parsed?.kind === 'ready' && parsed.definition.spaces !== undefined;
-
-/** If the update gives up its author's right to some spaces, returns a test for these spaces. */
-export function accessEndedBy(
-  { home, entry: { parsed } }: Placed,
-): ((space: SpaceId) => boolean) | undefined {
-  if (parsed?.kind !== 'ready') return undefined;
-  const { endsAccessTo } = parsed.definition;
-  return endsAccessTo && ((space) => endsAccessTo(space, parsed.args, home));
-}
-
-/** The home, and the spaces that the update names: for its arguments, and for its alternatives. */
-export function spacesOf(placed: Placed, run = placed.entry.execution): readonly SpaceId[] {
-  const [used, fallbacks] = [spacesOfRun(placed, run), fallbackSpaces(placed)];
-  return fallbacks.length === 0 ? used : [...new Set([...used, ...fallbacks])];
-}
-
-/** The server may choose an alternative that this device has not needed to try. */
-function fallbackSpaces({ home, entry: { parsed } }: Placed): readonly SpaceId[] {
-  if (parsed?.kind !== 'ready') return NONE;
-  const { spaces, alternatives } = parsed.definition;
-  if (spaces === undefined || alternatives === undefined) return NONE;
-  const named: SpaceId[] = [];
-  try {
-    for (const args of alternativesIn(alternatives(workingCopy(parsed.args), { space: home }))) {
-      named.push(...namedSpaces(spaces, args, home));
-    }
-  } catch {
-    // If the server gets this far, it rejects the update with the same error.
-  }
-  return named;
-}
-
-function spacesOfRun({ home, entry }: Placed, run: Execution): readonly SpaceId[] {
-  const { parsed } = entry;
-  if (run.parts !== undefined && run.parts.size > 0) return [home, ...run.parts.keys()];
-  // An update that is rejected before it runs has named none. The server may still apply it.
-  const isUnnamed = parsed?.kind === 'ready' && entry.refusal !== undefined;
-  if (!isUnnamed || parsed.definition.spaces === undefined) return [home];
-  try {
-    return [home, ...namedSpaces(parsed.definition.spaces, workingCopy(parsed.args), home)];
-  } catch {
-    // The server gets the same error, and rejects the update with it.
-    return [home];
-  }
-}
-
 /** A tab has the same number in all spaces, even if the profile has different ids in them. */
 const tabOf = (replica: ReplicaId): string => replica.slice(profileOf(replica).length);
-
-/** The updates of one replica in one home are in order by their numbers. */
-export const laneOf = (home: SpaceId, replica: ReplicaId): string => `${replica} ${home}`;
 
 /** An update keeps its first id and its time when it gets a new id. */
 const nameOf = ({ home, entry: { firstId: { replica, seq }, update } }: Placed): Predecessor =>
   ({ space: home, replica, seq, at: update.at });
+
+const asOfPeer = (placed: Placed, ofPeer: Predecessor['ofPeer']): Predecessor =>
+  ({ ...nameOf(placed), ofPeer });
+
+const asNeeded = (placed: Placed): Predecessor =>
+  ({ ...(placed.entry.isAwaited ? nameOf(placed) : asOfPeer(placed, 'used')), isNeeded: true });
 
 function enter(all: Map<SpaceId, Heads>, placed: Placed): void {
   const lane = laneOf(placed.home, placed.entry.firstId.replica);

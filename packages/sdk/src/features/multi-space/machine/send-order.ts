@@ -11,6 +11,7 @@
  * | --- | --- |
  * | waits in a space that the user may no longer use | overtakes it (overtaking.ts) |
  * | is neither here nor at the server | goes without it |
+ * | is a peer's, and this device cannot bring it | goes without it (patience.ts) |
  */
 import type { Standing } from '../../../model/index.js';
 import { stallMs } from '../../../protocol/data/limits.js';
@@ -23,7 +24,9 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
 import { awaitedOutcomes } from './call-order.js';
 import { Overtaking } from './overtaking.js';
-import { accessEndedBy, type Placed, type Predecessors } from './predecessors.js';
+import { Patience } from './patience.js';
+import { accessEndedBy, type Placed } from './placed.js';
+import type { Predecessors } from './predecessors.js';
 
 /** A right that was just given needs a new token and a new connection. */
 const FORBIDDEN_MS = 5_000;
@@ -52,6 +55,9 @@ export class SendOrder implements AuthorOrder {
   readonly #doubts = new WeakMap<LogEntry, number>();
   /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
   readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
+  readonly #patience = new Patience();
+  /** Updates of peers for which an update has waited in vain. Later ones do not wait again. */
+  readonly #abandoned = new WeakSet<LogEntry>();
   /** Spaces with updates whose predecessors only the server can find. */
   readonly #asking = new Set<SpaceId>();
   /** Updates that the server has refused, because it lacks a predecessor. */
@@ -166,16 +172,37 @@ export class SendOrder implements AuthorOrder {
     const held = this.#find(one);
     if (held === undefined) return this.#ofAbsent(placed, one, link);
     if (held.isDecided === true) return 'dropped';
-    const isSent = this.#isSent({ home: space, entry: held }, link);
+    const before = { home: space, entry: held };
+    const isOwnOrder = placed.entry.isAwaited && held.isAwaited;
+    if (!isOwnOrder && this.#abandons(placed, before, link)) return without(one, 'unknown');
+    const isSent = this.#isSent(before, link);
     if (isSent && link.keepsOrder && !this.#awaitsUnsent(space, placed.home, link)) {
       const after = this.#sentAfter.get(placed.home) ?? new Map<SpaceId, LogEntry>();
       this.#sentAfter.set(placed.home, after.set(space, held));
       return { ...one, ...held.update.id };
     }
-    if (!isSent && this.#isInVain(placed, { home: space, entry: held })) {
-      return without(one, held.isAwaited ? 'refused' : 'unknown');
-    }
+    if (isOwnOrder && !isSent && this.#isInVain(placed, before)) return without(one, 'refused');
     return this.#waits(placed, space, isSent ? undefined : held);
+  }
+
+  /**
+   * For a predecessor that is here, if a peer has made one of the two. As long as this device can
+   * bring the predecessor, the update waits, however slow the link is.
+   */
+  #abandons({ home, entry }: Placed, { home: space, entry: held }: Placed, link: Sending): boolean {
+    // Only a refusal shows that a predecessor which was sent has not been executed.
+    if (entry.isAwaited) this.#asking.add(home);
+    const canBring = held.isAwaited || link.carries?.(space, held.update.id) === true;
+    const isRefused = this.#refused.has(entry)
+      || (space !== home && (this.#refusalOf(space) ?? this.stallOf(space)) !== undefined);
+    // A peer may have made up its record. Updates that wait only for lower stamps form no circle.
+    const isOlder = held.update.lamport < entry.update.lamport;
+    if (canBring && isOlder && !isRefused) return false;
+    if (this.#abandoned.has(held)) return true;
+    this.#patience.spend(home, this.#machine.now);
+    if (!this.#patience.hasRunOut(home)) return false;
+    this.#abandoned.add(held);
+    return true;
   }
 
   /**
@@ -206,6 +233,7 @@ export class SendOrder implements AuthorOrder {
       if (standing === 'stands') return 'dropped';
       if (standing === 'refused') return without(one, standing);
     }
+    if (one.ofPeer !== undefined) return this.#ofAbsentPeer(placed, one, link);
     // Only the server knows what is settled in a space that is closed here. It is asked until it
     // has refused the update for some time.
     const isAsked = link.keepsOrder && (state === undefined || this.#isSettled(one));
@@ -217,12 +245,20 @@ export class SendOrder implements AuthorOrder {
     return one;
   }
 
-  /** True if the update may go before a predecessor that is here and was not sent. */
+  /** Its author may have brought it, perhaps under a new id. Only the server can tell. */
+  #ofAbsentPeer(placed: Placed, one: Predecessor, link: Sending): Verdict {
+    const { home, entry } = placed;
+    // In its own home, the server waits for it anyway (`Context.awaited`).
+    if (one.space === home) return without(one, 'unknown');
+    if (!link.keepsOrder || this.#refused.has(entry)) this.#patience.spend(home, this.#machine.now);
+    if (this.#patience.hasRunOut(home)) return without(one, 'unknown');
+    if (!link.keepsOrder) return this.#waits(placed, one.space);
+    this.#asking.add(home);
+    return one;
+  }
+
+  /** True if an own update may go before an own predecessor that is here and was not sent. */
   #isInVain(placed: Placed, before: Placed): boolean {
-    // A peer may have made up the record, or we may be unable to bring the predecessor.
-    if (!placed.entry.isAwaited || !before.entry.isAwaited) {
-      return this.#hasGivenUp(placed, before.home);
-    }
     // `overtaking` deals with a circle through a space that the server refuses.
     const chain = this.#chainOf(placed.home);
     const [first] = chain;
@@ -257,6 +293,7 @@ export class SendOrder implements AuthorOrder {
     for (const home of this.#givenUp.keys()) {
       if (!this.#stateOf(home)?.layers.log.size) this.#givenUp.delete(home);
     }
+    this.#patience.renew((home) => (this.#stateOf(home)?.layers.log.size ?? 0) > 0);
   }
 
   /** The server does not say which update it has refused. It is the next one of some replica. */
@@ -402,6 +439,9 @@ function standingIn(state: OpenSpace['replica']['insides']['state'], one: Predec
     ? standing : 'unknown';
 }
 
-/** The update goes without this predecessor. If it is needed, the server rejects the update. */
+/**
+ * The update goes without this predecessor. If it is needed, the server rejects the update. If the
+ * update has used the rows of a peer's, the server tells its author.
+ */
 const without = (one: Predecessor, standing: 'refused' | 'unknown'): Verdict =>
-  (one.isNeeded === true ? { ...one, standing } : 'dropped');
+  (one.isNeeded === true || one.ofPeer === 'used' ? { ...one, standing } : 'dropped');

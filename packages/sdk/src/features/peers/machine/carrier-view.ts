@@ -1,12 +1,12 @@
 /** A space as a server sees it that settles signed updates, whoever brings them. */
-import type { Holder, Update } from '../../../protocol/index.js';
+import type { Holder, Sending, SpaceId, Update } from '../../../protocol/index.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SignedSpace } from './space/signed-space.js';
 
 export interface CarrierFacts {
   /** It is asked each time, because a link may take a space up before its signatures are read. */
-  readonly signed: () => SignedSpace | undefined;
+  readonly signed: (space: SpaceId) => SignedSpace | undefined;
   readonly now: () => number;
   /** The server has proofs of all ids that we have used. */
   readonly hasProved: () => boolean;
@@ -19,7 +19,7 @@ export interface CarrierFacts {
 const AUTHORS_NAMED = 16;
 
 export const carrierView = (
-  { replica }: OpenSpace, { signed, now, hasProved }: CarrierFacts,
+  { space, replica }: OpenSpace, { signed, now, hasProved }: CarrierFacts,
 ): Holder => ({
   summary: () => replica.summary(),
   lastCommits: () => replica.lastCommits(AUTHORS_NAMED),
@@ -33,10 +33,13 @@ export const carrierView = (
   entriesAfter: (csn, max) => replica.entriesAfter(csn, max),
   tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
   isToBring: (update) =>
-    replica.isToBring(update) || signed()?.updates.isBringable(update.id) === true,
-  delays: (link) => {
+    replica.isToBring(update) || signed(space)?.updates.isBringable(update.id) === true,
+  delays: (plain) => {
+    const link: Sending = {
+      ...plain, carries: (home, id) => signed(home)?.updates.isBringable(id) === true,
+    };
     const mustWait = (update: Update): boolean =>
-      !hasProved() || signed()?.updates.mustWait(update, now()) === true;
+      !hasProved() || signed(space)?.updates.mustWait(update, now()) === true;
     const { delays, layers: { neighbours } } = replica.insides.state;
     return delays?.(link, mustWait) ?? neighbours?.delays(link, mustWait)
       ?? new DelayedUpdates(mustWait);

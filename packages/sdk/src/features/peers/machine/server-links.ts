@@ -165,7 +165,7 @@ export class ServerLinks<A extends AppDefinition> {
         isAuthority: true,
         idIn: () => undefined,
         view: (open) => carrierView(open, {
-          signed: () => spaces.get(open.space), now: () => machine.now,
+          signed: (space) => spaces.get(space), now: () => machine.now,
           hasProved: () => server.toProve === 0,
         }),
       },

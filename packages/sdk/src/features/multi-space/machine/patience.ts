@@ -1,0 +1,30 @@
+/**
+ * Bounds how long the updates of a space wait for updates of peers that may never reach the server.
+ * All of them share one allowance, because a peer could otherwise hold up each of them in turn.
+ */
+import { reconnectMsMax } from '../../../protocol/data/limits.js';
+import type { SpaceId } from '../../../protocol/index.js';
+
+/** Within this time, an author who is online has connected again, and brings the update. */
+const PATIENCE_MS = reconnectMsMax;
+/** The server refuses a waiting update more often than this, so longer pauses were offline. */
+const PAUSE_MAX_MS = 6_000;
+
+export class Patience {
+  readonly #spent = new Map<SpaceId, { readonly ms: number; readonly untilMs: number }>();
+
+  /** Call it each time that an update of the space waits in doubt. */
+  spend(home: SpaceId, now: number): void {
+    const { ms = 0, untilMs = now } = this.#spent.get(home) ?? {};
+    this.#spent.set(home, { ms: ms + Math.min(now - untilMs, PAUSE_MAX_MS), untilMs: now });
+  }
+
+  hasRunOut(home: SpaceId): boolean {
+    return (this.#spent.get(home)?.ms ?? 0) >= PATIENCE_MS;
+  }
+
+  /** Gives the spaces in which nothing waits any more their whole allowance back. */
+  renew(isWaiting: (home: SpaceId) => boolean): void {
+    for (const home of this.#spent.keys()) if (!isWaiting(home)) this.#spent.delete(home);
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * Finds the pending updates of peers that a new update must follow. The context of an update names
+ * only those of its home, so it would not keep the order with a peer's update that was made in
+ * another space and uses a space in common with it.
+ *
+ * A device may hold 100,000 updates of peers, so a write must not go through the logs. It looks
+ * only at the last update of each peer that uses one of its spaces, and at the rows it touches.
+ */
+import type { Execution } from '../../../model/index.js';
+import type { SpaceId } from '../../../protocol/index.js';
+import type { Layers } from '../../../replica/log/layers.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import { PartEntry } from './joint-log.js';
+import { laneOf, spacesOf, type Placed } from './placed.js';
+
+export interface Followed {
+  /** The last update of each lane whose rows the new update may have read or written. */
+  readonly used: readonly Placed[];
+  /** Later updates in its spaces, which no earlier update of this tab has followed there. */
+  readonly seen: readonly Placed[];
+}
+
+/** The last update of a lane that uses some space. */
+interface Head extends Placed {
+  /** An own update in that space that follows it. Later ones follow that one in turn. */
+  followedBy?: LogEntry;
+}
+
+type Touched = Pick<Execution, 'reads' | 'effects'>;
+
+const NOBODY: Followed = { used: [], seen: [] };
+/** A row with more pending versions than these counts as written by all peers in its space. */
+const VERSIONS_MAX = 32;
+const SPARE_ARRIVALS = 1_024;
+
+export class PeerUpdates {
+  readonly #pending: () => readonly Placed[];
+  readonly #layersOf: (space: SpaceId) => Layers | undefined;
+  /** By space, and then by `laneOf`. Undefined: the logs must be read again. */
+  #heads: Map<SpaceId, Map<string, Head>> | undefined;
+  /** The spaces of an update are known only after its first run, so it waits here until a write. */
+  #arrived: Placed[] = [];
+  /** Settled updates stay behind in `#heads`. After so many more arrivals, it is made anew. */
+  #arrivalsLeft = 0;
+
+  /** `pending` returns the updates of all open spaces that other devices have made. */
+  constructor(pending: () => readonly Placed[], layersOf: (space: SpaceId) => Layers | undefined) {
+    this.#pending = pending;
+    this.#layersOf = layersOf;
+  }
+
+  /** Call it when a space was opened or closed. */
+  forget(): void {
+    this.#heads = undefined;
+    this.#arrived = [];
+  }
+
+  arrived(placed: Placed): void {
+    if (this.#heads === undefined) return;
+    this.#arrivalsLeft -= 1;
+    if (this.#arrivalsLeft < 0) this.forget();
+    else this.#arrived.push(placed);
+  }
+
+  /** `run`: the first run of the new update, which is in no log yet. */
+  followedBy(made: Placed, run: Execution): Followed {
+    if (this.#read().size === 0) return NOBODY;
+    const used = new Map<string, Placed>();
+    const seen = new Map<string, Placed>();
+    for (const space of spacesOf(made, run)) {
+      const isInContext = ({ home }: Placed): boolean => space === made.home && home === made.home;
+      const heads = this.#headsIn(space).filter((head) => !isInContext(head));
+      if (heads.length === 0) continue;
+      const touched = space === made.home ? run : run.parts?.get(space);
+      const writers = touched === undefined ? [] : this.#writersIn(space, touched) ?? heads;
+      for (const writer of writers) if (!isInContext(writer)) keepLast(used, writer);
+      for (const head of heads) {
+        if (head.home !== made.home && !isFollowed(head)) keepLast(seen, head);
+      }
+    }
+    const isUsed = ({ entry }: Placed, lane: string): boolean => used.get(lane)?.entry === entry;
+    return {
+      used: [...used.values()],
+      seen: [...seen].flatMap(([lane, head]) => (isUsed(head, lane) ? [] : head)),
+    };
+  }
+
+  /** Call it when the new update is in its log. */
+  add(made: Placed): void {
+    const { entry } = made;
+    for (const { space: home, replica, seq, ofPeer } of entry.update.order?.follows ?? []) {
+      if (ofPeer === undefined) continue;
+      for (const space of spacesOf(made)) {
+        const head = this.#heads?.get(space)?.get(laneOf(home, replica));
+        if (head?.entry.firstId.seq === seq) head.followedBy = entry;
+      }
+    }
+  }
+
+  /**
+   * The updates of peers that have written any version of the touched rows. Returns undefined if
+   * only a search of the log could tell that, or if the space is closed.
+   */
+  #writersIn(space: SpaceId, { reads, effects }: Touched): Placed[] | undefined {
+    const rows = [...reads.keys]
+      .flatMap(([table, keys]) => [...keys].map((key) => ({ table, key })));
+    if (rows.length + effects.length + reads.ranges.length === 0) return [];
+    const overlay = this.#layersOf(space)?.overlay;
+    if (overlay === undefined || reads.ranges.length > 0) return undefined;
+    const writers: Placed[] = [];
+    for (const { table, key } of [...rows, ...effects]) {
+      const row = overlay.written(table, key);
+      let version = row?.below(Infinity);
+      for (let count = 0; version !== undefined; count++) {
+        if (count === VERSIONS_MAX) return undefined;
+        const { entry } = version;
+        const writer = entry instanceof PartEntry
+          ? { home: entry.home, entry: entry.whole } : { home: space, entry };
+        if (!writer.entry.isAwaited && !writer.entry.removed) writers.push(writer);
+        version = row?.below(entry.rank);
+      }
+    }
+    return writers;
+  }
+
+  #headsIn(space: SpaceId): Head[] {
+    const heads = this.#read().get(space) ?? new Map<string, Head>();
+    for (const [lane, head] of heads) {
+      if (!head.entry.removed) continue;
+      if (!this.#hasEarlier(head)) heads.delete(lane);
+      else {
+        this.forget();
+        return [...this.#read().get(space)?.values() ?? []];
+      }
+    }
+    return [...heads.values()];
+  }
+
+  /** True if the update was dropped from its log, which still has earlier ones of its lane. */
+  #hasEarlier({ home, entry: { update: { id } } }: Placed): boolean {
+    const log = this.#layersOf(home)?.log;
+    const lastSeq = log?.lastSeq(id.replica);
+    if (log === undefined || lastSeq === undefined) return false;
+    return lastSeq - log.countOf(id.replica) + 1 < id.seq;
+  }
+
+  #read(): Map<SpaceId, Map<string, Head>> {
+    if (this.#heads === undefined) {
+      this.#arrived = [...this.#pending()];
+      this.#arrivalsLeft = this.#arrived.length + SPARE_ARRIVALS;
+    }
+    const all = this.#heads ??= new Map<SpaceId, Map<string, Head>>();
+    for (const placed of this.#arrived.splice(0)) {
+      if (placed.entry.removed) continue;
+      for (const space of spacesOf(placed)) {
+        const heads = all.get(space) ?? new Map<string, Head>();
+        all.set(space, heads.set(laneOf(placed.home, placed.entry.firstId.replica), { ...placed }));
+      }
+    }
+    return all;
+  }
+}
+
+/** An update that has left its log without a commit no longer stands for those before it. */
+const isFollowed = ({ followedBy }: Head): boolean =>
+  followedBy !== undefined && (!followedBy.removed || followedBy.stage === 'committed');
+
+function keepLast(all: Map<string, Placed>, placed: Placed): void {
+  const { replica, seq } = placed.entry.firstId;
+  const lane = laneOf(placed.home, replica);
+  if (seq > (all.get(lane)?.entry.firstId.seq ?? 0)) all.set(lane, placed);
+}
