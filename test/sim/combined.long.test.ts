@@ -1,12 +1,12 @@
 /** Simulates features together. `npm run sim -- --world combined --seeds A..B` runs more seeds. */
 import { test } from 'vitest';
-import { COUNTED_CHECKS } from './checks/coverage.js';
+import { USUAL_CHECKS } from './checks/coverage.js';
 import type { Feature } from './combined.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
 test.each([1, 11, 21])('features that are on together keep every guarantee with ten random seeds from %i on', (from) =>
-  mustHold(from, from + 9, WORLDS['combined'], COUNTED_CHECKS));
+  mustHold(from, from + 9, WORLDS['combined'], USUAL_CHECKS));
 
 test('tabs keep every guarantee while spaces are erased', () =>
   mustHold(1, 4, { combined: 1, servers: 1, browsers: 1, features: ['erasure', 'several spaces', 'closed spaces', 'undo stack'] }));

@@ -302,13 +302,19 @@ class Run {
       moments.check(truths, orders, this.#coverage['strict serializability']);
     }
     for (const part of this.#parts) part.check();
-    for (const [space, { entries, histories }] of this.#setting.truths) {
-      this.#setting.shown.check(space, entries, this.#coverage, new Set(histories.flatMap(({ erasedEntries }) => erasedEntries)));
-    }
+    this.#checkShown();
     if (swarm.serverless?.moves === true) this.#moveToServer();
     // The primary of a group does lose commits when its power fails.
     const [alarm] = swarm.serverless?.powerLoss ? [] : this.#setting.alarms;
     if (alarm !== undefined) throw new Violation('a server that has lost nothing stalls nobody', alarm);
+  }
+
+  #checkShown(): void {
+    const { truths, shown } = this.#setting;
+    const erased = new Set([...truths.values()].flatMap(({ histories }) => histories.flatMap(({ erasedEntries }) => erasedEntries)));
+    const commits = new Map([...truths].map(([space, { entries }]) => [space, entries]));
+    for (const [space, entries] of commits) shown.check(space, entries, this.#coverage, erased);
+    shown.checkAcross(commits, this.#coverage, erased);
   }
 
   checkIdleLinks(): void {

@@ -2,12 +2,12 @@
  * Simulates shared text and watches. `npm run sim -- --world text --seeds A..B` runs more seeds.
  */
 import { test } from 'vitest';
-import { COUNTED_CHECKS } from './checks/coverage.js';
+import { USUAL_CHECKS } from './checks/coverage.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
 test('a simulation with a shared text and watches keeps every guarantee', () =>
-  mustHold(1, 30, WORLDS['text'], COUNTED_CHECKS));
+  mustHold(1, 30, WORLDS['text'], USUAL_CHECKS));
 
 test('a change of a block follows its words past a line that was replaced', () =>
   mustHold(75_200_161, 75_200_161, WORLDS['text']));

@@ -2,6 +2,7 @@
 import { HEALING } from './healing.js';
 import { NO_MONEY } from './money.js';
 import { MORNING } from './morning.js';
+import { SHARED_MONEY } from './sharing.js';
 import type { Scene } from './swarm.js';
 
 /** Servers stop mutations, build each index row by row, and give each first load the rows. */
@@ -38,6 +39,16 @@ export const MESH_RESTORE: Scene = {
   servers: 1, programs: 3, browsers: 0, peers: 1, combined: 1, features: ['restore'], idle: 0,
 };
 
+/** Peers write to each other's rows from different homes, and often have no server. */
+export const MESH_ACROSS: Scene = {
+  programs: 3, peers: 1, sharing: 1, idle: 0, outage: 'none',
+  faults: {
+    turmoilMs: 8_000, mutateEveryMs: 900, burst: 1, titleChars: 0,
+    money: { ...SHARED_MONEY, gifts: 0.8 }, sharing: { posts: 0.1, unopened: 0.2 },
+    mesh: { meetEveryMs: 100, aloneEveryMs: 0, aloneFromMs: 1_000, skewMs: 0 },
+  },
+};
+
 /** Commits expire while devices are away, and a restarted server has only those that are left. */
 export const EXPIRY = { keptMs: 400, servers: { crashEveryMs: 2_000 } };
 
@@ -53,6 +64,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   phone: PHONE,
   mesh: { servers: 1, browsers: 0, peers: 1, reads: 1 },
   'mesh-restore': MESH_RESTORE,
+  'mesh-across': MESH_ACROSS,
   morning: MORNING,
   healing: HEALING,
   combined: { combined: 1, reads: 1 },

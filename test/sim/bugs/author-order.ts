@@ -1,6 +1,8 @@
-/** Planted bugs in the order of one author's updates across spaces. */
+/** Planted bugs in the order of updates across spaces. */
+import { FOLLOWS_ACROSS } from '../checks/shown.js';
 import { SHARED_MONEY, type Sharing } from '../sharing.js';
 import type { Scene } from '../swarm.js';
+import { MESH_ACROSS } from '../worlds.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const order = 'packages/sdk/src/features/multi-space/machine';
@@ -38,7 +40,7 @@ const bugs: readonly ListedBug[] = [
     name: 'predecessors-of-the-home-only',
     what: 'two updates that meet only in a third space may change places there',
     breaks: "an author's updates take effect in their order in every space",
-    file: `${order}/predecessors.ts`,
+    file: `${order}/placed.ts`,
     find: 'return [home, ...run.parts.keys()];',
     put: 'return [home];',
   },
@@ -59,8 +61,8 @@ const bugs: readonly ListedBug[] = [
     what: 'an update is applied although it needs a rejected update of another space',
     breaks: 'an update that depends on a rejected one of another space is rejected, and no other',
     file: `${order}/predecessors.ts`,
-    find: '({ ...nameOf(one), isNeeded: true })',
-    put: 'nameOf(one)',
+    find: '...needed.map(asNeeded)',
+    put: '...needed.map(nameOf)',
   },
   {
     name: 'predecessor-always-stands',
@@ -101,6 +103,26 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   },
 ];
 
+const bugsAmongPeers: readonly ListedBug[] = [
+  {
+    name: 'peers-are-no-predecessors',
+    what: "an update does not record that it follows a peer's update with another home",
+    breaks: FOLLOWS_ACROSS,
+    file: `${order}/peer-updates.ts`,
+    find: 'if (this.#read().size === 0) return NOBODY;',
+    put: 'return NOBODY;',
+  },
+  {
+    name: 'peers-are-not-awaited',
+    what: "an update does not wait for a peer's update that it follows, and its author is not told",
+    breaks: FOLLOWS_ACROSS,
+    file: `${order}/send-order.ts`,
+    find: "this.#abandons(placed, before, link)) return without(one, 'unknown');",
+    put: "true) return 'dropped';",
+  },
+];
+
 export const AUTHOR_ORDER_BUGS: readonly PlantedBug[] = [
   ...inScene(OFFLINE, bugs), ...inScene({ ...OFFLINE, servers: 3, partitions: 4 }, bugsBetweenGroups),
+  ...inScene({ ...MESH_ACROSS, servers: 1, browsers: 0 }, bugsAmongPeers),
 ];

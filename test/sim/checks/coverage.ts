@@ -12,11 +12,15 @@ const UNITS = {
   'linearizable reads': 'reads',
   'a confirmed result stays': 'confirmed updates',
   'an update follows what its author saw': 'updates',
+  'an update follows what its author saw in other homes': 'pairs of updates with a common row',
 } as const;
 
 export type CountedCheck = keyof typeof UNITS;
 // reason: these are the keys of the literal above.
 export const COUNTED_CHECKS = Object.keys(UNITS) as readonly CountedCheck[];
+
+/** The checks that find work in any run with many features. The other one needs a busy mesh. */
+export const USUAL_CHECKS = COUNTED_CHECKS.filter((check) => check !== 'an update follows what its author saw in other homes');
 
 /** What one check has done. It is plain data, so that a worker thread can send it. */
 export interface Tally {

@@ -9,9 +9,11 @@ import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { canonical, Violation } from './checkers.js';
 import { count, type Coverage } from './coverage.js';
+import { commitIn, ofUsers, rowsIn, seenAcross, type SeenAcross } from './seen-across.js';
 
 export const STAYS = 'a confirmed result stays';
 export const FOLLOWS = 'an update follows what its author saw';
+export const FOLLOWS_ACROSS = 'an update follows what its author saw in other homes';
 const GONE = 'its device is gone, or has forgotten the space';
 const ERASED = 'its commit was erased';
 const COUNTED = 'its device no longer kept it, and said how many updates were lost';
@@ -32,6 +34,7 @@ interface Made {
   readonly device: string;
   /** What its author had seen: so many commits of each history, and these pending updates. */
   readonly saw: { readonly commits: ReadonlyMap<readonly CommitEntry[], number>; readonly pending: readonly string[] };
+  readonly sawAcross: readonly SeenAcross[];
   /** The rows that it changed on its author's screen. */
   readonly attempt: readonly string[];
   /** The commits with which it was shown as committed, each in its list of commits. */
@@ -81,8 +84,11 @@ export class ShownChecks {
     const pending = names.filter((_, at) => shown[at]?.own === false && shown[at].effects.length > 0);
     // People remember what they were shown before a recovery, and expect it to come back first.
     const lost = isRecoveringHistory(replica.insides.state.history) ? this.#seen.get(`${device} ${space}`) ?? [] : [];
+    const { layers } = replica.insides.state;
+    const entry = layers.log.get(id);
     const made: Made = {
       name, device, saw: { commits: new Map([...lost, [commits, replica.isLoaded ? replica.csn : 0]]), pending }, attempt: rowsIn(shown[index]?.effects ?? []),
+      sawAcross: entry === undefined ? [] : seenAcross(space, layers, entry),
       confirmed: new Map(), conflicts: new Map(), isNewWork, isForgotten: false,
     };
     this.#in(space).set(name, made);
@@ -167,6 +173,34 @@ export class ShownChecks {
       }
     }
     coverage[FOLLOWS].examined += this.#in(space).size;
+  }
+
+  /** Call it like `check`, but once for all spaces. It counts pairs of updates. */
+  checkAcross(all: ReadonlyMap<string, readonly CommitEntry[]>, coverage: Coverage, erased: ReadonlySet<CommitEntry | undefined>): void {
+    const finals = new Map([...all].map(([space, commits]) => [space, firstCommits(commits)]));
+    for (const [laterHome, made] of this.#made) {
+      for (const later of made.values()) {
+        const ofLater = finals.get(laterHome)?.get(later.name);
+        if (ofLater === undefined || !hasApplied(ofLater)) continue;
+        for (const { update, home, space, rows } of later.sawAcross) {
+          const name = nameOf(update);
+          const ofEarlier = finals.get(home)?.get(name);
+          const commits = all.get(space) ?? [];
+          const earlierThere = ofEarlier && commitIn(space, commits, home, ofEarlier);
+          const laterThere = commitIn(space, commits, laterHome, ofLater);
+          if (ofEarlier === undefined || earlierThere === undefined) continue;
+          // An update that has found nothing to change in that space has no commit there.
+          const isReversed = laterThere === undefined ? isLaterInTime(ofEarlier, ofLater) : earlierThere.csn > laterThere.csn;
+          const row = rowsIn(earlierThere.effects).find((one) => rows.includes(one));
+          const isTold = [...later.conflicts.values()].some((one) => warnsOfOrder(one, ofLater))
+            || [...this.#in(home).get(name)?.conflicts.values() ?? []].some(({ record }) => record.outcome.kind === 'rolled-back');
+          if (!isReversed || row === undefined || isTold) count(coverage[FOLLOWS_ACROSS]);
+          else if (later.isForgotten) count(coverage[FOLLOWS_ACROSS], GONE);
+          else if (erased.has(ofLater) || erased.has(ofEarlier)) count(coverage[FOLLOWS_ACROSS], ERASED);
+          else throw new Violation(FOLLOWS_ACROSS, `${later.name} of ${later.device} in ${laterHome} saw ${name} from ${home}, which then overwrote ${row} in ${space}`);
+        }
+      }
+    }
   }
 
   /** A device gives up its oldest commits first, so it may lack none after one that it keeps. */
@@ -303,8 +337,7 @@ const isDeletedAlready = ({ table, key, row }: Effect, before: readonly CommitEn
   row === null && before.flatMap(({ effects }) => effects).findLast((one) => one.table === table && one.key === key)?.row === null;
 
 const hasApplied = ({ outcome }: CommitEntry): boolean => outcome.kind !== 'rejected';
-const ofUsers = (effects: readonly Effect[]): Effect[] => effects.filter(({ table }) => !/^(\.|oxbowJob)/.test(table));
-const rowsIn = (effects: readonly Effect[]): string[] => ofUsers(effects).map(({ table, key }) => `${table}/${key}`);
+const isLaterInTime = (a: CommitEntry, b: CommitEntry): boolean => (a.timestampUs ?? 0) > (b.timestampUs ?? Infinity);
 
 const resultOf = (entry: CommitEntry | undefined): string =>
   (entry === undefined ? 'missing' : canonical([entry.outcome, ofUsers(entry.effects)]));
