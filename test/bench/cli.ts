@@ -22,6 +22,7 @@ import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
 import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
+import { measurePeerWrites } from './peer-writes.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measurePhone } from './phone.js';
 import { measureSignatures } from './signatures.js';
@@ -91,6 +92,7 @@ const benches: Readonly<Record<string, Bench>> = {
   client: measureClient,
   large: (flags) => documented('large', (options) => measureLarge({ ...flags, ...options }))(flags),
   peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
+  'peer-writes': measurePeerWrites,
   phone: measurePhone,
   signatures: measureSignatures,
   group: documented('group', measureGroup),
