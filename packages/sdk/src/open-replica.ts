@@ -63,7 +63,8 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
   readonly offline?: boolean;
   /**
    * Whether to keep working in memory if the store cannot be used, which `health.storage` then
-   * shows. Default: true.
+   * shows. Default: true, but a `file` or `sqlite` store that cannot be opened is an error unless
+   * you pass true.
    */
   readonly fallbackToMemory?: boolean;
   /**
@@ -85,7 +86,7 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
  *
  * Errors: `platform-unsupported`, `bad-argument`, `bad-app`, `storage-missing`, `store-in-use`,
  * `store-newer`, `store-damaged`, `bad-server-url` for a path outside a web page, and
- * `store-unavailable` (only if `fallbackToMemory` is false).
+ * `store-unavailable` (see `fallbackToMemory`).
  *
  * @example
  * ```ts
@@ -133,7 +134,7 @@ export async function openReplica<A extends AppDefinition>(
   ]);
   const config: HostConfig<A> = {
     app: wholeApp,
-    storage, user, offline, fallbackToMemory, transports, clock,
+    storage, user, offline, fallbackToMemory, signal, transports, clock,
     entropy: peers?.entropy ?? entropy,
     extend: (host) => {
       peers?.extend?.(host);

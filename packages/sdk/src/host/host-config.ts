@@ -43,9 +43,11 @@ export interface HostConfig<A extends AppDefinition = AppDefinition> {
   readonly user?: string | null | undefined;
   /**
    * Continue in memory if the store cannot be opened (`store-unavailable`) or is lost. Default:
-   * true.
+   * true, except when a storage that `isRequired` is opened.
    */
   readonly fallbackToMemory?: boolean | undefined;
+  /** Ends the wait for a store that another process has open. */
+  readonly signal?: AbortSignal | undefined;
   /** Start without connecting. Default: false. */
   readonly offline?: boolean | undefined;
   /** Adds to the machine before it opens spaces and connects. */

@@ -197,16 +197,16 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   start(done: Done<void>): void {
     invariant(this.phase === 'new', explain('a host starts once'));
     this.phase = 'starting';
-    this.config.storage.open((opened) => {
+    const { storage, signal, fallbackToMemory = !storage.isRequired, startsAnyway } = this.config;
+    storage.open((opened) => {
       if (opened.ok) return this.useStore(opened.value, done);
-      const { fallbackToMemory, startsAnyway = false } = this.config;
       const isUnavailable = startsAnyway || opened.error.code === 'store-unavailable';
-      if (!isUnavailable || fallbackToMemory === false) {
+      if (!isUnavailable || !fallbackToMemory) {
         this.phase = 'closed';
         return done(opened);
       }
       this.goOnInMemory(opened.error, (store) => this.useStore(store, done));
-    });
+    }, signal);
   }
 
   /**

@@ -194,7 +194,8 @@ function listen(path: string): Promise<net.Server> {
   return new Promise((listening, reject) => {
     const server = net.createServer((socket) => {
       socket.on('error', () => socket.destroy());
-      socket.end(String(process.pid));
+      // A process that is stopped while it asks would otherwise keep us from releasing the lock.
+      socket.end(String(process.pid), () => socket.destroy());
     });
     // Later errors are about single connections that could not be accepted. The lock still holds
     // then, because the other process sees that somebody listens.

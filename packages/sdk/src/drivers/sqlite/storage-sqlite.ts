@@ -53,6 +53,7 @@ const inUse = new Set<unknown>();
 export function sqlite(db: SqliteDatabase): Storage {
   const connection = connectionTo(db);
   return {
+    isRequired: true,
     open: (done) => tell<Store>(openStore(db, connection), unavailable, done),
     destroy: (done) => tell(destroyStore(db, connection), unavailable, done),
   };

@@ -5,6 +5,7 @@
  */
 import { chmodSync, existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Lmdb from 'lmdb';
 import { OxbowError } from '../../protocol/index.js';
 import {
@@ -25,6 +26,12 @@ export interface FileOptions {
    * a power cut. On Windows, updates are always saved as with `strict`.
    */
   readonly durability?: 'strict' | 'relaxed';
+  /**
+   * If true and another process has the store open, `openReplica` waits until that process closes
+   * it or ends, instead of failing with `store-in-use`. To limit the wait, pass `openReplica` a
+   * `signal`. Default: false.
+   */
+  readonly waitForLock?: boolean;
 }
 
 type Result<T> = Parameters<Done<T>>[0];
@@ -37,6 +44,8 @@ const FORMAT_KEY = keyBytes(0, 'format');
 const RIGHTS = { permissionsMode: 0o600 };
 /** Increase this when the file's content changes in a way that older versions would misread. */
 const FORMAT = 1;
+/** A killed process tells nobody, so a waiting one asks for the lock again after this time. */
+const LOCK_RETRY_MS = 25;
 
 /**
  * Stores a replica in a folder on this machine, which is created if necessary. It needs the package
@@ -63,6 +72,7 @@ class FileStorage implements Storage {
   readonly #folder: string;
   readonly #options: FileOptions;
   readonly chunks: FolderChunks;
+  readonly isRequired = true;
 
   constructor(folder: string, options: FileOptions) {
     this.#folder = folder;
@@ -71,8 +81,8 @@ class FileStorage implements Storage {
     this.chunks = folderChunks(files, options.durability !== 'relaxed', (cause) => brokenError(files, cause));
   }
 
-  open(done: Done<Store>): void {
-    this.#openStore().then(
+  open(done: Done<Store>, signal?: AbortSignal): void {
+    this.#openInTurn(signal).then(
       (store) => done(succeeded(store)),
       (cause: unknown) => done(failed(unavailable(this.#folder, cause))),
     );
@@ -98,6 +108,19 @@ class FileStorage implements Storage {
       const result = removeStore(path);
       await lock.release();
       return result;
+    }
+  }
+
+  async #openInTurn(signal: AbortSignal | undefined): Promise<FileStore> {
+    for (;;) {
+      try {
+        return await this.#openStore();
+      } catch (error) {
+        const isInUse = error instanceof OxbowError && error.code === 'store-in-use';
+        if (!isInUse || this.#options.waitForLock !== true) throw error;
+        await sleep(LOCK_RETRY_MS);
+        if (signal?.aborted === true) throw error;
+      }
     }
   }
 

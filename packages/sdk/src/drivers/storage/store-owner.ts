@@ -85,6 +85,6 @@ function inUse(path: string, holder: string): OxbowError {
   return new OxbowError(
     'store-in-use',
     `Cannot open the store file '${path}' as ${who}${where} has it open. ` +
-      'Stop that process, close its replica, or use another path.',
+      'Close its replica, use another path, or take turns with file(path, { waitForLock: true }).',
   );
 }
