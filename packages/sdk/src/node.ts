@@ -1,5 +1,7 @@
 /** Everything that index.ts exports, and the drivers that only Node has. */
 import { mkdirSync } from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { keysFile } from './features/peers/drivers/keys-file.js';
@@ -33,11 +35,22 @@ export function server(
   urls: string | readonly string[], options: ServerOptions = {},
 ): Transport {
   const withHttp = { ...options, loadHttp: async () => httpLinks };
-  return socketTransport(urls, withHttp, (to, protocol) => new WebSocket(to, protocol, {
+  return socketTransport(urls, withHttp, openSocket, zlibReader);
+}
+
+/** On a dead connection, `ws` would keep the process alive for 30 s after the replica's `close`. */
+const SOCKET_CLOSE_MS = 500;
+
+function openSocket(url: string, protocol: string): WebSocket {
+  const options = {
     maxPayload: limits.frameBytesMax,
     perMessageDeflate: false,
     handshakeTimeout: limits.connectTimeoutMs,
-  }), zlibReader);
+    closeTimeout: SOCKET_CLOSE_MS,
+    // Without an agent, `ws` connects directly. These two follow `NODE_USE_ENV_PROXY`.
+    agent: /^wss:/i.test(url) ? https.globalAgent : http.globalAgent,
+  };
+  return new WebSocket(url, protocol, options);
 }
 
 /** The options of {@link nodePeers}. */
