@@ -15,6 +15,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import { memory, openReplica, server, type OpenOptions, type Replica } from '@oxbow/sdk/node';
 import { createServer, type Authorized, type OxbowServer, type ServerOptions } from '@oxbow/server';
 import { expect, onTestFinished } from 'vitest';
+import { closeAtOnce } from '../../packages/server/src/app-tests/users.js';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { freePort } from '../bench/free-ports.js';
 import { BadLink, type LinkQuality } from './bad-link.js';
@@ -99,7 +100,7 @@ export class Stage<A extends AppDefinition> {
       app: this.app, user, storage: memory(), onReport: (error) => this.reports.push({ user, error }), ...options,
       sync: [server(link?.url ?? this.url, { token: user }), ...sync],
     });
-    this.#opened.push(device);
+    this.#opened.push({ close: () => closeAtOnce(device) });
     return device;
   }
 

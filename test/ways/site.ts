@@ -11,6 +11,7 @@ import type { Transport } from '@oxbow/sdk';
 import { memory, openReplica, server, type OpenOptions, type Receipt, type Replica } from '@oxbow/sdk/node';
 import { SignJWT } from 'jose';
 import { expect } from 'vitest';
+import { closeAtOnce } from '../../packages/server/src/app-tests/users.js';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { saveBackup } from '../../packages/server/src/backup/backup-file.js';
 import type { S3Options } from '../../packages/server/src/drivers/files/s3-options.js';
@@ -118,7 +119,7 @@ export class Site {
   }
 
   async endTest(): Promise<void> {
-    await Promise.all(this.#devices.splice(0).map((device) => device.close()));
+    await Promise.all(this.#devices.splice(0).map(closeAtOnce));
   }
 
   path(name: string): string {

@@ -191,8 +191,9 @@ export class Client<A extends AppDefinition> {
           return { kind: 'refused', ...work };
         }
       }
+      // The user has given up whatever could not be saved or sent, so closing must not wait for it.
+      replica?.[INSIDES].closing.begin();
       this.#end(user);
-      // The user has given up whatever could not be saved.
       await Promise.allSettled([replica?.close()]);
       await destroyStorage(storage);
       return { kind: 'signed-out' };

@@ -2,7 +2,9 @@
 export {
   defineApp, each, mutation, reject, Rejection, table, unchecked, withServerRules, words,
 } from './model/index.js';
-export type { SpacesOptions, SpacesPage } from './api/features.js';
+export type {
+  RejectedUpdate, SpacesOptions, SpacesPage, Synced, SyncOptions,
+} from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
 export type {
   AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MergeContext, MutationContext,

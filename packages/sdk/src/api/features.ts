@@ -10,9 +10,9 @@ import type { Page } from '../host/page.js';
 import type { ReplicaHost } from '../host/replica-host.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
 import type {
-  BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
+  BundleHeader, Outcome, OxbowError, SpaceId, Summary, UpdateId, Value,
 } from '../protocol/index.js';
-import type { SpaceReplica } from '../replica/space/space.js';
+import type { PendingUpdate, SpaceReplica } from '../replica/space/space.js';
 import type { SpaceHealth } from './health.js';
 import type { LendingParts } from './lending.js';
 import type { NewPresence } from './presence.js';
@@ -60,6 +60,50 @@ export interface StoredSpaces {
   stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void;
   forget<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
   discard<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
+  syncNow<A extends AppDefinition>(
+    parts: CallParts<A>, goal: SyncGoal, options: SyncOptions,
+  ): Promise<Synced>;
+  /** Resolves to undefined if all pending work has reached the server. */
+  deliver<A extends AppDefinition>(parts: CallParts<A>, timeoutMs: number): Promise<unknown>;
+  deliverBeforeClose<A extends AppDefinition>(parts: CallParts<A>): Promise<void>;
+}
+
+/** What was pending and open when `replica.sync` was called, before its code had loaded. */
+export interface SyncGoal {
+  readonly pending: readonly (readonly [SpaceId, readonly PendingUpdate[]])[];
+  readonly open: readonly SpaceId[];
+}
+
+/** The options of `replica.sync`. */
+export interface SyncOptions extends Waiting {
+  /**
+   * Keeps trying for this many milliseconds, even if the server is down. Without it, the call gives
+   * up as soon as the server refuses or can't be reached, or after 30 seconds without progress.
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The result of `replica.sync`. */
+export interface Synced {
+  /**
+   * The updates that were pending at the call, and that the server has rejected. They are also in
+   * their space's `conflicts`, along with those that were rejected earlier.
+   */
+  readonly rejected: readonly RejectedUpdate[];
+}
+
+/** An update that the server has rejected, as `replica.sync` returns it. */
+export interface RejectedUpdate {
+  /** The name of its space. */
+  readonly space: SpaceId;
+  /** The ID of the update. */
+  readonly id: UpdateId;
+  /** The name of the mutation. */
+  readonly name: string;
+  /** The arguments of the call. */
+  readonly args: Value;
+  /** The rejection, with its `code` and `detail`. */
+  readonly outcome: Extract<Outcome, { readonly kind: 'rejected' }>;
 }
 
 /** A space that is open for the time of one call. */

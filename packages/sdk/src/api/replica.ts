@@ -6,12 +6,13 @@ import { explain } from '../protocol/data/explain.js';
 import * as limits from '../protocol/data/limits.js';
 import type { SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
-import { Closing, type PastOptions, type Waiting } from '../host/closing.js';
+import { Closing, closeUnsaved, type PastOptions, type Waiting } from '../host/closing.js';
 import { Across, type AcrossFeature, type LiveNames } from './across.js';
+import { mustBeOptions } from './arguments.js';
 import type { ConnectedPeers } from './connected-peers.js';
 import type {
-  CallParts, Features, Imported, ImportOptions, SpacesOptions, SpacesPage, Transacted,
-  TransactOptions,
+  CallParts, Features, Imported, ImportOptions, SpacesOptions, SpacesPage, Synced, SyncOptions,
+  Transacted, TransactOptions,
 } from './features.js';
 import { seenIn, Session } from './guarantees.js';
 import { badSpace, spaceClosed } from '../host/host-errors.js';
@@ -84,8 +85,12 @@ export class Replica<A extends AppDefinition> {
   }
 
   /** Only for other entries of this package. It may change at any time. @hidden */
-  get [INSIDES](): CallParts<A> & { readonly writeListeners: Set<WriteListener<A>> } {
-    return { ...this.#callParts(), writeListeners: this.#writeListeners };
+  get [INSIDES](): CallParts<A> & {
+    readonly writeListeners: Set<WriteListener<A>>;
+    readonly features: Features;
+  } {
+    const { features } = this.#parts;
+    return { ...this.#callParts(), writeListeners: this.#writeListeners, features };
   }
 
   /** Only for `@oxbow/sdk/inspector`. It may change at any time. */
@@ -310,6 +315,33 @@ export class Replica<A extends AppDefinition> {
     return listSpaces(this.#callParts(), pattern, options);
   }
 
+  /**
+   * Syncs now, and resolves when the server has committed or rejected every update that is pending,
+   * all files are uploaded, and the open spaces have caught up. This includes the work of earlier
+   * runs and other tabs, even in closed spaces. It returns the updates that were rejected. See
+   * docs/node.md.
+   *
+   * If it can't finish, it rejects with `sync-incomplete`, whose `cause` has the code of the
+   * reason. The work stays pending, and the replica keeps trying to send it. Other errors:
+   * `bad-argument`, `part-unavailable`, `replica-closed`, or the signal's reason.
+   *
+   * @example
+   * ```ts
+   * const { rejected } = await replica.sync({ timeoutMs: 10_000 });
+   * ```
+   */
+  async sync(options: SyncOptions = {}): Promise<Synced> {
+    mustBeOptions(options, explain('replica.sync({ timeoutMs })'));
+    this.#closing.check();
+    this.#closing.writeDrafts();
+    // An update may be decided while the code loads, and its rejection must still be returned.
+    const pending = [...this.#parts.page.present.machine.spaces]
+      .map(([space, { replica }]) => [space, replica.pending()] as const);
+    const open = [...this.#spaces.keys()];
+    const { syncNow } = await this.#parts.features.storedSpaces();
+    return syncNow(this.#callParts(), { pending, open }, options);
+  }
+
   /** Disconnects until you call `goOnline()` or the app restarts. Reads and writes keep working. */
   goOffline(): void {
     this.#closing.check();
@@ -432,6 +464,9 @@ export class Replica<A extends AppDefinition> {
    * Disconnects, saves any unsaved changes and closes the store. After that, calls that write or
    * wait fail with `replica-closed`. Calling `close` again returns the same promise.
    *
+   * A replica in memory first delivers its pending work to its server, for as long as that makes
+   * progress, and reports what is left as `close-unsaved`. Call `goOffline()` first to skip this.
+   *
    * Errors: `close-unsaved` if the last changes could not be saved in time.
    */
   close(): Promise<void> {
@@ -441,8 +476,26 @@ export class Replica<A extends AppDefinition> {
 
   #close(): Promise<void> {
     // The store may have been deleted, and then nothing can be written.
-    if (this.#closing.isOpen) this.#closing.writeDrafts();
+    const { isOpen } = this.#closing;
+    if (isOpen) this.#closing.writeDrafts();
     this.#closing.begin();
+    if (!isOpen || !this.#wouldLoseWork()) return this.#closeHost();
+    const { features, onReport } = this.#parts;
+    return features.storedSpaces()
+      .then(({ deliverBeforeClose }) => deliverBeforeClose(this.#callParts()))
+      .catch((cause: OxbowError) => onReport(closeUnsaved(cause)))
+      .then(() => this.#closeHost());
+  }
+
+  /** True if the store ends with this replica, and has work that a server could still get. */
+  #wouldLoseWork(): boolean {
+    const { isLeaderTab, storage, machine, unshared, files } = this.#parts.page.present;
+    if (!isLeaderTab || storage.kind !== 'memory' || this.offline || !machine.links[0]) return false;
+    return unshared.unsynced + (files?.health()?.unsynced ?? 0) > 0
+      || [...machine.spaces.values()].some(({ hasWork }) => hasWork);
+  }
+
+  #closeHost(): Promise<void> {
     this.#parts.onClose();
     return promised<void>((done) => this.#parts.page.close((closed) => {
       this.#closing.end();

@@ -24,7 +24,7 @@ interface Reporting {
 const LOOK_MS = 100;
 
 /** Refusals that concern only one space. */
-const REFUSALS: ReadonlySet<string> = new Set([
+export const REFUSALS: ReadonlySet<string> = new Set([
   'forbidden', 'access-failed', 'space-too-large', 'too-many-replicas', 'user-quota-used',
   'update-newer', 'app-older', 'migration-stopped',
 ]);

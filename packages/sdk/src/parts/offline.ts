@@ -11,6 +11,7 @@ import { comeBack } from '../features/page-cache/page-return.js';
 import { forget } from '../features/stored-spaces/forget.js';
 import { stored } from '../features/stored-spaces/stored.js';
 import { discard, tendStoredSpaces } from '../features/stored-spaces/stored-spaces.js';
+import { deliver, deliverBeforeClose, syncNow } from '../features/stored-spaces/sync-now.js';
 import { reportStalls } from '../host/stall-report.js';
 import { provide } from '../host/on-demand.js';
 // See host/on-demand.ts.
@@ -18,5 +19,5 @@ export {} from '../host/replica-host.js';
 
 export const part = provide('offline', {
   waitForSeen, streamReader, unsyncedFiles, exportBundle, importBundle, comeBack, forget, stored,
-  discard, tendStoredSpaces, reportStalls, httpLinks,
+  discard, tendStoredSpaces, reportStalls, httpLinks, syncNow, deliver, deliverBeforeClose,
 });

@@ -128,6 +128,8 @@ export interface FilesExtension extends Extension {
    */
   pin(space: SpaceId, fetches: boolean): boolean;
   readonly partsMoved?: number;
+  /** Why the last attempt to upload one of the unsent files has failed. */
+  readonly uploadError?: Stall | undefined;
   stop(): void;
 }
 

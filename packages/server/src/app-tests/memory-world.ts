@@ -10,7 +10,7 @@ import { createVerifier } from '../drivers/tokens/auth.js';
 import { servePage, type PageServer } from '../in-page/engine/page-server.js';
 import { PageStore, type Done } from '../in-page/engine/page-store.js';
 import {
-  authorized, BACKEND, tokenOf, type DeviceOptions, type Devices, type Users,
+  authorized, BACKEND, closeAtOnce, tokenOf, type DeviceOptions, type Devices, type Users,
 } from './users.js';
 import { VirtualClock } from './virtual-clock.js';
 
@@ -77,7 +77,7 @@ export class MemoryWorld<A extends AppDefinition> implements Devices<A> {
 
   /** The server needs no end: it holds only memory, and its timers are virtual. */
   async close(): Promise<void> {
-    await this.clock.during(Promise.all(this.#replicas.map((replica) => replica.close())));
+    await this.clock.during(Promise.all(this.#replicas.map(closeAtOnce)));
   }
 }
 

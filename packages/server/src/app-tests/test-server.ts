@@ -11,7 +11,7 @@ import { createServer } from '../host/create-server.js';
 import type { ServerOptions } from '../host/server-options.js';
 import { settle } from './settle.js';
 import {
-  authorized, BACKEND, tokenOf, type DeviceOptions, type Devices, type Users,
+  authorized, BACKEND, closeAtOnce, tokenOf, type DeviceOptions, type Devices, type Users,
 } from './users.js';
 
 /** A test may move the date far ahead, which must not end its users' connections. */
@@ -89,7 +89,7 @@ export async function testServer<A extends AppDefinition>(
 
   async function close(): Promise<void> {
     try {
-      await Promise.all(replicas.map((replica) => replica.close()));
+      await Promise.all(replicas.map(closeAtOnce));
     } finally {
       await node.close();
       removePath(data);

@@ -1,5 +1,5 @@
 /** The users of a test. They need no account: a token names the user, and the test the rights. */
-import type { OpenOptions, Replica } from '@oxbow/sdk';
+import { OxbowError, type OpenOptions, type Replica } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { Authorized } from '../drivers/tokens/authorize.js';
 
@@ -24,6 +24,17 @@ export interface Devices<A extends AppDefinition> {
   readonly device: (user: string, options?: DeviceOptions<A>) => Promise<Replica<A>>;
   /** Opens a replica of the user `backend` with the right `all` to every space, for `transact`. */
   readonly backend: () => Promise<Replica<A>>;
+}
+
+/** Closes a device at the end of a test, without waiting for work that nobody needs any more. */
+export function closeAtOnce<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
+  try {
+    replica.goOffline();
+  } catch (error) {
+    // The test may have closed the device itself.
+    if (!(error instanceof OxbowError && error.code === 'replica-closed')) throw error;
+  }
+  return replica.close();
 }
 
 export const BACKEND = 'backend';

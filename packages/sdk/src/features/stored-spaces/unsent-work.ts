@@ -5,6 +5,7 @@
 import { INSIDES } from '../../api/insides.js';
 import type { Replica } from '../../api/replica.js';
 import type { AppDefinition } from '../../model/index.js';
+import { OxbowError } from '../../protocol/index.js';
 
 /** The work that exists only on this device, in all spaces and tabs. */
 export interface UnsentWork {
@@ -52,15 +53,22 @@ export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Prom
 /** Gives a connected replica a moment to send its work, so that the user isn't warned in vain. */
 export async function untilSent<A extends AppDefinition>(replica: Replica<A>): Promise<void> {
   const { health } = replica;
-  const { closing, page } = replica[INSIDES];
+  const parts = replica[INSIDES];
+  const { closing, page, features, report } = parts;
   if (closing.isOpen) closing.writeDrafts();
-  if (page.present.channel !== undefined) await until(replica, () => false, TABS_MS);
-  // An update that a peer or a node has stored can still be rejected.
-  const isUndecided = (): boolean =>
-    [...page.present.machine.spaces.values()].some((open) => open.replica.stages.hasUnsettled);
-  const isOver = (): boolean =>
-    !health.online || (health.unsynced === 0 && !health.files?.unsynced && !isUndecided());
-  return until(replica, isOver, SEND_MS_MAX);
+  const hasTabs = page.present.channel !== undefined;
+  if (hasTabs) await until(replica, () => false, TABS_MS);
+  if (!closing.isOpen || !health.online) return;
+  try {
+    const { deliver } = await features.storedSpaces();
+    if (await deliver(parts, SEND_MS_MAX) !== undefined) return;
+  } catch (error) {
+    // The work is counted anyway, so the user is still warned.
+    if (!(error instanceof OxbowError)) throw error;
+    if (closing.isOpen) report(error);
+  }
+  // The leader tab sends its new count after the commits.
+  if (hasTabs) await until(replica, () => health.unsynced === 0, TABS_MS);
 }
 
 function until<A extends AppDefinition>(

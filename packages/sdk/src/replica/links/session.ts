@@ -247,6 +247,11 @@ export class Session {
     return this.#state.kind === 'live';
   }
 
+  /** True while an attempt to connect is under way. */
+  get isTrying(): boolean {
+    return ['asking', 'connecting', 'greeting'].includes(this.#state.kind);
+  }
+
   /** The protocol version of the live link. */
   get version(): number | undefined {
     return this.#state.kind === 'live' ? this.#state.welcome.version : undefined;

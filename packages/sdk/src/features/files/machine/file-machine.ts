@@ -244,6 +244,13 @@ export class FileMachine implements FilesExtension {
     return this.#server.partsMoved;
   }
 
+  get uploadError(): Progress['error'] {
+    for (const [place, { error }] of this.#progress) {
+      if (error !== undefined && this.#copies.all.get(place)?.isUnsent === true) return error;
+    }
+    return undefined;
+  }
+
   state(space: SpaceId, id: FileId): FileState {
     const server = stateOnServer(this.#machine.space(space), id);
     const copy = this.#copies.of(space, id);

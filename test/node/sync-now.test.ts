@@ -1,0 +1,137 @@
+/** `replica.sync`, with a real server. */
+import { files } from '@oxbow/sdk/files';
+import { file, memory, openReplica, tabs } from '@oxbow/sdk/node';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { Stage } from '../stage/stage.js';
+import { addTasks, app, idsOnServer } from './task-app.js';
+
+const incomplete = (code: string, message = '') =>
+  ({ code: 'sync-incomplete', cause: { code }, message: expect.stringContaining(message) });
+
+describe('sync', () => {
+  test('sends the updates and files of an earlier run in closed spaces, and returns the rejections', async () => {
+    const stage = await Stage.start(app);
+    const bob = await stage.device('bob');
+    await addTasks(bob, 'home', 'milk');
+    await bob.sync();
+    const storage = file(stage.path('ann'));
+    const earlier = await stage.device('ann', { storage, offline: true });
+    await addTasks(earlier, 'home', 'milk', 'tea');
+    const work = await earlier.open('work');
+    const photo = await files(work).add(new Blob(['a photo']));
+    work.mutate.add({ id: 'report', photo });
+    await earlier.close();
+
+    const ann = await stage.device('ann', { storage });
+    const { rejected } = await ann.sync();
+    expect(rejected).toMatchObject([
+      { space: 'home', name: 'add', args: { id: 'milk' }, outcome: { kind: 'rejected', code: 'taken' } },
+    ]);
+    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.close();
+    expect(await idsOnServer(stage, 'home')).toEqual(['milk', 'tea']);
+    expect(files(await bob.open('work')).state(photo).server).toBe('missing');
+    await bob.sync();
+    expect(files(await bob.open('work')).state(photo).server).toBe('stored');
+  });
+
+  test('ends although the program keeps writing', async () => {
+    const stage = await Stage.start(app);
+    const ann = await stage.device('ann', { link: await stage.link({ roundTripMs: 40 }) });
+    const home = await ann.open('home');
+    const first = home.mutate.add({ id: 'first' });
+    const writing = setInterval(() => home.mutate.add({ id: crypto.randomUUID() }), 2);
+    await ann.sync().finally(() => clearInterval(writing));
+    expect(first.stage).toBe('committed');
+  });
+
+  test('fails with the reason while the server is down, and connects at once when it is back', async () => {
+    const stage = await Stage.start(app);
+    await stage.stop();
+    const ann = await stage.device('ann');
+    await addTasks(ann, 'home', 'milk', 'tea');
+    await expect(ann.sync()).rejects.toMatchObject(incomplete('not-connected', '2 updates'));
+    await expect(ann.sync({ timeoutMs: 300 })).rejects.toMatchObject(incomplete('not-connected', 'ECONNREFUSED'));
+    await stage.restart();
+    expect(await ann.sync()).toEqual({ rejected: [] });
+    expect(await idsOnServer(stage, 'home')).toEqual(['milk', 'tea']);
+  });
+
+  test('with a timeout waits for a server that starts later', async () => {
+    const stage = await Stage.start(app);
+    await stage.stop();
+    const ann = await stage.device('ann');
+    await addTasks(ann, 'home', 'milk');
+    const synced = ann.sync({ timeoutMs: 120_000 });
+    await expect(ann.sync()).rejects.toMatchObject(incomplete('not-connected'));
+    await stage.restart();
+    expect(await synced).toEqual({ rejected: [] });
+  });
+
+  test('names a refused token, and succeeds as soon as the server accepts it', async () => {
+    let isKnown = false;
+    const authorize = (user = '') => (isKnown ? { user, spaces: ['home'] } : undefined);
+    const stage = await Stage.start(app, { server: { auth: { authorize } } });
+    const ann = await stage.device('ann');
+    await addTasks(ann, 'home', 'milk');
+    await expect(ann.sync()).rejects.toMatchObject(incomplete('token-invalid', '1 update.'));
+    isKnown = true;
+    expect(await ann.sync()).toEqual({ rejected: [] });
+  });
+
+  test('names a missing right after it has sent the work of the other spaces', async () => {
+    const stage = await Stage.start(app, { rightsOf: () => ({ home: 'rw' }) });
+    const ann = await stage.device('ann');
+    await addTasks(ann, 'secret', 'plan');
+    await addTasks(ann, 'home', 'milk');
+    await expect(ann.sync()).rejects.toMatchObject(incomplete('forbidden', '1 update.'));
+    expect(await idsOnServer(stage, 'home')).toEqual(['milk']);
+  });
+
+  test('ends with its signal, its timeout or the replica while the server does not answer', async () => {
+    const stage = await Stage.start(app);
+    const link = await stage.link();
+    const ann = await stage.device('ann', { link, storage: file(stage.path('ann')) });
+    await ann.open('home');
+    await ann.sync();
+    link.holdsAnswers = true;
+    const untilClosed = expect(ann.sync()).rejects.toMatchObject({ code: 'replica-closed' });
+    await expect(ann.sync({ signal: AbortSignal.timeout(20) })).rejects.toMatchObject({ name: 'TimeoutError' });
+    await expect(ann.sync({ timeoutMs: 20 })).rejects.toMatchObject(incomplete('no-progress'));
+    await ann.close();
+    await untilClosed;
+  });
+
+  test('fails without a server, after goOffline, and with a timeout that is no number', async () => {
+    const stage = await Stage.start(app);
+    const alone = await openReplica({ app, storage: memory() });
+    onTestFinished(() => alone.close());
+    const offline = await stage.device('ann', { offline: true });
+    for (const replica of [alone, offline]) await addTasks(replica, 'home', 'milk');
+    await expect(alone.sync({ timeoutMs: 1e9 })).rejects.toMatchObject(incomplete('not-connected', 'has no server'));
+    await expect(offline.sync({ timeoutMs: 1e9 })).rejects.toMatchObject(incomplete('offline'));
+    await expect(offline.sync({ timeoutMs: NaN })).rejects.toMatchObject({ code: 'bad-argument' });
+  });
+
+  test("in a tab that isn't the leader covers the work of the other tabs", async () => {
+    const stage = await Stage.start(app);
+    const bob = await stage.device('bob');
+    await addTasks(bob, 'home', 'milk');
+    await bob.close();
+    await stage.stop();
+    const storage = memory();
+    const browser = new MemoryTabs();
+    const newTab = () => stage.device('ann', { storage, sync: [tabs({ driver: browser.tab(setImmediate) })] });
+    const leader = await newTab();
+    const follower = await newTab();
+    await (await leader.open('home')).mutate.add({ id: 'milk' }).until('saved');
+    await addTasks(follower, 'work', 'report');
+    await expect(follower.sync()).rejects.toMatchObject(incomplete('not-connected', '2 updates'));
+
+    const synced = follower.sync({ timeoutMs: 120_000 });
+    await stage.restart();
+    expect((await synced).rejected).toMatchObject([{ space: 'home', args: { id: 'milk' } }]);
+    expect(await idsOnServer(stage, 'work')).toEqual(['report']);
+  });
+});
