@@ -21,7 +21,7 @@ afterEach(() => void vi.useRealTimers());
 
 /** One kind of link. An open link answers frames, and ends if its network stops working. */
 function wire(via: 'websocket' | 'http') {
-  const state = { behaviour: 'works' as Behaviour, attempts: 0, open: new Set<() => void>() };
+  const state = { behaviour: 'works' as Behaviour, attempts: 0, open: new Set<() => void>(), openMs: 50, answer: PONG };
   const connect: Connect = (events) => {
     const { behaviour } = state;
     state.attempts++;
@@ -30,11 +30,11 @@ function wire(via: 'websocket' | 'http') {
     state.open.add(end);
     let answers = ANSWERS[behaviour] ?? Infinity;
     const link: Link = {
-      via, close: end, send: () => answers-- > 0 && later(50, () => events.received(PONG)),
+      via, close: end, send: () => answers-- > 0 && later(50, () => events.received(state.answer)),
     };
     if (behaviour === 'mute' && via === 'websocket') later(limits.helloTimeoutMs, () => events.received(LATE));
     if (behaviour === 'refused') end();
-    else if (behaviour !== 'hangs') later(behaviour === 'slow' ? 2 * limits.socketPatienceMs : 50, () => events.opened(link));
+    else if (behaviour !== 'hangs') later(behaviour === 'slow' ? 2 * limits.socketPatienceMs : state.openMs, () => events.opened(link));
     return () => state.open.delete(end);
   };
   const become = (behaviour: Behaviour): void => {
@@ -152,6 +152,62 @@ describe('the choice between a socket and HTTP', () => {
     http.become('mute');
     vi.advanceTimersByTime(3 * limits.socketPatienceMs);
     expect([seen.via, seen.attempts]).toEqual(['websocket', 2]);
+  });
+
+  it('waits for a socket that is late only because the network is slow', () => {
+    const { socket, http, seen, start } = client();
+    const roundTripMs = 2_000;
+    socket.state.openMs = 3 * roundTripMs;
+    http.state.openMs = roundTripMs;
+    start();
+    vi.advanceTimersByTime(socket.state.openMs + 100);
+    expect([seen.via, seen.attempts, http.state.open.size]).toEqual(['websocket', 1, 0]);
+  });
+
+  it('tries a socket again if sockets have worked, and only HTTP finds that the network is back', () => {
+    const { socket, seen, start } = client();
+    start();
+    vi.advanceTimersByTime(1_000);
+    socket.become('refused');
+    vi.advanceTimersByTime(1_010);
+    expect(socket.state.attempts).toBe(2);
+    socket.become('works');
+    vi.advanceTimersByTime(200);
+    expect([seen.via, seen.attempts]).toEqual(['websocket', 2]);
+  });
+
+  it('stays with sockets that carry a download from one tunnel to the next', () => {
+    const { socket, http, seen, start } = client();
+    socket.become('only greets');
+    socket.state.answer = 'a'.repeat(50_000);
+    start();
+    vi.advanceTimersByTime(SETTLED_MS);
+    expect(seen.attempts).toBeGreaterThan(3);
+    expect(http.state.attempts).toBe(0);
+  });
+
+  it('no longer blames sockets for their silence if HTTP falls silent too', () => {
+    const { socket, http, seen, start } = client();
+    socket.become('only greets');
+    http.become('only greets');
+    start();
+    while (seen.via !== 'http') vi.advanceTimersByTime(100);
+    while (seen.via === 'http') vi.advanceTimersByTime(100);
+    vi.advanceTimersByTime(2_000);
+    expect(seen.via).toBe('websocket');
+  });
+
+  it.each(['hangs', 'mute'] as const)('replaces a link over HTTP before it shows as offline, if each socket "%s"', (behaviour) => {
+    const { socket, seen, start } = client();
+    socket.become(behaviour);
+    start();
+    for (let renewal = 0; renewal < 3; renewal++) {
+      vi.advanceTimersByTime(SETTLED_MS);
+      seen.stop?.();
+      start();
+      vi.advanceTimersByTime(limits.resumeMs / 4);
+      expect(seen.via).toBe('http');
+    }
   });
 
   it('stays with sockets after one of them has fallen silent', () => {
