@@ -4,10 +4,11 @@
  * a request arrive seconds after its successors.
  */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { PollingSocket } from '../../packages/sdk/src/drivers/transport/polling-socket.js';
+import { newPollMemory, PollingSocket } from '../../packages/sdk/src/drivers/transport/polling-socket.js';
+import { LinkMemory } from '../../packages/server/src/drivers/client-links/link-memory.js';
 import { LinkTable } from '../../packages/server/src/drivers/client-links/link-table.js';
+import { readQuery } from '../../packages/server/src/drivers/client-links/poll-request.js';
 import { KEY_CHARS, PolledLink, type Poll } from '../../packages/server/src/drivers/client-links/polled-link.js';
-import { StrangerMemory } from '../../packages/server/src/drivers/client-links/stranger-memory.js';
 import { seeds } from '../chance.js';
 import { Random } from '../sim/world/random.js';
 
@@ -20,7 +21,8 @@ afterEach(() => void vi.useRealTimers().unstubAllGlobals());
 
 const end = () => ({ sent: [] as string[], received: [] as string[], closed: [] as string[] });
 
-function connect(random: Random, faultChance: number) {
+/** A released server may not resize batches. It then ignores sizes, and names none. */
+function connect(random: Random, faultChance: number, resizes: boolean) {
   const near = end();
   const far = end();
   const table = new LinkTable({
@@ -29,14 +31,17 @@ function connect(random: Random, faultChance: number) {
     accept: () => ({ received: (frame) => far.received.push(frame), closed: (code) => far.closed.push(code) }),
   });
   let isForgotten = false;
-  const link = new PolledLink({ address: '', table, strangers: new StrangerMemory(1e6), forget: () => { isForgotten = true; } });
+  const link = new PolledLink({
+    address: '', table, memory: new LinkMemory(1e8), linkNumber: 1, crowdedOut: () => undefined, forget: () => { isForgotten = true; },
+  });
   link.start();
   link.letIn();
+  const answerTo = (took: number | undefined) => (took === undefined ? { closed: 'bad-request' } : { ...(resizes && { took }) });
   const serve = (step: string, body: string, poll: Poll): void => {
     const [way, number] = step.split('-');
-    if (way === 'open') poll.answer({ link: 'a', key: link.key });
+    if (way === 'open') poll.answer({ link: 'a-b', key: link.key, resizes });
     else if (isForgotten) poll.answer({ closed: 'link-closed' });
-    else if (way === 'up') poll.answer(link.upload(Number(number), body.slice(KEY_CHARS)) ? {} : { closed: 'bad-request' });
+    else if (way === 'up') poll.answer(answerTo(link.upload(Number(number), body.slice(KEY_CHARS))));
     else if (!link.poll(Number(number), poll)) poll.answer({ closed: 'bad-request' });
   };
   const later = (task: () => void, meanMs = 30): void => void setTimeout(task, random.exponential(meanMs));
@@ -50,7 +55,10 @@ function connect(random: Random, faultChance: number) {
     if (isHit) failures.set(step, failed + 1);
     const fail = (): void => reject(new TypeError('Failed to fetch'));
     const give = (status: number, text: string): void => later(() => resolve({ status, text: async () => text }));
+    const read = readQuery(url).step;
+    const batch = read?.way === 'down' ? read.batch : undefined;
     const poll: Poll = {
+      batch,
       answer(content) {
         const text = JSON.stringify({ to: `${name}/${step}`, ...content });
         if (fault === 'answer lost') later(fail);
@@ -62,7 +70,7 @@ function connect(random: Random, faultChance: number) {
     signal.throwIfAborted();
     signal.addEventListener('abort', fail);
     if (fault === 'request lost') return later(fail);
-    if (fault === 'late copy') later(() => serve(step, body, { answer: () => undefined }), 1_000);
+    if (fault === 'late copy') later(() => serve(step, body, { batch, answer: () => undefined }), 1_000);
     later(() => {
       serve(step, body, poll);
       if (fault !== 'cut while held') return;
@@ -70,7 +78,9 @@ function connect(random: Random, faultChance: number) {
       later(fail);
     });
   }));
-  const socket = new PollingSocket('wss://sync.example/sync', { uploadChars: 2_048 });
+  const memory = newPollMemory();
+  for (const size of [memory.up, memory.down]) size.reduceTo(random.pick([2_048, 8_192, 32_768]));
+  const socket = new PollingSocket('wss://sync.example/sync', memory);
   socket.onmessage = ({ data }) => near.received.push(String(data));
   socket.onclose = ({ code, reason }) => near.closed.push(`${code} ${reason}`);
   return { near, far, socket, link };
@@ -79,11 +89,11 @@ function connect(random: Random, faultChance: number) {
 test('frames arrive once and in order however requests are delayed, and a closed link leaves no timer', async () => {
   for (const seed of seeds(100)) {
     const random = new Random(seed);
-    const { near, far, socket, link } = connect(random, random.pick([0.1, 0.5]));
+    const { near, far, socket, link } = connect(random, random.pick([0.1, 0.5]), random.chance(0.8));
     const isClosedByClient = random.chance(0.5);
     await vi.advanceTimersByTimeAsync(2_000);
     const send = (from: typeof near): void => {
-      const frame = `${from.sent.length}${'😀"é'.repeat(1_000 ** random.unit())}`;
+      const frame = `${from.sent.length}${'😀"é'.repeat(10_000 ** random.unit())}`;
       from.sent.push(frame);
       (from === near ? socket : link).send(frame);
     };

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { memory, openReplica, server, type ServerOptions } from '@oxbow/sdk/node';
 import { expect, test, type TestContext } from 'vitest';
 import { app } from '../spaces/cards-app.js';
+import { BadLink } from '../stage/bad-link.js';
 import { Stage, type StageOptions } from '../stage/stage.js';
 import { WebProxy } from '../stage/web-proxy.js';
 
@@ -110,6 +111,33 @@ test.concurrent('a long update passes a firewall that blocks large requests', as
   const { proxy, device } = await behindProxy(context);
   proxy.faultOf = (_url, body) => (body.length > 8_192 ? 'block page' : undefined);
   expect(await (await device()).put('roof', randomBytes(15_000).toString('hex'))).toBe('applied');
+}, 90_000);
+
+test.concurrent('a device loads and writes over HTTP although its connections break after every 40 kB', async (context) => {
+  const { stage, proxy } = await behindProxy(context);
+  const bob = await (await stage.device('bob')).open('team');
+  const title = (bytes: number): string => randomBytes(bytes).toString('base64');
+  for (let count = 0; count < 30; count++) await bob.mutate.put({ id: `${count}`, title: title(7_500) }).until('committed');
+  const link = await BadLink.to(proxy.url, { cutEveryBytes: 40_000 });
+  context.onTestFinished(() => link.close());
+  const ann = await (await stage.device('ann', { link })).open('team');
+  await context.expect.poll(() => ann.query((tx) => tx.card.all().length), PATIENT).toBe(30);
+  expect(await ann.mutate.put({ id: 'long', title: title(150_000) }).until('committed')).toMatchObject({ kind: 'applied' });
+  expect(ann.health.links[0]?.via).toBe('http');
+  expect(link.bytes.up + link.bytes.down).toBeLessThan(3_000_000);
+}, 90_000);
+
+test.concurrent('devices that load at once take turns if the memory for links is too small, and the log names the limit', async (context) => {
+  const { stage, proxy, logged } = await behindProxy(context, { server: { limits: { httpLinksBytesMax: 1_500_000 } } });
+  const bob = await (await stage.device('bob')).open('team');
+  for (let count = 0; count < 40; count++) {
+    await bob.mutate.put({ id: `${count}`, title: randomBytes(7_500).toString('base64') }).until('committed');
+  }
+  const link = await BadLink.to(proxy.url, { bytesPerSecond: 1_000_000 });
+  context.onTestFinished(() => link.close());
+  const pupils = await Promise.all(Array.from({ length: 8 }, async (_, at) => (await stage.device(`pupil${at}`, { link })).open('team')));
+  await context.expect.poll(() => pupils.map((space) => space.query((tx) => tx.card.all().length)), PATIENT).toEqual(pupils.map(() => 40));
+  expect(logged('http-links-full')).toMatchObject([{ fields: { message: expect.stringContaining('httpLinksBytesMax') } }]);
 }, 90_000);
 
 test.concurrent('either side can switch the fallback off', async (context) => {

@@ -1,7 +1,7 @@
 /** The laws and limits of a link over HTTP, with both drivers but without a replica or a node. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { server } from '@oxbow/sdk/node';
 import type { Link } from '../../packages/sdk/src/drivers/transport/transport.js';
@@ -21,7 +21,7 @@ interface End<L> {
   readonly closed: string[];
 }
 
-async function start(options: Partial<LinkTableOptions> = {}) {
+async function start(options: Partial<LinkTableOptions> = {}, bytesMax = 100_000_000) {
   const accepted: End<ServerLink>[] = [];
   const table = new LinkTable({
     greetingBytesMax: 10_000, frameBytesMax: 2_000_000, bufferedBytesMax: 8_000_000, bufferedBytesInAllMax: 100_000_000,
@@ -32,7 +32,7 @@ async function start(options: Partial<LinkTableOptions> = {}) {
       return { received: (frame) => end.frames.push(frame), closed: (code) => end.closed.push(code) };
     },
   });
-  const polling = new PollingHttp(table, { isOff: false, misrouted: () => undefined });
+  const polling = new PollingHttp(table, { bytesMax, misrouted: () => undefined, crowdedOut: () => undefined });
   const unused = (): never => expect.unreachable();
   const http = await listenHttp({
     host: '127.0.0.1', port: 0, connectionsMax: 100, upgrade: socketLinks(table),
@@ -111,6 +111,160 @@ test('a link ends if its requests keep failing', async () => {
   proxy.faultOf = () => 'foreign JSON';
   near.link.send('a');
   await expect.poll(() => near.closed, PATIENT).toEqual([expect.stringMatching(/^code 1006: .*status 403/)]);
+});
+
+describe('the size of a batch', () => {
+  const LONG = 'a'.repeat(600_000);
+
+  async function opened() {
+    const scene = await start();
+    const { near, far } = await scene.pair();
+    far.link.letIn?.();
+    /** Sends a frame in one direction, and returns how many requests it has needed. */
+    const carry = async (way: 'up' | 'down', frame: string): Promise<number> => {
+      const [from, to] = way === 'up' ? [near, far] : [far, near];
+      const requestsBefore = scene.proxy.requests.length;
+      to.frames.length = 0;
+      from.link.send(frame);
+      await expect.poll(() => to.frames.length + near.closed.length, PATIENT).toBe(1);
+      expect(near.closed).toEqual([]);
+      expect(to.frames[0] === frame).toBe(true);
+      return scene.proxy.requests.slice(requestsBefore).filter((url) => url.includes(`step=${way}`)).length;
+    };
+    return { ...scene, carry };
+  }
+
+  test.each(['up', 'down'] as const)('grows on a good network (%s)', async (way) => {
+    const { carry } = await opened();
+    // Batches of the first size would need 19.
+    expect(await carry(way, LONG)).toBeLessThan(12);
+  });
+
+  test.each(['up', 'down'] as const)('shrinks until it gets through without ending the link, and grows back (%s)', async (way) => {
+    const { proxy, carry } = await opened();
+    await carry(way, LONG);
+    proxy.faultOf = (_url, body) => (body.length > 10_000 ? 'request lost' : undefined);
+    proxy.answerBytesMax = 10_000;
+    // The smallest batches would need 40.
+    expect(await carry(way, LONG.slice(0, 80_000))).toBeLessThan(25);
+    proxy.faultOf = () => undefined;
+    proxy.answerBytesMax = Infinity;
+    await carry(way, LONG);
+    expect(await carry(way, LONG)).toBeLessThan(12);
+  });
+
+  test('stays when a proxy answers that there are too many requests', async () => {
+    const { proxy, carry } = await opened();
+    const sizes: number[] = [];
+    proxy.faultOf = (url, body) => (url.includes('step=up') && sizes.push(body.length) <= 2 ? 'too many requests' : undefined);
+    await carry('up', LONG.slice(0, 30_000));
+    expect(sizes).toEqual([sizes[0], sizes[0], sizes[0]]);
+  });
+
+  test('is small for a client that names none, whose repeats get the same frames', async () => {
+    const { accepted, post } = await start();
+    const { link, key } = await post('step=open');
+    const poll = async (number: number) => (await post(`link=${link}&step=down-${number}`, key)).parts;
+    accepted[0]?.link.send('first');
+    expect(await poll(0)).toEqual(['tfirst', '']);
+    accepted[0]?.link.send(LONG);
+    expect(await poll(0)).toEqual(['tfirst', '']);
+    expect(await poll(1)).toEqual([`t${LONG}`.slice(0, 32 * 1_024)]);
+    expect(await post(`link=${link}&batch=40000-1000&step=down-2`, key)).toMatchObject({ status: 409 });
+  });
+});
+
+test.each<[string, (url: string) => string]>([
+  ['adds a parameter', (url) => `${url}&trace=1&step=proxy`],
+  ['sorts the parameters', (url) => `/sync?${url.slice('/sync?'.length).split('&').sort().reverse().join('&')}`],
+])('a link works behind a proxy that %s', async (_what, rewrite) => {
+  const { proxy, pair } = await start();
+  proxy.rewrite = rewrite;
+  const { near, far } = await pair();
+  near.link.send('up');
+  far.link.send('down');
+  await expect.poll(() => [far.frames, near.frames], PATIENT).toEqual([['up'], ['down']]);
+});
+
+describe('when the memory for links is full', () => {
+  const BYTES_MAX = 4_000_000;
+  /** It counts as a tenth of the memory. */
+  const PAGE = 'a'.repeat(195_000);
+
+  async function crowd() {
+    const { accepted, port, post } = await start({}, BYTES_MAX);
+    const join = async (user: string) => {
+      const { link: name, key } = await post('step=open');
+      const far = accepted.at(-1) ?? expect.unreachable();
+      far.link.letIn?.(Infinity, user);
+      /** Sends the beginning of a request, and leaves its connection open. */
+      const begin = (step: string, body: string, length: number): void => {
+        const socket = connect(port, '127.0.0.1').on('error', () => undefined);
+        onTestFinished(() => void socket.destroy());
+        socket.write(`POST /sync?poll=a&link=${name}&step=${step} HTTP/1.1\r\nHost: a\r\n`
+          + `Content-Length: ${key.length + length}\r\n\r\n${key}${body}`);
+      };
+      return { ...far, begin, post: (step: string, body = '') => post(`link=${name}&step=${step}`, key + body) };
+    };
+    const ends = async (): Promise<string[]> => {
+      await new Promise(setImmediate);
+      return accepted.map(({ closed }) => closed.join());
+    };
+    return { join, ends };
+  }
+
+  test('the newest loads give way, so that earlier ones can finish, and small frames still pass', async () => {
+    const { join, ends } = await crowd();
+    for (let count = 0; count < 14; count++) (await join(`pupil ${count}`)).link.send(PAGE.slice(1_000 * count));
+    const writer = await join('teacher');
+    writer.link.send('commit');
+    expect(await writer.post('down-0')).toMatchObject({ parts: ['tcommit', ''] });
+    expect(await ends()).toEqual([...Array(10).fill(''), ...Array(4).fill('server-busy'), '']);
+  });
+
+  test('a user who takes more than a share gives way to later ones', async () => {
+    const { join, ends } = await crowd();
+    for (let count = 0; count < 10; count++) (await join('greedy')).link.send(PAGE);
+    for (const user of ['ann', 'bob']) (await join(user)).link.send(PAGE);
+    expect(await ends()).toEqual([...Array(8).fill(''), 'server-busy', 'server-busy', '', '']);
+  });
+
+  test('frames that the client has confirmed no longer count', async () => {
+    const { join, ends } = await crowd();
+    const ann = await join('ann');
+    for (let count = 0; count < 80; count++) {
+      ann.link.send(PAGE.slice(0, 32_000));
+      await ann.post(`down-${count}`);
+      await ann.post(`up-${count}`, JSON.stringify({ parts: ['', PAGE.slice(0, 32_000)] }));
+    }
+    expect(await ends()).toEqual(['']);
+  });
+
+  type Joined = Awaited<ReturnType<Awaited<ReturnType<typeof crowd>>['join']>>;
+  test.each<[string, number, (greedy: Joined) => unknown]>([
+    ['unfinished frames', 12, (greedy) => greedy.post('up-0', JSON.stringify({ parts: [PAGE] }))],
+    ['unfinished bodies', 6, (greedy) => greedy.begin('up-0', 'a'.repeat(900_000), 1_000_000)],
+  ])('%s count', async (_what, links, misuse) => {
+    const { join, ends } = await crowd();
+    await join('ann');
+    for (let count = 0; count < links; count++) await misuse(await join('greedy'));
+    await expect.poll(ends, PATIENT).toContain('server-busy');
+    expect((await ends())[0]).toBe('');
+  });
+
+  test('requests that a client has left open count, even after others have replaced them', async () => {
+    const { accepted, port, post } = await start({}, 500_000);
+    const { link, key } = await post('step=open');
+    accepted[0]?.link.letIn?.(Infinity, 'greedy');
+    for (let count = 0; count < 40 && accepted[0]?.closed.length === 0; count++) {
+      const socket = connect(port, '127.0.0.1').on('error', () => undefined);
+      onTestFinished(() => void socket.destroy());
+      socket.write(`POST /sync?poll=a&link=${link}&step=up-0 HTTP/1.1\r\nHost: a\r\nX-Long: ${'a'.repeat(15_000)}\r\n`
+        + `Content-Length: 1000\r\n\r\n${key}`);
+      await post('step=down-0');
+    }
+    await expect.poll(() => accepted[0]?.closed, PATIENT).toEqual(['server-busy']);
+  });
 });
 
 test('a link has the limits of a socket for strangers, long frames and slow readers', async () => {

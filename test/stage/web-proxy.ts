@@ -11,7 +11,8 @@ import { buffer } from 'node:stream/consumers';
 export const FAULTS = [
   'request lost', 'answer lost', 'answer cut short', 'request repeated', 'answer repeated', 'error page', 'block page', 'foreign JSON',
 ] as const;
-export type Fault = typeof FAULTS[number];
+/** A client pauses after `too many requests`, so tests don't draw that one at random. */
+export type Fault = typeof FAULTS[number] | 'too many requests';
 
 interface Answer {
   readonly status: number;
@@ -30,6 +31,10 @@ export class WebProxy {
   sockets: 'removed' | 'passed' | 'ignored' | 'muted' | 'muted later' = 'removed';
   /** Chooses what happens to a request. */
   faultOf: (url: string, body: Buffer) => Fault | undefined = () => undefined;
+  /** A longer answer breaks off, as on a weak network. */
+  answerBytesMax = Infinity;
+  /** Changes the address of a request before it is passed on. */
+  rewrite = (url: string): string => url;
   /** The addresses of all requests, without handshakes. */
   readonly requests: string[] = [];
   readonly #agent = new Agent({ keepAlive: true });
@@ -88,19 +93,20 @@ export class WebProxy {
     if (fault === 'request lost') return void response.destroy();
     if (fault === 'block page') return give(page(200, 'text/html', '<h1>Request rejected</h1>'));
     if (fault === 'foreign JSON') return give(page(403, 'application/json', '{"code":"forbidden","message":"Blocked","closed":"forbidden"}'));
+    if (fault === 'too many requests') return give(page(429, 'text/html', '<h1>Too many requests</h1>'));
     if (fault === 'request repeated') await ask();
     const answer = await ask();
     const earlier = this.#lastAnswer;
     this.#lastAnswer = answer;
     if (fault === 'answer lost') response.destroy();
-    else if (fault === 'answer cut short') response.writeHead(answer.status, answer.headers).write(answer.body.subarray(0, -3), () => response.destroy());
+    else if (fault === 'answer cut short' || answer.body.length > this.answerBytesMax) response.writeHead(answer.status, answer.headers).write(answer.body.subarray(0, -3), () => response.destroy());
     else if (fault === 'answer repeated') give(earlier ?? answer);
     else if (fault === 'error page') give(page(504, 'text/html', '<h1>Gateway timeout</h1>'));
     else give(answer);
   }
 
   async #ask({ method, url: path = '', headers }: IncomingMessage, body: Buffer, signal: AbortSignal): Promise<Answer> {
-    const asked = send({ host: '127.0.0.1', port: this.portOf(path), method, path, headers, signal, agent: this.#agent });
+    const asked = send({ host: '127.0.0.1', port: this.portOf(path), method, path: this.rewrite(path), headers, signal, agent: this.#agent });
     const answer = await new Promise<IncomingMessage>((resolve, reject) => asked.on('response', resolve).on('error', reject).end(body));
     return { status: answer.statusCode ?? 502, headers: answer.headers, body: await buffer(answer) };
   }

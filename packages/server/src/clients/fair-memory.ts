@@ -34,8 +34,14 @@ export class FairMemory {
     while (this.#bytes > this.bytesMax) {
       const most = [...this.#users.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a));
       const [oldest] = most.tenants.keys();
-      (most === own && own.tenants.has(tenant) ? tenant : oldest)?.giveWay();
+      const ofLargestUser = most === own && own.tenants.has(tenant) ? tenant : oldest;
+      if (ofLargestUser !== undefined) this.nextToGiveWay(ofLargestUser, most.bytes).giveWay();
     }
+  }
+
+  /** Gets a tenant of the user who takes the most, and all that this user takes. */
+  protected nextToGiveWay(ofLargestUser: Tenant, _usersBytes: number): Tenant {
+    return ofLargestUser;
   }
 
   leave(tenant: Tenant): void {

@@ -200,6 +200,12 @@ export interface NodeLimits {
    * `too-many-calls`. It has the same default as `answersBytesMax`.
    */
   readonly bodiesBytesMax: number;
+  /**
+   * The memory for the clients that have fallen back to HTTP. When it is full, the transfers of the
+   * newest connections end with `server-busy`, beginning with those of a user who takes more than
+   * an eighth. Default: an eighth of the process's memory, but at least 32 MiB.
+   */
+  readonly httpLinksBytesMax: number;
   /** A space that a query has read stays in memory for this long, unless memory is short. */
   readonly queriedIdleMs: number;
   /**
@@ -304,6 +310,7 @@ export const nodeLimits: NodeLimits = {
   queriesBytesMax: 300 * MI,
   answersBytesMax: 256 * MI,
   bodiesBytesMax: 256 * MI,
+  httpLinksBytesMax: PROCESS_BYTES_USUAL / 8,
   queriedIdleMs: 60 * 60_000,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,
@@ -374,7 +381,7 @@ export interface SocketLimits {
   readonly transferSilentMs: number;
   /**
    * How long an HTTP connection stays open without a request. If a load balancer kept it for
-   * longer, it would send a request just as the server closes. Google's keep theirs for 600 s.
+   * longer, it would send a request just as the server closes. Cloudflare waits for 900 s.
    */
   readonly keepAliveMs: number;
   /**
@@ -403,10 +410,16 @@ export const socketLimits: SocketLimits = {
   headerBytesMax: 16 * KI,
   transfersMax: 256,
   transferSilentMs: 30_000,
-  keepAliveMs: 620_000,
+  keepAliveMs: 920_000,
   unreadMs: 60_000,
   drainMs: 10_000,
 };
+
+/** What the kernel doesn't take of a socket's frames waits on the heap. */
+export function unreadBytesInAllFor(processBytes: number): number {
+  const { unreadBytesMax, unreadBytesInAllMax } = socketLimits;
+  return Math.min(unreadBytesInAllMax, Math.max(2 * unreadBytesMax, processBytes / 4));
+}
 
 /**
  * Returns the limits for a process with `processBytes` of memory. Those in `given` replace the
@@ -428,6 +441,7 @@ export function resolveNodeLimits(
     queriesBytesMax: Math.min(nodeLimits.queriesBytesMax, Math.floor(room.spacesBytesMax / 8)),
     answersBytesMax: Math.min(nodeLimits.answersBytesMax, callsBytes),
     bodiesBytesMax: Math.min(nodeLimits.bodiesBytesMax, callsBytes),
+    httpLinksBytesMax: Math.max(32 * MI, Math.floor(processBytes / 8)),
     ...given,
   };
   checkNodeLimits(limits);

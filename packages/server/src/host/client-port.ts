@@ -27,6 +27,8 @@ export interface PortOptions extends
   readonly websocketOnly: boolean;
   readonly mountFallback: boolean;
   readonly privateMetrics: boolean;
+  readonly unreadBytesInAllMax: number;
+  readonly httpLinksBytesMax: number;
   readonly accept: Accept;
   readonly admin: AdminOptions;
   readonly fileRoutes: FilesHttpOptions['routes'];
@@ -58,12 +60,13 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const removals = new RefusalLog(logger, 'upgrade-removed');
   const strays = new RefusalLog(logger, 'sticky-routing-missing');
   const unmounted = new RefusalLog(logger, 'fallback-not-mounted');
+  const crowding = new RefusalLog(logger, 'http-links-full');
   const links = new LinkTable({
     accept, origins,
     greetingBytesMax: socketLimits.greetingBytesMax,
     frameBytesMax: limits.frameBytesMax,
     bufferedBytesMax: socketLimits.unreadBytesMax,
-    bufferedBytesInAllMax: socketLimits.unreadBytesInAllMax,
+    bufferedBytesInAllMax: options.unreadBytesInAllMax,
     linksMax: bounds.linksMax,
     isProxied: behindProxy,
     originRefused: (origin, address) =>
@@ -74,6 +77,8 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const failedToAccept = (error: Error): void => logger.log('error', 'http-accept-failed', { error });
   const relay = options.shared?.siblings && new SiblingRelay(options.shared.siblings);
   const polling = new PollingHttp(links, {
+    bytesMax: options.httpLinksBytesMax,
+    crowdedOut: (address) => crowding.refused(CROWDED, performance.now(), address),
     relay: (place, request, response) => relay?.pass(place, request, response) ?? false,
     misrouted: (address) => strays.refused(NOT_STICKY, performance.now(), address),
   });
@@ -142,6 +147,12 @@ const NOT_STICKY: Problem = {
   code: 'link-elsewhere',
   message: 'A client without WebSockets cannot sync, because its requests reach different nodes. ' +
     'Let your load balancer route by the query parameter `poll` (docs/networks.md).',
+};
+
+const CROWDED: Problem = {
+  code: 'server-busy',
+  message: 'The memory for clients without WebSockets is full, so some of them wait and connect ' +
+    'again. If this lasts, give Node more memory, or raise `limits.httpLinksBytesMax`.',
 };
 
 const NOT_MOUNTED: Problem = {

@@ -25,7 +25,9 @@ import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
 import { withBackendToken } from '../drivers/tokens/backend-token.js';
 import { isUser } from '../drivers/tokens/claims.js';
 import type { Certifier } from '../clients/certifier.js';
-import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
+import {
+  resolveNodeLimits, socketLimits, unreadBytesInAllFor, type NodeLimits,
+} from '../clients/limits.js';
 import { EVERYBODY } from '../clients/renewal.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
@@ -484,6 +486,8 @@ export class NodeServer implements OxbowServer {
       origins: this.#origins, calls: this.#calls?.http,
       websocketOnly: this.#options.websocketOnly ?? false,
       mountFallback: this.#options.mountFallback === true,
+      httpLinksBytesMax: this.#limits.httpLinksBytesMax,
+      unreadBytesInAllMax: unreadBytesInAllFor(processBytes(shared?.processes)),
       accept: (link) => this.#node?.accept(link) ?? notYet(link),
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { PollingSocket } from './polling-socket.js';
+import { newPollMemory, PollingSocket } from './polling-socket.js';
 
 afterEach(() => void vi.unstubAllGlobals());
 
@@ -12,7 +12,7 @@ test.each<[string, Record<string, object>, string]>([
 ])('a link that cannot open names %s', async (_what, answers, expected) => {
   vi.stubGlobal('fetch', async (_url: string, { mode, redirect }: RequestInit) =>
     answers[mode ?? redirect ?? 'follow'] ?? Promise.reject(new TypeError('Failed to fetch')));
-  const socket = new PollingSocket('wss://sync.example/sync', {});
+  const socket = new PollingSocket('wss://sync.example/sync', newPollMemory());
   const reason = await new Promise((resolve) => { socket.onclose = (event) => resolve(event.reason); });
   expect(reason).toContain(expected);
 });
@@ -25,7 +25,7 @@ test('each request has a signal of its own, and the end of the link aborts those
     if (step === 'down-1') await new Promise(() => undefined);
     return Response.json({ to: `${poll}/${step}`, link: 'a', key: 'b' });
   });
-  const socket = new PollingSocket('wss://sync.example/sync', {});
+  const socket = new PollingSocket('wss://sync.example/sync', newPollMemory());
   await expect.poll(() => signals.has('down-1')).toBe(true);
   socket.close();
   await new Promise((resolve) => { socket.onclose = resolve; });

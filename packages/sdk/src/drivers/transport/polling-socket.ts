@@ -3,21 +3,26 @@
  * driver of real sockets reads from it, so both kinds of link inflate, order and end alike.
  *
  * One request waits for the server's frames, and another one carries ours. A request that fails is
- * repeated a few times, and then the link ends. Silence is left to the session, as with a socket.
+ * repeated a few times with ever smaller batches, and then the link ends. Silence is left to the
+ * session, as with a socket.
  */
 import { CLOSE_UNREADABLE, errorMessage } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import {
-  isPollParts, POLL_BATCH_CHARS_MAX, PollJoiner, PollQueue, type PollAnswer, type PollParts,
+  charsOfParts, isFullBatch, isPollParts, PollJoiner, PollQueue, type PollAnswer,
 } from '../../protocol/wire/poll.js';
+import { systemClock } from '../system-clock.js';
 import { systemEntropy } from '../system-entropy.js';
+import { BatchSize, smallerBatch } from './batch-size.js';
 import type { Socket } from './transport-websocket.js';
 
 /** The pauses before the repeats of a request. */
 const RETRY_MS = [0, 50, 200, 500];
+/** The pause after a proxy has answered that there are too many requests. */
+const THROTTLED_MS = 1_000;
+const TOO_MANY_REQUESTS = 429;
 /** How long the last frames may take to leave after `close`. */
 const GOODBYE_MS = 5_000;
-const UPLOAD_CHARS_MIN = 2_048;
 /** What a browser reports for a socket that has ended without a close frame. */
 const CLOSE_ABNORMAL = 1006;
 /** The server closes a socket with this code if the reason is one of its error codes. */
@@ -29,8 +34,16 @@ const HIDDEN = 'the browser hides the answer (CORS). It may be the redirect of a
 
 /** What the links of one transport have learned about the network. */
 export interface PollMemory {
-  /** Set after a proxy or a firewall has refused a larger request. */
-  uploadChars?: number;
+  readonly up: BatchSize;
+  readonly down: BatchSize;
+}
+
+export const newPollMemory = (): PollMemory => ({ up: new BatchSize(), down: new BatchSize() });
+
+/** An answer, and the size of the batch that has crossed the link with its request. */
+interface Carried {
+  readonly answer: PollAnswer;
+  readonly chars: number;
 }
 
 /** Something other than Oxbow has answered. */
@@ -54,6 +67,8 @@ export class PollingSocket implements Socket {
   readonly #abort = new AbortController();
   #link = '';
   #key = '';
+  /** See `PollAnswer.resizes`. */
+  #resizes = false;
   #uploads = 0;
   #isUploading = false;
   /** Set by `close`. */
@@ -81,20 +96,33 @@ export class PollingSocket implements Socket {
 
   async #download(): Promise<void> {
     // The session repeats an attempt that fails, with its own pauses.
-    const { link, key } = await this.#post('open', '', []).catch(async (error: unknown) => {
+    const opening = await this.#request('open', '').catch(async (error: unknown) => {
       const cause = error instanceof ForeignAnswer ? undefined : await this.#hiddenCause();
       throw cause === undefined ? error : new Error(cause);
     });
+    this.#maybeEnd(opening);
     if (this.#goodbye !== undefined || this.#abort.signal.aborted) return;
+    const { link, key, resizes } = opening;
     if (typeof link !== 'string' || typeof key !== 'string') throw new ForeignAnswer(200);
     this.#link = `&link=${encodeURIComponent(link)}`;
     this.#key = key;
+    this.#resizes = resizes === true;
+    const { up, down } = this.#memory;
+    up.linkBegan();
+    down.linkBegan();
     this.onopen?.();
     const joiner = new PollJoiner();
+    let took = 0;
     for (let count = 0; !this.#abort.signal.aborted; count++) {
-      await this.#post(`down-${count}`, key, RETRY_MS, (parts) => {
-        for (const frame of joiner.add(parts)) this.#deliver(frame);
+      const { answer, chars } = await this.#carry(down, down.chars, async (charsMax) => {
+        const batch = this.#resizes ? `&batch=${took}-${charsMax}` : '';
+        const got = await this.#request(`down-${count}`, key, batch);
+        return { answer: got, chars: isPollParts(got.parts) ? charsOfParts(got.parts) : 0 };
       });
+      took = chars;
+      const frames = isPollParts(answer.parts) ? joiner.add(answer.parts) : [];
+      for (const frame of frames) this.#deliver(frame);
+      this.#maybeEnd(answer);
       if (joiner.unfinished.length > limits.frameBytesMax) this.#end(CLOSE_UNREADABLE, 'a frame is too large');
     }
   }
@@ -131,40 +159,62 @@ export class PollingSocket implements Socket {
   }
 
   async #upload(): Promise<void> {
+    const { up } = this.#memory;
+    const unsent = this.#unsent;
     do {
-      const { uploadChars = POLL_BATCH_CHARS_MAX } = this.#memory;
-      const parts = this.#unsent.take(uploadChars);
-      const goodbye = this.#unsent.chars === 0 ? this.#goodbye : undefined;
-      const body = this.#key + JSON.stringify({ parts, end: goodbye !== undefined });
-      await this.#post(`up-${this.#uploads++}`, body, RETRY_MS).catch((error: unknown) => {
-        // Firewalls refuse a large body with any status, but 5xx means that a server is down.
-        const isRefused = error instanceof ForeignAnswer && error.status < 500;
-        if (isRefused && body.length > UPLOAD_CHARS_MIN) {
-          const quarter = Math.min(uploadChars, body.length) >> 2;
-          this.#memory.uploadChars = Math.max(UPLOAD_CHARS_MIN, quarter);
-        }
+      const step = `up-${this.#uploads++}`;
+      const goodbye = this.#goodbye;
+      const wanted = Math.min(up.chars, unsent.chars);
+      const { answer, chars } = await this.#carry(up, wanted, async (charsMax) => {
+        const parts = unsent.peek(charsMax);
+        const end = goodbye !== undefined && charsMax === unsent.chars;
+        const got = await this.#request(step, this.#key + JSON.stringify({ parts, end }));
+        return { answer: got, chars: typeof got.took === 'number' ? got.took : charsOfParts(parts) };
+      }).catch((error: unknown) => {
+        // If the server needs equal repeats, only the next link can try a smaller batch.
+        const smaller = smallerBatch(wanted);
+        if (!this.#resizes && !isThrottled(error) && smaller < wanted) up.reduceTo(smaller);
         throw error;
       });
-      if (goodbye !== undefined) this.#end(goodbye.code, '');
-    } while (!this.#abort.signal.aborted && (this.#unsent.chars > 0 || this.#goodbye));
+      unsent.drop(chars);
+      this.#maybeEnd(answer);
+      if (goodbye !== undefined && unsent.chars === 0) this.#end(goodbye.code, '');
+    } while (!this.#abort.signal.aborted && (unsent.chars > 0 || this.#goodbye));
     this.#isUploading = false;
   }
 
-  /** Hands on the parts of the answer, and then ends the link if the answer says so. */
-  async #post(
-    step: string, body: string, pausesMs: readonly number[], take?: (parts: PollParts) => void,
-  ): Promise<PollAnswer> {
-    const answer = await this.#request(step, body, pausesMs);
-    if (isPollParts(answer.parts)) take?.(answer.parts);
-    if (answer.closed !== undefined) {
-      this.#end(CLOSE_OURS, String(answer.closed));
+  /**
+   * Makes a request for a batch of at most `wanted`, and repeats it if it fails. Any request may be
+   * lost once, but a second failure may be due to its size, because firewalls refuse a large body
+   * with any status and weak networks cut it.
+   */
+  async #carry(
+    size: BatchSize, wanted: number, attempt: (charsMax: number) => Promise<Carried>,
+  ): Promise<Carried> {
+    const startMs = systemClock.now();
+    let charsMax = wanted;
+    for (let failures = 0; ; failures++) {
+      try {
+        const carried = await attempt(charsMax);
+        if (charsMax < wanted && isFullBatch(carried.chars, charsMax)) size.reduceTo(charsMax);
+        size.arrived(carried.chars, failures === 0 ? systemClock.now() - startMs : Infinity);
+        return carried;
+      } catch (error) {
+        const usualMs = RETRY_MS[failures];
+        if (usualMs === undefined || this.#abort.signal.aborted) throw error;
+        if (failures > 0 && this.#resizes && !isThrottled(error)) charsMax = smallerBatch(charsMax);
+        const pauseMs = isThrottled(error) ? THROTTLED_MS : usualMs;
+        // A hidden tab may run its timers only once a minute.
+        if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      }
     }
-    return answer;
   }
 
-  async #request(
-    step: string, body: string, [pauseMs, ...later]: readonly number[],
-  ): Promise<PollAnswer> {
+  #maybeEnd({ closed }: PollAnswer): void {
+    if (closed !== undefined) this.#end(CLOSE_OURS, String(closed));
+  }
+
+  async #request(step: string, body: string, batch = ''): Promise<PollAnswer> {
     const { signal } = this.#abort;
     // Node's `fetch` leaves a listener on its signal, and warns when a link has gathered 1,500.
     const own = new AbortController();
@@ -173,17 +223,12 @@ export class PollingSocket implements Socket {
     if (signal.aborted) abort();
     try {
       // A socket sends cookies to other origins, too, and load balancers route by them.
-      const response = await fetch(`${this.#url}${this.#link}&step=${step}`, {
+      const response = await fetch(`${this.#url}${this.#link}${batch}&step=${step}`, {
         method: 'POST', body, signal: own.signal, credentials: 'include',
       });
       const answer = parsed(await response.text());
       if (answer.to !== `${this.#name}/${step}`) throw new ForeignAnswer(response.status, response.redirected);
       return { ...answer, to: answer.to };
-    } catch (error) {
-      if (pauseMs === undefined || signal.aborted) throw error;
-      // A hidden tab may run its timers only once a minute.
-      if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      return this.#request(step, body, later);
     } finally {
       signal.removeEventListener('abort', abort);
     }
@@ -198,6 +243,9 @@ export class PollingSocket implements Socket {
     this.onclose?.(this.#goodbye === undefined ? { code, reason } : { code: this.#goodbye.code, reason: '' });
   }
 }
+
+const isThrottled = (error: unknown): boolean =>
+  error instanceof ForeignAnswer && error.status === TOO_MANY_REQUESTS;
 
 function parsed(text: string): Partial<PollAnswer> {
   try {

@@ -1,18 +1,20 @@
 /**
  * One link over HTTP (the SDK's protocol/wire/poll.ts has the format). To the node it is a
- * `ServerLink` like a socket. A proxy may lose or repeat any request, so the link keeps its last
- * answer until the client asks for the next one, and takes each upload only once.
+ * `ServerLink` like a socket. A proxy may lose or repeat any request, so the link keeps its frames
+ * until the next poll confirms them, and takes each upload only once.
  */
 import { randomBytes } from 'node:crypto';
 import {
-  isPollParts, POLL_BATCH_CHARS_MAX, PollJoiner, PollQueue, type PollAnswer, type PollUpload,
+  charsOfParts, isPollParts, POLL_BATCH_CHARS, POLL_BATCH_CHARS_MAX, PollJoiner, PollQueue,
+  type PollAnswer, type PollUpload,
 } from '@oxbow/sdk/internal';
 import { socketLimits } from '../../clients/limits.js';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { DEFLATE_CHARS_MIN } from './deflated-frame.js';
+import { OBJECTS_BYTES, STRING_BYTES, type Holder, type LinkMemory } from './link-memory.js';
 import type { LinkTable, TableLink } from './link-table.js';
+import type { WantedBatch } from './poll-request.js';
 import type { ServerLinkEvents } from './server-link.js';
-import { OBJECTS_BYTES, type StrangerMemory } from './stranger-memory.js';
 import { payloadOf } from './text-frame.js';
 
 export const KEY_CHARS = 32;
@@ -23,47 +25,65 @@ const GRACE_MS = 5_000;
 
 /** A request for frames. */
 export interface Poll {
+  /** Without it, a repeat gets the same frames, and the next poll confirms all of them. */
+  readonly batch?: WantedBatch | undefined;
   answer(content: Omit<PollAnswer, 'to'>): void;
 }
 
 export interface PolledLinkParts {
   readonly address: string;
   readonly table: LinkTable;
-  readonly strangers: StrangerMemory;
+  readonly memory: LinkMemory;
+  readonly linkNumber: number;
+  /** Called if a user's link ends for lack of memory. */
+  readonly crowdedOut: () => void;
   readonly forget: () => void;
 }
 
-export class PolledLink implements TableLink {
+export class PolledLink implements TableLink, Holder {
   readonly address: string;
+  readonly linkNumber: number;
   readonly key = randomBytes(KEY_CHARS / 2).toString('hex');
   /** Cuts the request whose body is being read. A link has one at a time. */
   cutUpload: (() => void) | undefined;
   readonly #parts: PolledLinkParts;
   readonly #joiner = new PollJoiner();
+  #unfinishedBytes = 0;
   #unsent = new PollQueue();
+  #unsentBytes = 0;
   #events: ServerLinkEvents | undefined;
-  #isLetIn = false;
+  #user: Holder['user'];
   #compresses: 'nothing' | 'large' | 'large and busy' = 'nothing';
   #greetingBytes = 0;
   /** Why the link has ended. The client may still fetch the last frames. */
   #reason: string | undefined;
   #isForgotten = false;
   #uploads = 0;
-  /** The number of the latest poll, and its answer once there is one. */
+  /** The size of the latest upload. */
+  #tookChars = 0;
+  /** The number of the latest poll, and the size of its largest answer once there is one. */
   #polls = -1;
-  #answer: Omit<PollAnswer, 'to'> | undefined = {};
-  #answerChars = 0;
+  #answerChars: number | undefined = 0;
   #held: Poll | undefined;
   /** Answers the held poll, or forgets a link whose client has gone. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(parts: PolledLinkParts) {
     this.address = parts.address;
+    this.linkNumber = parts.linkNumber;
     this.#parts = parts;
   }
 
   get bufferedBytes(): number {
-    return this.#unsent.chars + this.#answerChars;
+    return this.#unsent.chars;
+  }
+
+  get user(): Holder['user'] {
+    return this.#user;
+  }
+
+  get #isLetIn(): boolean {
+    return this.#user !== undefined;
   }
 
   get reason(): string | undefined {
@@ -75,13 +95,18 @@ export class PolledLink implements TableLink {
   }
 
   start(): void {
-    this.charge(OBJECTS_BYTES);
+    this.#weigh();
     this.#events = this.#parts.table.options.accept(this);
   }
 
-  /** Counts memory that a request takes, as long as the client has shown no valid token. */
-  charge(bytes: number): void {
-    if (!this.#isLetIn && !this.#isForgotten) this.#parts.strangers.charge(this, bytes);
+  #weigh(): void {
+    if (this.#isForgotten) return;
+    this.#parts.memory.weigh(this, OBJECTS_BYTES + this.#unsentBytes + this.#unfinishedBytes);
+  }
+
+  giveWay(): void {
+    if (this.isServed) this.#parts.crowdedOut();
+    this.cut(this.#isLetIn ? 'server-busy' : 'hello-timeout');
   }
 
   /** A part of a body has arrived. */
@@ -89,19 +114,20 @@ export class PolledLink implements TableLink {
     if (this.#isLetIn) return;
     this.#greetingBytes += bytes;
     if (this.#greetingBytes > this.#parts.table.options.greetingBytesMax) this.cut('message-too-large');
-    // A string may take two bytes for each character.
-    else this.charge(2 * bytes);
   }
 
-  /** Returns false if the number is not that of the next upload or an earlier one. */
-  upload(number: number, body: string): boolean {
-    if (number !== this.#uploads) return number < this.#uploads;
+  /**
+   * Returns the size of the latest upload, or undefined if the number is not that of the next
+   * upload or an earlier one.
+   */
+  upload(number: number, body: string): number | undefined {
+    if (number !== this.#uploads) return number < this.#uploads ? this.#tookChars : undefined;
     this.#uploads++;
-    if (this.#reason !== undefined) return true;
     const upload = parseUpload(body);
+    this.#tookChars = charsOfParts(upload?.parts ?? []);
     if (upload === undefined) this.close('bad-frame');
-    else this.#receive(upload);
-    return true;
+    else if (this.#reason === undefined) this.#receive(upload);
+    return this.#tookChars;
   }
 
   #receive({ parts, end }: PollUpload): void {
@@ -117,27 +143,36 @@ export class PolledLink implements TableLink {
       else handOn();
     }
     if (this.#joiner.unfinished.length > frameBytesMax) return this.close('message-too-large');
+    // Each part is a string of its own, which another object joins to the parts before it.
+    if (parts.length > 1) this.#unfinishedBytes = 0;
+    this.#unfinishedBytes += 2 * (STRING_BYTES + (parts.at(-1)?.length ?? 0));
+    this.#weigh();
     if (end !== true) return;
     inbox.flush();
     this.cut('link-closed');
   }
 
-  /** Returns false if the number is neither that of the latest poll nor the next one. */
+  /**
+   * Returns false if the number is neither that of the latest poll nor the next one, or if the poll
+   * confirms more than was sent.
+   */
   poll(number: number, poll: Poll): boolean {
-    const isRepeat = number === this.#polls;
-    if (!isRepeat && (number !== this.#polls + 1 || this.#answer === undefined)) return false;
-    if (isRepeat) {
+    if (number === this.#polls) {
       // The first request may have been cut for taking too long, so this one doesn't wait.
-      this.#answerNow();
-      poll.answer(this.#answer ?? {});
+      this.#answerHeld();
+      this.#answer(poll);
       return true;
     }
+    if (number !== this.#polls + 1 || this.#answerChars === undefined) return false;
+    const { tookChars = this.#answerChars } = poll.batch ?? {};
+    if (tookChars > this.#answerChars) return false;
+    for (const frame of this.#unsent.drop(tookChars)) this.#unsentBytes -= bytesOfFrame(frame);
     this.#polls = number;
-    this.#answer = undefined;
-    this.#answerChars = 0;
+    this.#answerChars = undefined;
     this.#held = poll;
-    if (this.#unsent.chars > 0 || this.#reason !== undefined) this.#answerNow();
-    else this.#after(HOLD_MS, () => this.#answerNow());
+    this.#weigh();
+    if (this.#unsent.chars > 0 || this.#reason !== undefined) this.#answerHeld();
+    else this.#after(HOLD_MS, () => this.#answerHeld());
     return true;
   }
 
@@ -149,27 +184,32 @@ export class PolledLink implements TableLink {
   }
 
   readonly #flush = (): void => {
-    if (this.#held !== undefined && this.#unsent.chars > 0) this.#answerNow();
+    if (this.#unsent.chars > 0) this.#answerHeld();
   };
 
-  #answerNow(): void {
-    if (this.#answer !== undefined) return;
-    const { chars } = this.#unsent;
-    const parts = this.#unsent.take(POLL_BATCH_CHARS_MAX);
-    const closed = this.#unsent.chars === 0 ? this.#reason : undefined;
-    this.#answer = closed === undefined ? { parts } : { parts, closed };
-    this.#answerChars = chars - this.#unsent.chars;
+  #answerHeld(): void {
     const held = this.#held;
     this.#held = undefined;
-    held?.answer(this.#answer);
-    if (this.#reason === undefined) clearTimeout(this.#timer);
-    else if (closed !== undefined) this.#after(socketLimits.goodbyeMs, () => this.cut(closed));
+    if (held !== undefined) this.#answer(held);
   }
 
-  letIn(): void {
-    this.#isLetIn = true;
-    this.#parts.strangers.release(this);
+  #answer(poll: Poll): void {
+    const charsMax = poll.batch?.charsMax ?? this.#answerChars ?? POLL_BATCH_CHARS;
+    const parts = this.#unsent.peek(Math.min(charsMax, POLL_BATCH_CHARS_MAX));
+    const chars = charsOfParts(parts);
+    this.#answerChars = Math.max(this.#answerChars ?? 0, chars);
+    const closed = chars === this.#unsent.chars ? this.#reason : undefined;
+    if (this.#reason === undefined) clearTimeout(this.#timer);
+    else if (closed !== undefined) this.#after(socketLimits.goodbyeMs, () => this.cut(closed));
+    poll.answer(closed === undefined ? { parts } : { parts, closed });
+  }
+
+  letIn(_expiresAtMs?: number, user: string | null = null): void {
+    if (this.#isLetIn) return;
+    this.#parts.memory.leave(this);
+    this.#user = user;
     this.#parts.table.letIn(this);
+    this.#weigh();
   }
 
   /** HTTP's own compression would mix spaces and tickets, whose lengths can reveal secrets. */
@@ -194,26 +234,28 @@ export class PolledLink implements TableLink {
     const { table } = this.#parts;
     if (this.#unsent.chars === 0) afterTurnEnd(this.#flush);
     this.#unsent.add(frame);
+    this.#unsentBytes += bytesOfFrame(frame);
     table.wrote(frame.length);
     if (this.bufferedBytes > table.options.bufferedBytesMax) this.cut('slow-reader');
+    else this.#weigh();
   }
 
   close(code: string): void {
     if (this.#reason !== undefined) return;
     this.#end(code);
     this.#after(GRACE_MS, () => this.cut(code));
-    if (this.#held !== undefined) this.#answerNow();
+    this.#answerHeld();
   }
 
   cut(code: string): void {
     if (this.#isForgotten) return;
     this.#isForgotten = true;
     if (this.#reason === undefined) this.#end(code);
+    this.#parts.memory.leave(this);
     this.#unsent = new PollQueue();
-    this.#answerNow();
+    this.#answerHeld();
     clearTimeout(this.#timer);
     this.cutUpload?.();
-    this.#parts.strangers.release(this);
     this.#parts.table.forget(this);
     this.#parts.forget();
   }
@@ -230,6 +272,10 @@ export class PolledLink implements TableLink {
     if (!this.#isForgotten) this.#timer = setTimeout(task, delayMs).unref();
   }
 }
+
+/** Base64 takes one byte for each character, and other text may take two. */
+const bytesOfFrame = (frame: string): number =>
+  STRING_BYTES + (frame.startsWith('b') ? 1 : 2) * frame.length;
 
 function parseUpload(body: string): PollUpload | undefined {
   try {

@@ -7,26 +7,26 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { PollAnswer } from '@oxbow/sdk/internal';
 import { socketLimits } from '../../clients/limits.js';
 import { clientAddress } from './client-address.js';
 import { endResponse } from './end-response.js';
+import { LinkMemory } from './link-memory.js';
 import type { LinkTable } from './link-table.js';
+import { PollRequest } from './poll-request.js';
 import { KEY_CHARS, PolledLink, type Poll } from './polled-link.js';
-import { bytesOfRequest, StrangerMemory } from './stranger-memory.js';
 
 export interface PollingOptions {
+  /** See `NodeLimits.httpLinksBytesMax`. */
+  readonly bytesMax: number;
+  /** Called when a user's link has ended because of that limit. */
+  readonly crowdedOut: (address: string) => void;
   /** Passes a request to the process of this server that has the place. False: there is none. */
   readonly relay?: (place: string, request: IncomingMessage, response: ServerResponse) => boolean;
   /** Called when the first requests of a link have reached another server than its opening. */
   readonly misrouted: (address: string) => void;
 }
 
-const QUERY =
-  /[?&]poll=([\w-]{1,64})(?:&link=((\w{1,32})-\w{1,32}))?&step=(open|(up|down)-(\d{1,15}))$/;
 const BODY_BYTES_MAX = 1024 * 1024;
-/** This is room for about 3,000 clients that wait for their welcome at the same time. */
-const STRANGERS_BYTES_MAX = 64 * 1024 * 1024;
 
 const OFF = 'websocket-only: No WebSocket gets through, and this server accepts nothing else.';
 const ELSEWHERE = 'link-elsewhere: A request has reached another server than the one before. ' +
@@ -42,11 +42,13 @@ export class PollingHttp {
   readonly #table: LinkTable;
   readonly #options: PollingOptions;
   readonly #links = new Map<string, PolledLink>();
-  readonly #strangers = new StrangerMemory(STRANGERS_BYTES_MAX);
+  readonly #memory: LinkMemory;
+  #opened = 0;
 
   constructor(table: LinkTable, options: PollingOptions) {
     this.#table = table;
     this.#options = options;
+    this.#memory = new LinkMemory(options.bytesMax);
   }
 
   /** How many clients with a valid token are connected in this way. */
@@ -58,141 +60,136 @@ export class PollingHttp {
 
   /** Tells the client that it can't have a link over HTTP here. */
   refuse(request: IncomingMessage, response: ServerResponse): void {
-    this.#checkOrigin(request, response)?.(403, { closed: OFF });
+    this.#checkOrigin(request, response)?.reply(403, { closed: OFF });
   }
 
   answer(request: IncomingMessage, response: ServerResponse): void {
-    const reply = this.#checkOrigin(request, response);
-    if (reply === undefined) return;
-    const [, , id, place = '', step, way, number] = QUERY.exec(request.url ?? '') ?? [];
+    const asked = this.#checkOrigin(request, response);
+    if (asked === undefined) return;
+    const { step } = asked.query;
     const address = clientAddress(request, this.#table.options.isProxied);
-    if (request.readableEnded) return reply(500, { closed: READ_BEFORE });
-    if (step === 'open') return this.#open(address, reply);
-    if (id === undefined) return reply(400, { closed: 'bad-request' });
-    if (place !== this.place) {
-      if (this.#options.relay?.(place, request, response) === true) return;
+    if (request.readableEnded) return asked.reply(500, { closed: READ_BEFORE });
+    if (step === undefined) return asked.reply(400, { closed: 'bad-request' });
+    if (step.way === 'open') return this.#open(address, asked);
+    if (step.place !== this.place) {
+      if (this.#options.relay?.(step.place, request, response) === true) return;
       // Later requests also go astray when a node has stopped, which is nobody's mistake.
-      if (Number(number) === 0) this.#options.misrouted(address);
-      return reply(410, { closed: ELSEWHERE });
+      if (step.number === 0) this.#options.misrouted(address);
+      return asked.reply(410, { closed: ELSEWHERE });
     }
-    if (!this.#links.has(id)) return reply(410, { closed: 'link-closed' });
-    this.#readKey(request, response, (key, rest) => {
-      const link = this.#links.get(id);
-      if (link === undefined || !timingSafeEqual(key, Buffer.from(link.key))) return reply(410, { closed: 'link-closed' });
-      link.charge(bytesOfRequest(request));
-      if (!this.#links.has(id)) return reply(410, { closed: 'link-closed' });
-      if (way === 'up') return readUpload(link, { number: Number(number), first: rest }, request, reply);
-      const poll: Poll = { answer: (content) => reply(200, content) };
+    if (!this.#links.has(step.link)) return asked.reply(410, { closed: 'link-closed' });
+    readKey(asked, (key, rest) => {
+      const link = this.#links.get(step.link);
+      if (link === undefined || !timingSafeEqual(key, Buffer.from(link.key))) return asked.reply(410, { closed: 'link-closed' });
+      asked.belongTo(link);
+      if (!this.#links.has(step.link)) return asked.reply(410, { closed: link.reason ?? 'link-closed' });
+      if (step.way === 'up') return readUpload(link, { number: step.number, first: rest }, asked);
+      const poll: Poll = { batch: step.batch, answer: (content) => asked.reply(200, content) };
       response.once('close', () => link.pollCut(poll));
-      if (!link.poll(Number(number), poll)) reply(409, { closed: 'bad-request' });
+      if (!link.poll(step.number, poll)) asked.reply(409, { closed: 'bad-request' });
     });
   }
 
   /** Answers a preflight or a page that may not connect. The caller answers any other. */
-  #checkOrigin(request: IncomingMessage, response: ServerResponse): Reply | undefined {
-    const { headers, url = '' } = request;
-    const [, name, , , step] = QUERY.exec(url) ?? [];
-    const reply: Reply = (status, content) => send(response, status, { to: `${name}/${step}`, ...content });
+  #checkOrigin(request: IncomingMessage, response: ServerResponse): PollRequest | undefined {
+    const { headers } = request;
+    const asked = new PollRequest(request, response, this.#memory);
     if (!this.#table.allowsOrigin(request, clientAddress(request, this.#table.options.isProxied))) {
-      reply(403, { closed: 'origin-refused' });
+      asked.reply(403, { closed: 'origin-refused' });
       return undefined;
     }
     // Any page that may open a socket sends its cookies with it. They prove nothing here either.
     response.setHeader('Access-Control-Allow-Origin', headers.origin ?? '*');
     response.setHeader('Access-Control-Allow-Credentials', 'true');
-    if (request.method !== 'OPTIONS') return reply;
+    if (request.method !== 'OPTIONS') return asked;
     response.setHeader('Access-Control-Allow-Headers', headers['access-control-request-headers'] ?? '');
     endResponse(response.writeHead(204));
+    asked.hold(0);
     return undefined;
   }
 
-  #open(address: string, reply: Reply): void {
+  #open(address: string, asked: PollRequest): void {
     const table = this.#table;
-    if (!table.makeRoom(address)) return reply(503, { closed: 'too-many-links' });
+    if (!table.makeRoom(address)) return asked.reply(503, { closed: 'too-many-links' });
     const id = `${this.place}-${randomBytes(12).toString('hex')}`;
-    const link = new PolledLink({
-      address, table, strangers: this.#strangers, forget: () => this.#links.delete(id),
-    });
+    const link = this.#newLink(id, address);
     this.#links.set(id, link);
     table.add(link);
     link.start();
-    reply(200, { link: id, key: link.key });
+    asked.reply(200, { link: id, key: link.key, resizes: true });
   }
 
-  /** A request is a stranger's until the beginning of its body has arrived. */
-  #readKey(
-    request: IncomingMessage, response: ServerResponse, done: (key: Buffer, rest: Buffer) => void,
-  ): void {
-    const timer = setTimeout(() => holder.cut(), socketLimits.transferSilentMs).unref();
-    const holder = { cut: (): void => void response.destroy() };
-    let head = Buffer.alloc(0);
-    const stop = (): void => {
-      clearTimeout(timer);
-      this.#strangers.release(holder);
-      request.off('data', onData).off('end', onEnd);
-    };
-    const onData = (part: Buffer): void => {
-      head = Buffer.concat([head, part]);
-      if (head.length < KEY_CHARS) return;
-      stop();
-      const all = head;
-      head = Buffer.alloc(0);
-      done(all.subarray(0, KEY_CHARS), all.subarray(KEY_CHARS));
-    };
-    const onEnd = (): void => onData(Buffer.alloc(KEY_CHARS));
-    request.on('data', onData).once('end', onEnd);
-    response.once('close', stop);
-    this.#strangers.charge(holder, bytesOfRequest(request));
+  /** The callbacks live as long as the link, so they are made where they capture no request. */
+  #newLink(id: string, address: string): PolledLink {
+    return new PolledLink({
+      address, table: this.#table, memory: this.#memory, linkNumber: ++this.#opened,
+      crowdedOut: () => this.#options.crowdedOut(address),
+      forget: () => this.#links.delete(id),
+    });
   }
 }
 
-type Reply = (status: number, content: Partial<PollAnswer>) => void;
+/** A request is a stranger's until the beginning of its body has arrived. */
+function readKey(asked: PollRequest, done: (key: Buffer, rest: Buffer) => void): void {
+  const { request, response } = asked;
+  const timer = setTimeout(() => response.destroy(), socketLimits.transferSilentMs).unref();
+  let head = Buffer.alloc(0);
+  const stop = (): void => {
+    clearTimeout(timer);
+    request.off('data', onData).off('end', onEnd);
+  };
+  const onData = (part: Buffer): void => {
+    head = Buffer.concat([head, part]);
+    if (head.length < KEY_CHARS) return;
+    stop();
+    const all = head;
+    head = Buffer.alloc(0);
+    done(all.subarray(0, KEY_CHARS), all.subarray(KEY_CHARS));
+  };
+  const onEnd = (): void => onData(Buffer.alloc(KEY_CHARS));
+  request.on('data', onData).once('end', onEnd);
+  response.once('close', stop);
+  asked.hold(0);
+}
 
 /** A slow upload needs no timer, because the node ends a link that stays silent. */
 function readUpload(
   link: PolledLink, { number, first }: { readonly number: number; readonly first: Buffer },
-  request: IncomingMessage, reply: Reply,
+  asked: PollRequest,
 ): void {
+  const { request, response } = asked;
   // Small parts would each take more memory than they have bytes, so they share one buffer.
   let body = Buffer.alloc(0);
   let bytes = 0;
   const stop = (): void => {
     request.off('data', onData).off('end', onEnd);
     body = Buffer.alloc(0);
-    link.cutUpload = undefined;
+    if (link.cutUpload === cut) link.cutUpload = undefined;
   };
   const onData = (part: Buffer): void => {
     const needed = bytes + part.length;
     if (needed > BODY_BYTES_MAX) return link.cut('message-too-large');
     if (needed > body.length) body = Buffer.concat([body], Math.max(needed, 2 * body.length));
     bytes += part.copy(body, bytes);
+    asked.hold(body.length);
     link.arrived(part.length);
   };
   const onEnd = (): void => {
     const text = body.toString('utf8', 0, bytes);
     stop();
-    if (link.upload(number, text)) reply(200, {});
-    else reply(409, { closed: 'bad-request' });
+    asked.hold(0);
+    const took = link.upload(number, text);
+    if (took === undefined) asked.reply(409, { closed: 'bad-request' });
+    else asked.reply(200, { took });
   };
-  link.cutUpload?.();
-  link.cutUpload = () => {
+  const cut = (): void => {
     stop();
     // If a repeat has replaced this request, the link goes on, so this is no answer to it.
-    reply(409, link.reason === undefined ? { to: '' } : { closed: link.reason });
+    asked.reply(409, link.reason === undefined ? { to: '' } : { closed: link.reason });
   };
+  link.cutUpload?.();
+  link.cutUpload = cut;
   request.on('data', onData).once('end', onEnd);
+  response.once('close', stop);
   onData(first);
-}
-
-function send(response: ServerResponse, status: number, answer: PollAnswer): void {
-  // In an app's own server, other code may have answered.
-  if (response.headersSent) return;
-  const body = JSON.stringify(answer);
-  response.writeHead(status, {
-    'Content-Type': 'application/json',
-    'Content-Length': Buffer.byteLength(body),
-    'Cache-Control': 'no-store, no-transform',
-    'X-Content-Type-Options': 'nosniff',
-  });
-  endResponse(response, body);
 }

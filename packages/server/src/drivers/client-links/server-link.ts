@@ -9,9 +9,9 @@ export interface ServerLink {
   readonly address?: string;
   /**
    * Call this when the client has shown a valid token. Until then stricter limits apply to its
-   * link. `expiresAtMs`: see `Claims`.
+   * link. The arguments are those of its `Claims`.
    */
-  letIn?(expiresAtMs?: number): void;
+  letIn?(expiresAtMs?: number, user?: string | null): void;
   /** From now on, large frames may be compressed, and with `withPast` those of busy spaces. */
   compress?(withPast: boolean): void;
   /** Sends a frame. Never throws, and does nothing after the link has ended. */

@@ -43,7 +43,7 @@ export class ClientSockets<Machine extends ConnectionInputs> {
       compress: (id, withPast) => this.#links.get(id)?.compress?.(withPast),
       closeLink: (id, code) => this.#forget(id, code)?.close(code),
       verify: (id, token, replica) => verifier.verify(token, replica, (result) => {
-        if (!('code' in result)) this.#links.get(id)?.letIn?.(result.expiresAtMs);
+        if (!('code' in result)) this.#links.get(id)?.letIn?.(result.expiresAtMs, result.user);
         else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
         input((machine, now) => machine.verified(id, result, now));
       }),
