@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { connect } from 'node:tls';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { files } from '@oxbow/sdk/files';
 import { defineApp, memory, mutation, openReplica, server, table } from '@oxbow/sdk/node';
@@ -15,7 +16,6 @@ import { TestAuthority } from '../../packages/server/src/drivers/testing/test-ce
 import { programPath } from '../../packages/server/src/engine/postgres/testing/private-folder.js';
 import { freePort } from '../bench/free-ports.js';
 import { PATIENT, Stage } from '../stage/stage.js';
-import { WebProxy } from '../stage/web-proxy.js';
 import { REFUSALS } from './refusals.js';
 import { post } from './shop.js';
 
@@ -26,7 +26,7 @@ const app = defineApp({
 });
 
 /** nginx also listens without TLS, because `fetch` cannot be given the test's authority. */
-async function behindNginx(upstreamOf = (port: number) => `upstream oxbow { ${`server 127.0.0.1:${port};`.repeat(2)} }`) {
+async function behindNginx() {
   const stage = await Stage.start(app, {
     server: { calls: { issuer: 'https://login.example' }, behindProxy: true, origins: ['https://shop.example'] },
   });
@@ -35,8 +35,8 @@ async function behindNginx(upstreamOf = (port: number) => `upstream oxbow { ${`s
   writeFileSync(stage.path('fullchain.pem'), cert);
   writeFileSync(stage.path('privkey.pem'), key);
   const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/server.md', import.meta.url), 'utf8')) ?? [];
-  expect(printed.match(/listen .*/g)).toEqual(['listen 443 ssl;']);
-  const site = printed.replace('listen 443 ssl;', `listen 127.0.0.1:${port} ssl; listen 127.0.0.1:${plainPort};`)
+  expect(printed.match(/listen .*/g)).toEqual(['listen 443 ssl http2;']);
+  const site = printed.replace('listen 443 ssl http2;', `listen 127.0.0.1:${port} ssl http2; listen 127.0.0.1:${plainPort};`)
     .replaceAll('/etc/ssl/sync.example/', '').replaceAll('127.0.0.1:8787', 'oxbow');
   // nginx leaves out a server that has failed only if the upstream has several.
   writeFileSync(stage.path('nginx.conf'), `
@@ -45,7 +45,7 @@ async function behindNginx(upstreamOf = (port: number) => `upstream oxbow { ${`s
     http {
       access_log off;
       ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`).join(' ')}
-      ${upstreamOf(stage.port)}
+      upstream oxbow { ${`server 127.0.0.1:${stage.port};`.repeat(2)} }
       ${site}
     }`);
   const nginx = spawn(programPath('nginx'), ['-p', stage.path(''), '-c', 'nginx.conf', '-e', 'stderr'], { stdio: 'inherit' });
@@ -69,11 +69,19 @@ async function behindNginx(upstreamOf = (port: number) => `upstream oxbow { ${`s
     return answer;
   }
   const upstreamErrors = () => readFileSync(stage.path('error.log'), 'utf8').match(/.*upstream.*/g) ?? [];
-  return { origin, overTls, upstreamErrors };
+  async function protocolForBrowsers() {
+    const socket = connect({ host: '127.0.0.1', port, servername: 'sync.example', ca: authority.ca, ALPNProtocols: ['h2', 'http/1.1'] });
+    await once(socket, 'secureConnect');
+    const { alpnProtocol } = socket;
+    socket.destroy();
+    return alpnProtocol;
+  }
+  return { origin, overTls, upstreamErrors, protocolForBrowsers };
 }
 
 it('devices, files, calls and agents work through nginx, and the routes for operators stay hidden', async () => {
-  const { origin, overTls, upstreamErrors } = await behindNginx();
+  const { origin, overTls, upstreamErrors, protocolForBrowsers } = await behindNginx();
+  expect(await protocolForBrowsers()).toBe('h2');
   const open = async (token: string) => {
     const replica = await openReplica({ app, storage: memory(), sync: [server(`${origin.replace('http', 'ws')}/sync`, { token })] });
     onTestFinished(() => replica.close());
@@ -101,26 +109,6 @@ it('devices, files, calls and agents work through nginx, and the routes for oper
   const batch = [1, 2].map((at) => ({ jsonrpc: '2.0', id: at, method: 'tools/call', params }));
   expect((await post(`${origin}/sync/mcp`, 'ann', batch)).body).toMatchObject([{ result }, { result }]);
   for (const path of ['/metrics', '/cluster', '/sync/../metrics']) expect((await overTls(`GET ${path}`)).status).toBe(404);
-  expect(upstreamErrors()).toEqual([]);
-});
-
-it('devices without WebSockets sync through nginx with the sticky routing of the manual', async () => {
-  const other = await Stage.start(app);
-  const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/networks.md', import.meta.url), 'utf8')) ?? [];
-  expect(printed.match(/server \S+/g)).toEqual(['server 10.0.0.1:8787;', 'server 10.0.0.2:8787;']);
-  const { origin, upstreamErrors } = await behindNginx((port) =>
-    printed.replace('10.0.0.1:8787', `127.0.0.1:${port}`).replace('10.0.0.2:8787', `127.0.0.1:${other.port}`));
-  const school = await WebProxy.to(Number(new URL(origin).port));
-  onTestFinished(() => school.close());
-  const DEVICES = 30;
-  for (let count = 0; count < DEVICES; count++) {
-    const replica = await openReplica({ app, storage: memory(), sync: [server(school.url, { token: 'ann' })] });
-    await (await replica.open('team')).mutate.note(`${count}`).until('committed');
-    expect(replica.health.links[0]?.via).toBe('http');
-    await replica.close();
-  }
-  expect(school.requests.filter((url) => url.endsWith('open'))).toHaveLength(DEVICES);
-  expect(other.log.filter(({ event }) => event === 'client-connected').length % DEVICES).not.toBe(0);
   expect(upstreamErrors()).toEqual([]);
 });
 

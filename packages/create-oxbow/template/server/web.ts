@@ -7,10 +7,10 @@ import { pageFiles } from './page-files.ts';
 type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => void) => void;
 
 /**
- * A proxy reuses idle connections for up to ten minutes. If we closed them sooner, a request would
+ * A proxy reuses idle connections for up to 15 minutes. If we closed them sooner, a request would
  * occasionally hit a closing connection and fail with 502.
  */
-const KEEP_ALIVE_MS = 620_000;
+const KEEP_ALIVE_MS = 920_000;
 
 export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): Server {
   const page = pageFiles(join(import.meta.dirname, '../page'));
