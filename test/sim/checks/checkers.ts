@@ -479,7 +479,7 @@ export function checkJoined(
 export function checkReceipt(truth: Truth, receipt: {
   readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
   readonly outcome: { readonly kind: string };
-}, { isFromBundle = false } = {}): void {
+}, { isFromBundle = false, hasPeers = false } = {}): void {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
   // into the older histories, too.
@@ -503,8 +503,9 @@ export function checkReceipt(truth: Truth, receipt: {
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
   // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
-  // has the writer of a bundle.
-  const isBare = (truth.hasBranches || isFromBundle) && !('detail' in receipt.outcome);
+  // has the writer of a bundle, nor a peer if the update has used other spaces.
+  const mayBeFromPeer = hasPeers && OVER_SPACES.has(receipt.name);
+  const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   const committed = canonical([callOf(entry?.body), entry && isBare ? withoutDetail(entry.outcome) : entry?.outcome]);
   const told = canonical([callOf(receipt), receipt.outcome]);
   must(committed === told, 'a receipt tells the truth', () => `${key}: ${committed} / ${told}`);

@@ -739,7 +739,7 @@ export class SimProgram implements Viewer, Customer {
       }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);
-      checkReceipt(truth, receipt, { isFromBundle: this.readBundleAtMs === setting.world.now });
+      checkReceipt(truth, receipt, { isFromBundle: this.readBundleAtMs === setting.world.now, hasPeers: setting.swarm.mesh !== undefined });
       if (receipt.outcome.kind === 'unknown') {
         if (learnsOutcomes(setting.swarm) && !truth.wasErased) {
           throw new Violation('an author learns the outcome of each update', `${updateKey(receipt.id)} at ${this.name}`);

@@ -582,7 +582,7 @@ export class SimTab implements Viewer, Customer {
     const order = this.#parts.setting.orders.get(space);
     if (receipt.outcome.kind !== 'unknown') {
       order?.settled(receipt, truth.of(this.#host.machine.space(spaceId(space))?.head.history ?? ''));
-      return checkReceipt(truth, receipt);
+      return checkReceipt(truth, receipt, { hasPeers: this.#parts.setting.swarm.mesh !== undefined });
     }
     order?.forgotten(receipt);
     const made = madeAs(first, receipt);
