@@ -28,7 +28,10 @@ export function diskOf<A extends AppDefinition>(
     stored: reading.stored,
     owner: {
       changes: reading.layout, endTurnSoon: () => undefined, identityLost: () => undefined,
-      report: (error) => out.report(error),
+      report(error) {
+        // This replica has no other spaces, so `tx.in` fails here. `memory` reports real failures.
+        if (error.code !== 'mutation-failed') out.report(error);
+      },
     },
   });
 }
