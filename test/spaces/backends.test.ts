@@ -63,6 +63,14 @@ function earning(backend: Client) {
 
 const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
+it('a `transact` whose rows are too large together says so', async () => {
+  const backend = await (await started())('backend');
+  const done = backend.transact(['shop'], { id: 'import', timeoutMs }, (tx) => {
+    for (let i = 0; i < 4_000; i++) tx.in('shop').counter.put({ id: `${i}`.padEnd(100, 'x'), total: i });
+  });
+  await expect(done).rejects.toThrow('one `transact` must fit into 1 Mi characters');
+});
+
 describe('calls of `transact` that one backend makes at the same time on one row', () => {
   it.each([
     ['the same space', () => ['shop']],

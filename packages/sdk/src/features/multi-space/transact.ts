@@ -122,7 +122,7 @@ export function begin<A extends AppDefinition, R>(
   }
 
   function send(own: Run, { result, args, at }: Done<R>): void {
-    const receipt = replicaOf(homeOf(spaces)).mutate(TRANSACT, args, at);
+    const receipt = explainingSize(() => replicaOf(homeOf(spaces)).mutate(TRANSACT, args, at));
     onSent?.();
     stopWaiting = whenCommitted(receipt, () => {
       const end = endOf(receipt, result);
@@ -225,4 +225,15 @@ function tooLate(
     ? `No server has answered within ${timeoutMs} ms. '${id}' may still be done. Call \`transact\` again with the same id.`
     : `No server could be asked within ${timeoutMs} ms. '${id}' was not done. Call \`transact\` again.`;
   return refusal ?? new OxbowError('transact-unavailable', `${state} ${whyUnanswered(spaces)}`);
+}
+
+/** The work travels as arguments, whose errors would speak of a row or a mutation. */
+function explainingSize<T>(send: () => T): T {
+  try {
+    return send();
+  } catch (cause) {
+    if (!(cause instanceof OxbowError) || !cause.code.endsWith('-too-large')) throw cause;
+    const message = 'The rows and keys of one `transact` must fit into 1 Mi characters. Split it into batches.';
+    throw new OxbowError(cause.code, message, { cause });
+  }
 }
