@@ -21,7 +21,7 @@ test('each recipe prints what its page says', async () => {
     writeFileSync(join(cwd, `${name}.js`), transformSync(code, { loader: 'ts' }).code);
     return shown === undefined ? [] : [{ name, shown }];
   });
-  expect(recipes).toHaveLength(12);
+  expect(recipes).toHaveLength(13);
   // One process runs them all, because loading the server takes longer than a recipe.
   const imports = recipes.map(({ name }) => `await import('./${name}.js');`);
   writeFileSync(join(cwd, 'all.js'), imports.join('\n'));
