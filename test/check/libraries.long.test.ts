@@ -86,3 +86,20 @@ test.each([
   for (const patch of [{ isAdmin: true }, { state: 'nonsense' }, { title: 'Wall' }]) expect(written(row, patch)).toBeUndefined();
   for (const odd of [{ note: null }, { title: 'Wall' }]) expect(written({ ...row, ...odd }, { state: 'done' })).toBeUndefined();
 });
+
+test.each([
+  ['Valibot', (v = load('valibot')) => v.object({
+    title: v.string(),
+    name: v.pipe(v.string(), v.minLength(3), v.trim()),
+    phone: v.undefinedable(v.string()),
+    due: v.pipe(v.string(), v.isoDate(), v.transform((text: string) => new Date(text))),
+  })],
+  ['ArkType', ({ type } = load('arktype')) => type({
+    title: 'string', name: 'string.trim', phone: 'string | undefined', due: 'string.date.parse',
+  })],
+])('a schema of %s lets an edit keep the values that it has produced', (_, schemaOf) => {
+  const old = { title: 'Roof', name: 'Al', due: new Date('2026-03-01') };
+  const patch = { title: 'Wall' };
+  const input = { ...old, ...patch };
+  expect(rowToStore(new Sources(schemaOf(), old), { input, edit: { old, patch } })).toEqual(input);
+});

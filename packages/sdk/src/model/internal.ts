@@ -4,6 +4,7 @@
  */
 export * from '../protocol/internal.js';
 export { validate, type AnySchema } from './values/schema.js';
+export { validateStored } from './values/unknown-values.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
 export { acceptResult, isAboutForm, isBuiltIn, runSteps, versionOfRow } from './define/form.js';

@@ -11,9 +11,10 @@ import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, Row } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import { keyText } from '../values/key.js';
-import { issuesText, validate } from '../values/schema.js';
-import { withStripped } from '../values/stripped.js';
+import { issuesText } from '../values/schema.js';
+import { hasValueAt, withStripped } from '../values/stripped.js';
 import { isPromise } from '../values/synchronous.js';
+import { validateStored } from '../values/unknown-values.js';
 import { failedRowsOf, failedVersion, MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyOfRow } from '../rows/table-shape.js';
 import type { Shapes, TableShape } from '../rows/table-shape.js';
@@ -132,7 +133,7 @@ export function runSteps(shape: TableShape, row: Row, from: number, to: number):
 /** The second half of `migrateRow`: returns what is stored for the result of the steps. */
 export function acceptResult(shape: TableShape, row: Row, result: Row, to: number): Row {
   if (result === row) return row;
-  const migrated = validated(shape, result, to);
+  const migrated = validated(shape, row, result, to);
   if (keyOfRow(shape, migrated) !== keyOfRow(shape, row)) {
     throw bad(shape, 'gave a row with another key');
   }
@@ -143,9 +144,9 @@ export function acceptResult(shape: TableShape, row: Row, result: Row, to: numbe
  * Applies the schema, which describes only the result of the table's last step. Fields that it
  * doesn't know stay, because a step may have kept them for older pages.
  */
-function validated(shape: TableShape, row: Row, version: number): Row {
+function validated(shape: TableShape, old: Row, row: Row, version: number): Row {
   if (shape.schema === undefined || Math.max(...shape.steps.keys()) > version) return row;
-  const result = validate(shape.schema, copyValue(row));
+  const result = validateStored(shape.schema, row, (path, value) => hasValueAt(old, path, value));
   if (!result.ok) throw bad(shape, `gave a row that its schema refuses (${issuesText(result.issues)})`);
   return mustBeRow(shape, copyValue(withStripped(result.value, row)));
 }

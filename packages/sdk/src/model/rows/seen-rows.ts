@@ -4,7 +4,7 @@
  * The rows are indexed by path and value, so that a `put` runs the schema on none but its sources.
  */
 import type { Row, Value } from '../../protocol/index.js';
-import { hasFields, itemsOf } from '../values/stripped.js';
+import { itemsOf, valuesAt } from '../values/stripped.js';
 
 export class SeenRows {
   readonly rows: Row[] = [];
@@ -22,14 +22,6 @@ export class SeenRows {
     index.count = this.rows.length;
     return index.byContent.get(contentOf(value));
   }
-}
-
-/** A path has no positions in lists, so it leads to all their items. */
-function valuesAt(value: Value, path: readonly string[]): readonly Value[] {
-  const inItems = itemsOf(value)?.flatMap((item) => valuesAt(item, path)) ?? [];
-  const name = path[0];
-  if (name === undefined) return [value, ...inItems];
-  return hasFields(value) && name in value ? valuesAt(value[name], path.slice(1)) : inItems;
 }
 
 /** Equal for an object and its clone. */

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import type { Row } from '../../protocol/index.js';
+import type { Row, Value } from '../../protocol/index.js';
+import { migrateRow } from '../define/form.js';
 import { keyText } from '../values/key.js';
 import type { AnySchema } from '../values/schema.js';
+import { StoredValues } from './stored-values.js';
 import { TableAccess } from './table-access.js';
 import type { TableShape } from './table-shape.js';
 import { Tables } from './tables.js';
@@ -122,6 +124,81 @@ describe('a stored value that the schema refuses', () => {
 
   test.each([{ state: 'nonsense' }, { title: 5 }, { from: 3 }])('does not excuse the patch %o', (patch) => {
     expect(() => updated(schema, stored, patch)).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+});
+
+describe('a value that the schema has produced but refuses', () => {
+  const DAY = new Date('2026-03-01');
+  const cases: [string, z.ZodType, Value, Value][] = [
+    ['a default', z.email().default(''), undefined, ''],
+    ['a default with several complaints', z.email().min(3).default(''), undefined, ''],
+    ['the default of an object', z.object({ zip: z.string().length(5), city: z.string().min(1) }).default({ zip: '', city: '' }), undefined, { zip: '', city: '' }],
+    ['a default in a list', z.object({ count: z.number().positive().default(0) }).array(), [{ count: 2 }, {}], [{ count: 2 }, { count: 0 }]],
+    ['an undefined that is required', z.string().or(z.undefined()), undefined, undefined],
+    ['a trimmed text', z.string().min(3).max(4).trim(), 'Al ', 'Al'],
+    ['a parsed time', z.iso.datetime().transform((text) => new Date(text)), DAY.toISOString(), DAY],
+    ['a parsed day', z.iso.date().transform((text) => new Date(text)), '2026-03-01', DAY],
+    ['a parsed boolean', z.stringbool(), 'yes', true],
+    ['null for an empty text', z.string().transform((text) => text || null), '', null],
+    ['the result of code that throws at undefined', z.preprocess((text: string) => text.toString(), z.string().min(1).trim()), ' ', ''],
+  ];
+
+  describe.each(cases)('such as %s,', (_, field, given, stored) => {
+    const schema = Job.extend({ field, state: z.enum(['open', 'done']).optional() })
+      .refine(({ title }) => title !== 'Bad')
+      .transform((job) => ({ ...job, lower: job.title?.toLowerCase() }));
+
+    test('stays through an update, a put and a copy, which obey the other rules', () => {
+      const { job } = tableWith(schema, {});
+      job.put({ id: 'a', field: given });
+      job.update('a', { title: ' Roof ', isAdmin: true });
+      expect(job.get('a')).toEqual({ id: 'a', field: stored, title: 'Roof', lower: 'roof' });
+      job.put({ ...job.get('a'), title: 'Wall' });
+      job.put({ ...job.get('a'), id: 'b' });
+      expect(job.all()).toEqual(['a', 'b'].map((id) => ({ id, field: stored, title: 'Wall', lower: 'wall' })));
+      expect(() => job.update('a', { title: 'Bad' })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+    });
+
+    test('stays beside the values of a newer release', () => {
+      const row = { field: stored, state: 'dropped', code: 7 };
+      expect(updated(schema, row, { title: 'Roof' })).toEqual({ ...row, title: 'Roof', lower: 'roof' });
+    });
+
+    test('does not count as unknown, so the undo of a deletion is not called partial', () => {
+      expect(new StoredValues(schema, { id: 'a', field: stored }).unknown.size).toBe(0);
+    });
+  });
+
+  test.each([z.string().min(1).trim(), z.email().default('')])('cannot be written by the app itself', (field) => {
+    const { job } = tableWith(Job.extend({ field }), { field: 'ida@example.com' });
+    expect(() => job.update('a', { field: '' })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+    expect(() => job.put({ id: 'b', field: '' })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+
+  test('does not excuse a patch that breaks a rule about it', () => {
+    const schema = Job.extend({ email: z.email().default(''), isInvited: z.boolean() })
+      .refine(({ email, isInvited }) => !isInvited || email !== '', { path: ['email'] });
+    expect(() => updated(schema, { email: '', isInvited: false }, { isInvited: true })).toThrow('email');
+  });
+
+  test('can be undefined because a patch removes the field', () => {
+    expect(updated(Job.extend({ phone: z.string().or(z.undefined()) }), { phone: '1' }, { phone: undefined })).toEqual({});
+  });
+
+  test('gets an edit rejected with its name and the cure if no input gives it again', () => {
+    const schema = Job.extend({ tags: z.string().transform((text) => text.split(',')) });
+    expect(() => updated(schema, { tags: ['a'] }, { title: 'Roof' })).toThrow("The patch leaves 'tags' as it is stored, so set it too");
+  });
+
+  test('is not replaced by a default that differs from it', () => {
+    expect(() => updated(Job.extend({ email: z.email().default('') }), { email: 'ida' }, { title: 'Roof' })).toThrow("leaves 'email'");
+  });
+
+  test('survives a step that passes it along, but cannot come from the step', () => {
+    const schema = Job.extend({ email: z.email().default('') });
+    const shape: TableShape = { name: 'job', key: 'id', indexes: [], schema, steps: new Map([[2, (row) => ({ ...row, email: '', title: 'Roof' })]]) };
+    expect(migrateRow(shape, { id: 'a', email: '' }, 1, 2)).toEqual({ id: 'a', email: '', title: 'Roof' });
+    expect(() => migrateRow(shape, { id: 'a', email: 'ida@example.com' }, 1, 2)).toThrow(expect.objectContaining({ code: 'bad-migration' }));
   });
 });
 

@@ -8,7 +8,7 @@
 import type { Row, Value } from '../../protocol/index.js';
 import { sameValue } from '../values/same.js';
 import type { AnySchema } from '../values/schema.js';
-import { hasFields, itemsOf, withStripped, type Fields } from '../values/stripped.js';
+import { hasFields, hasValueAt, itemsOf, withStripped, type Fields } from '../values/stripped.js';
 import { validateExcusing, type Excused } from '../values/unknown-values.js';
 import type { SeenRows } from './seen-rows.js';
 
@@ -74,6 +74,10 @@ export class Sources {
     return stored;
   }
 
+  have(path: readonly string[], value: Value): boolean {
+    return hasValueAt(this.old, path, value) || this.seen?.lastWith(path, value) !== undefined;
+  }
+
   /** Returns the row that has this unknown value, if there is one. */
   of(path: readonly string[], value: Value): Row | undefined {
     if (this.old && this.examine(this.old).hasUnknown(path, value)) {
@@ -102,7 +106,7 @@ export function rowToStore(
       const source = sources.of(path, value);
       originRow ??= source;
       return source !== undefined;
-    });
+    }, (path, value) => sources.have(path, value));
   if (valid === undefined) return undefined;
   const { output, enumFields } = valid;
   const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sources.of(...at))) };

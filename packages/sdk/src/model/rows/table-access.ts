@@ -8,7 +8,7 @@ import { keyText } from '../values/key.js';
 import { PRIMARY } from './reader.js';
 import { Scan, type ScanIndex } from './scan.js';
 import { sameValue } from '../values/same.js';
-import { issuesText, validate } from '../values/schema.js';
+import { issuesText, validate, type Issue } from '../values/schema.js';
 import { rowToStore, Sources, type Edit } from './stored-values.js';
 import { hasFields, withStripped, type Fields } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
@@ -117,7 +117,7 @@ export class TableAccess {
     const sources = new Sources(schema, old, edit ? undefined : transaction.rowsSeenIn(name));
     const row = hasFields(input) ? rowToStore(sources, { input, output, edit }) : output;
     if (old && sources.hasUsedOld) this.#part.mustBeMigrated(keyOfRow(shape, old), old);
-    if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : issuesText(result.issues));
+    if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : refusal(result.issues, edit));
     transaction.hasSparedValues ||= !sameValue(row, output);
     return row;
   }
@@ -140,6 +140,18 @@ export class TableAccess {
 }
 
 const UNCLEAR = 'the stored row does not fit the schema, which would change fields that you did not touch. Use put()';
+
+/** Adds the cure if the schema has refused a field that the patch leaves alone. */
+function refusal(issues: readonly Issue[], edit: Edit | undefined): string {
+  const cure = explain(() => {
+    const field = edit && issues
+      .find(({ path }) => path !== '' && !(path.replace(/\..*/su, '') in edit.patch))?.path;
+    return field === undefined ? ''
+      : `. The patch leaves '${field}' as it is stored, so set it too, or let the schema accept it`;
+  });
+  // In a page for production, the cure is undefined, which `join` leaves out.
+  return [issuesText(issues), cure].join('');
+}
 
 /** True if the schema has stripped nothing, and changed no field that a patch leaves out. */
 function keepsAll(output: Row, input: Row, edit: Edit | undefined): boolean {

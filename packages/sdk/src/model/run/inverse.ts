@@ -2,6 +2,7 @@
  * Finds the mutation call that undoes an update, with the help of the rows as they were before and
  * after it.
  */
+import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { Effect, Outcome, Row, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
@@ -123,7 +124,7 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
     }
     const message = Object(cause).code === 'value-too-large'
       ? 'This update is too large to be undone. Split it over several updates.'
-      : 'The inverse of a mutation threw, or returned something that cannot be sent.';
+      : explain('The inverse of a mutation threw, or returned something that cannot be sent.');
     throw new OxbowError('bad-inverse', message, { cause });
   }
 }

@@ -4,6 +4,7 @@
  */
 import { isMap, isRecord, isSet } from '../../protocol/data/any-realm.js';
 import type { Value } from '../../protocol/index.js';
+import { sameValue } from './same.js';
 
 export type Fields = Record<string, Value>;
 
@@ -20,6 +21,17 @@ export function itemsOf(value: Value): readonly Value[] | undefined {
   const isCollection = isObject(value) && !isRecord(value) && (isSet(value) || isMap(value));
   return isCollection ? [...value.values()] : undefined;
 }
+
+/** A path has no positions in lists, so it leads to all their items. */
+export function valuesAt(value: Value, path: readonly string[]): readonly Value[] {
+  const inItems = itemsOf(value)?.flatMap((item) => valuesAt(item, path)) ?? [];
+  const name = path[0];
+  if (name === undefined) return [value, ...inItems];
+  return hasFields(value) && name in value ? valuesAt(value[name], path.slice(1)) : inItems;
+}
+
+export const hasValueAt = (row: Value, path: readonly string[], value: Value): boolean =>
+  valuesAt(row, path).some((one) => sameValue(one, value));
 
 /** A quick test for the path of every write. If it returns false, nothing was stripped. */
 function mayLack(output: Value, input: Value): boolean {

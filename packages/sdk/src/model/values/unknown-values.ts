@@ -7,8 +7,9 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isMap, isSet } from '../../protocol/data/any-realm.js';
 import type { Row, Value } from '../../protocol/index.js';
 import { copyValue } from './copy.js';
-import { resultOf, type AnySchema } from './schema.js';
-import { hasFields, itemsOf, type Fields } from './stripped.js';
+import { OwnValues, parentOf, valueAt, type Path } from './own-values.js';
+import { validate, type AnySchema, type Validation } from './schema.js';
+import { itemsOf, type Fields } from './stripped.js';
 
 export interface Excused {
   readonly output: Fields;
@@ -17,44 +18,65 @@ export interface Excused {
 }
 
 interface Unknown {
-  readonly path: readonly PropertyKey[];
+  readonly path: Path;
   /** Undefined for an unknown field. */
   readonly standIn?: Value;
 }
 
+/** Decides about a value that the schema refuses. The path has no positions in lists. */
+type Excuse = (path: readonly string[], value: Value) => boolean;
+
 /**
  * Returns undefined if the schema has any other complaint, or if `isExcused` returns false for one
- * of the unknown values. The paths that it gets have no positions in lists.
+ * of the unknown values. A value that the schema can produce itself (own-values.ts) is excused if
+ * it `isStored`, or if it is missing, because a stored row has no undefined fields.
  */
 export function validateExcusing(
-  schema: AnySchema, row: Row, isExcused: (path: readonly string[], value: Value) => boolean,
+  schema: AnySchema, row: Row, isExcused: Excuse, isStored: Excuse = () => true,
 ): Excused | undefined {
   const copy: Fields = Object(copyValue(row));
   const enumFields = new Map<string, Value>();
   const replaced = new Set<string>();
+  const own = new OwnValues(row);
+  const asks = (excuse: Excuse, path: Path): boolean =>
+    excuse(path.filter((part) => typeof part === 'string'), valueAt(row, path));
   // Valibot names only the first unknown key of a strict object, so this may take several rounds.
   for (;;) {
-    const result = resultOf(schema, copyValue(copy));
+    const result = own.run(schema, copyValue(copy));
     if (!result.issues) return { output: Object(result.value), enumFields };
     const sizeBefore = replaced.size;
     for (const issue of result.issues) {
-      const unknowns = unknownsIn(issue, row);
-      if (unknowns === undefined) return undefined;
-      for (const { path, standIn } of unknowns) {
-        if (!isExcused(path.filter((part) => typeof part === 'string'), valueAt(row, path))) return undefined;
+      const at = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
+      const unknowns = own.has(at) ? undefined : unknownsIn(issue, at, row);
+      if (unknowns === undefined) {
+        if (valueAt(row, at) !== undefined && !asks(isStored, at)) return undefined;
+        own.fail(at, { ...issue });
+      }
+      for (const { path, standIn } of unknowns ?? []) {
+        if (!asks(isExcused, path)) return undefined;
         replace(copy, path, standIn);
         replaced.add(JSON.stringify(path));
         const field = String(path[0]);
         if (standIn !== undefined) enumFields.set(field, copy[field]);
       }
     }
-    if (replaced.size === sizeBefore) return undefined;
+    if (own.failed.size > 0 ? !own.next() : replaced.size === sizeBefore) return undefined;
   }
 }
 
+/** Like `validate`, but accepts the stored values that the schema can produce itself. */
+export function validateStored(
+  schema: AnySchema, row: Row, isStored?: Excuse,
+): Validation<Value> {
+  const result = validate(schema, copyValue(row));
+  const excused = result.ok ? undefined : validateExcusing(schema, row, () => false, isStored);
+  return excused ? { ok: true, value: excused.output } : result;
+}
+
 /** Standard Schema doesn't classify its issues, so this reads those of Zod, Valibot and ArkType. */
-function unknownsIn(issue: StandardSchemaV1.Issue, row: Row): readonly Unknown[] | undefined {
-  const path = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
+function unknownsIn(
+  issue: StandardSchemaV1.Issue, path: Path, row: Row,
+): readonly Unknown[] | undefined {
   const { keys, expected }: Fields = Object(issue);
   const isUnknownField = Array.isArray(keys) || expected === 'never' || expected === 'removed';
   const standIn = isUnknownField ? undefined : firstOptionIn(issue);
@@ -81,13 +103,9 @@ function firstOptionIn(issue: Value): Value {
   return itemsOf(values ?? options)?.[0] ?? quoted;
 }
 
-function replace(row: Fields, path: readonly PropertyKey[], standIn: Value): void {
-  const parent = Object(valueAt(row, path.slice(0, -1)));
+function replace(row: Fields, path: Path, standIn: Value): void {
+  const parent = parentOf(row, path);
   const name = path.at(-1) ?? '';
   if (standIn === undefined) Reflect.deleteProperty(parent, name);
   else Reflect.set(parent, name, standIn);
 }
-
-const valueAt = (value: Value, path: readonly PropertyKey[]): Value =>
-  path.reduce<Value>((outer, part) =>
-    (hasFields(outer) || Array.isArray(outer) ? Reflect.get(outer, part) : undefined), value);

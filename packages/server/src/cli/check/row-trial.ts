@@ -3,7 +3,7 @@
  * of a backup or a snapshot in their order and keeps none of the app's rows, so a space may be
  * larger than the memory.
  */
-import { MIGRATION_TABLE, validate, versionOfRow } from '@oxbow/sdk/internal';
+import { MIGRATION_TABLE, validate, validateStored, versionOfRow } from '@oxbow/sdk/internal';
 import {
   fieldText, FORM_TABLE, sameValue, type AppDefinition, type TableShape,
 } from '@oxbow/sdk/model';
@@ -97,7 +97,7 @@ export function tryRow(
 function issueOf({ schema }: TableShape, row: Row): string | undefined {
   if (schema === undefined) return undefined;
   try {
-    const result = validate(schema, row);
+    const result = validateStored(schema, row);
     if (!result.ok) {
       return `the schema refuses ${result.issues.map(({ path, message }) =>
         `${path === '' ? 'the row' : `'${path}'`} (${message})`).join(' and ')}`;
