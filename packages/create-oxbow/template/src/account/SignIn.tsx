@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { Card, Form, NameField } from '../frame/Form.tsx';
 import { useHash } from '../frame/hash.ts';
-import { signIn, type User } from '../session.ts';
+import { client, signIn, type User } from '../session.ts';
 import { callAuth, PROOF_HEADER, UnverifiedError } from './auth.ts';
 import { EmailField, PasswordField } from './fields.tsx';
 import { keepInvitation } from './MailLinks.tsx';
@@ -38,6 +38,8 @@ export function SignIn({ user }: { user?: User }) {
     // Without the proof, the account would get a new ID, under which this device has no work.
     if (!user?.proof) throw new Error('Try this on a device on which you have signed in lately.');
     await submit(form, { [PROOF_HEADER]: user.proof });
+    // While the address is being confirmed, all tabs should learn that the account is back.
+    client.replicaOf(user.id)?.wake();
   }
 
   async function requestReset(form: FormData) {

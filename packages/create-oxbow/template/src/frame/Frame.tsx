@@ -24,7 +24,8 @@ export function Frame({ session, children }: { session: Session; children: React
   if (missing && !isSigningIn) return <MissingAccount user={session.user} missing={missing} />;
   return (
     <>
-      <TopBar session={session} onSignOut={askAndSignOut} />
+      {/* Its button to sign out doesn't know that even synced work is now only on this device. */}
+      {!missing && <TopBar session={session} onSignOut={askAndSignOut} />}
       <UnsavedChanges session={session} />
       {!isSigningIn && <ExpiredSession session={session} />}
       <UnfinishedWork replica={replica} />
