@@ -3,7 +3,7 @@
  * own compiler. A project has the starter's app, the module that all recipes share, and the files
  * of one section.
  */
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Loader, type Plugin } from 'esbuild';
@@ -31,7 +31,7 @@ export function temporaryFolder(): string {
 /** Returns the project's folder. */
 export function projectOf(recipe: Recipe): string {
   const folder = temporaryFolder();
-  for (const name of ['app.ts', 'base.ts']) copyFileSync(join(STARTER, name), join(folder, name));
+  for (const name of ['app.ts', 'base.ts', 'sharing/links.ts']) cpSync(join(STARTER, name), join(folder, name));
   for (const heading of ['Define a client', 'Other frameworks', recipe]) {
     const section = sections.filter((text) => text.startsWith(`${heading}\n`)).join('');
     if (section === '') throw new Error(`docs/frameworks.md has no section "${heading}".`);

@@ -10,14 +10,14 @@ import { examplesOf, root } from './examples.js';
 
 const DOC = '{plan}';
 const pagesOf = (tx: object): string[] => Object(tx).page.all().map(({ text }: { text: string }) => text);
-const hashOf = (link: string) => new URL(link, 'http://localhost').hash;
 
 /** Ann owns a document with one page. */
 async function start() {
   const project = newProject();
   const guide = Object({});
   for (const code of examplesOf(readFileSync(join(root, 'docs/guests.md'), 'utf8'))) {
-    const name = /^\/\/ (\S+)/.exec(code)?.[1] ?? '';
+    const name = /^\/\/ (\S+)\n/.exec(code)?.[1];
+    if (name === undefined) continue;
     project.save(name, code);
     Object.assign(guide, await import(join(project.root, name)));
   }
@@ -29,16 +29,7 @@ async function start() {
   const ann = await stage.device('ann');
   const doc = Object(await ann.open(DOC));
   await doc.mutate.write({ id: 'a', text: 'Draft' }).until('committed');
-
-  async function visit(user: string, right: string) {
-    const link = guide.makeLink(doc, right);
-    await expect.poll(() => doc.pending(), PATIENT).toEqual([]);
-    const replica = await stage.device(user);
-    const space = await guide.openLink(replica, hashOf(link));
-    await space.read(pagesOf);
-    return { link, replica, space, secret: new URLSearchParams(hashOf(link)).get('secret') };
-  }
-  return { guide, stage, ann, doc, visit };
+  return { guide, stage, ann, doc };
 }
 
 async function openClient({ app, url }: Stage<AppDefinition>, user: string, token = (name: string) => name) {
@@ -49,60 +40,19 @@ async function openClient({ app, url }: Stage<AppDefinition>, user: string, toke
 }
 
 const outcomeOf = (receipt: Receipt) => receipt.until('committed');
-const FORBIDDEN = { kind: 'rejected', code: 'forbidden' };
 
-test('a view link lets a visitor read, an edit link lets them write, and neither lets them share', async () => {
-  const { doc, visit } = await start();
-  const viewer = await visit('vic', 'r');
-  const editor = await visit('eda', 'rw');
-  expect(await outcomeOf(editor.space.mutate.write({ id: 'a', text: 'Edited' }))).toEqual({ kind: 'applied' });
-  expect(await outcomeOf(editor.space.mutate.share({ id: 'public', right: 'r' }))).toMatchObject(FORBIDDEN);
-  expect(await viewer.space.read(pagesOf)).toEqual(['Edited']);
-  const bundle = await new Response(await viewer.space.exportBundle()).text();
-  expect(bundle).toContain('Edited');
-  expect(bundle).not.toContain(editor.secret);
-
-  viewer.space.mutate.write({ id: 'a', text: 'Defaced' });
-  await expect.poll(() => viewer.space.health.stalled?.code, PATIENT).toBe('forbidden');
-  expect(await doc.read(pagesOf)).toEqual(['Edited']);
-});
-
-test('revoking a link empties the devices of its visitors only, and the link opens nothing any more', async () => {
-  const { guide, stage, doc, visit } = await start();
-  const viewer = await visit('vic', 'r');
-  const editor = await visit('eda', 'rw');
-  await outcomeOf(doc.mutate.revoke({ id: guide.linkId(editor.secret) }));
-  await expect.poll(() => editor.space.query(pagesOf), PATIENT).toEqual([]);
-  expect(await viewer.space.read(pagesOf)).toEqual(['Draft']);
-  const late = await stage.device('len');
-  await expect(guide.openLink(late, hashOf(editor.link))).rejects.toThrow('not active');
-  // A viewer knows the ID of each link.
-  await expect(guide.openLink(late, `#doc=${DOC}&secret=${guide.linkId(viewer.secret)}`)).rejects.toThrow('not active');
-});
-
-test.each([[[]], [['--recover']]])('a restore with the flags %j ends the links, and a new link works', async (flags) => {
-  const { guide, stage, ann, doc, visit } = await start();
-  const { link, secret } = await visit('vic', 'r');
-  const backup = await stage.backUp();
-  await outcomeOf(doc.mutate.revoke({ id: guide.linkId(secret) }));
-  ann.goOffline();
-  await stage.restore(backup, ...flags);
-  await expect(guide.openLink(await stage.device('len'), hashOf(link))).rejects.toThrow('not active');
-  ann.goOnline();
-  expect(await (await visit('eda', 'r')).space.read(pagesOf)).toEqual(['Draft']);
-});
-
-test('a public page shows what was published, but neither the document nor its history', async () => {
-  const { guide, stage, ann, doc } = await start();
-  doc.mutate.write({ id: 'a', text: 'Final' });
-  await guide.publish(ann, doc);
-  await expect.poll(() => ann.health.unsynced, PATIENT).toBe(0);
+test('a public page shows what was published last, but neither the document nor its history', async () => {
+  const { stage, doc } = await start();
+  const final = { id: 'a', text: 'Final' };
+  doc.mutate.write(final);
+  doc.mutate.publish([final, { id: 'b', text: 'The door code' }]);
+  await outcomeOf(doc.mutate.publish([final]));
   const stranger = await stage.device('sam');
   const page = await stranger.open(`${DOC}/public`);
   await expect.poll(() => page.query(pagesOf), PATIENT).toEqual(['Final']);
   expect(await new Response(await page.exportBundle()).text()).not.toContain('Draft');
   expect((await stranger.spaces('{*')).names).toEqual([`${DOC}/public`]);
-  await outcomeOf(doc.mutate.revoke({ id: 'public' }));
+  await outcomeOf(doc.mutate.unpublish());
   await expect.poll(() => page.query(pagesOf), PATIENT).toEqual([]);
 });
 

@@ -9,6 +9,7 @@ import { liveWholeLife } from './account-life.js';
 import { liveAsGuests } from './guest-life.js';
 import { fuzzWithoutCheck, mustWork, newWorkplace, produceOn } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
+import { workTogether } from './together.js';
 
 test('the command in the README makes an app that works with npm and on PostgreSQL', async () => {
   const { bench, browser } = await newWorkplace();
@@ -17,6 +18,7 @@ test('the command in the README makes an app that works with npm and on PostgreS
   await mustWork(app, 'package-lock.json');
   await liveWholeLife(app);
   await liveAsGuests(app);
+  await workTogether(app);
 
   const database = await SharedPostgres.join();
   onTestFinished(() => database.close());

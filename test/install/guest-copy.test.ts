@@ -46,6 +46,8 @@ async function start(changeMore = async (_guest: Awaited<ReturnType<typeof openG
     text.splice(0, 0, NOTES);
     text.close();
   }
+  team.mutate.edit({ id: 'hall', from: {}, to: { due: '2030-05-01', helper: 'guest' } });
+  team.mutate.setDone({ id: 'hall', isDone: true });
   await changeMore(guest);
   await guest.close();
   const stage = await Stage.start(app, { rightsOf });
@@ -90,6 +92,7 @@ test('a copy that is stopped again and again is finished later, and adds each pa
   const team = await laptop.open(teamSpace(workspaces[0]?.id ?? ''));
   const jobs = await team.read((tx) => tx.job.index('byRank').all().map((job) => ({ ...job, text: textOf(tx.description, job.id) })));
   expect(jobs).toMatchObject([{ id: 'cake', owner: null, text: NOTES }, { id: 'hall', owner: 'ann', text: NOTES }]);
+  expect(jobs[1]).toMatchObject({ due: '2030-05-01', helper: 'ann', isDone: true });
   expect(await files(team).bytes(jobs[1]?.attachment?.file ?? '')).toEqual(PHOTO);
 });
 
@@ -104,6 +107,16 @@ test('the guest keeps their store if it has rows that the copy would leave out',
   });
   await expect(keepGuestWork(session)).rejects.toThrow('does not copy the table “job”');
   expect([storedGuest()?.id, session.home.pending()]).toEqual(['guest', []]);
+  expect(await guestsStores()).not.toEqual([]);
+});
+
+test('the guest keeps their store if the copy still has their ID', async () => {
+  const { session } = await start(async (guest) => {
+    const [workspace] = (await guest.open(homeSpace('guest'))).query((tx) => tx.workspace.all());
+    // The copy takes titles as they are, like a field that somebody has forgotten to translate.
+    (await guest.open(teamSpace(workspace?.id ?? ''))).mutate.add({ id: 'paid', title: 'guest' });
+  });
+  await expect(keepGuestWork(session)).rejects.toThrow('leaves the guest’s ID in the table “job”');
   expect(await guestsStores()).not.toEqual([]);
 });
 

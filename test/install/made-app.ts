@@ -131,7 +131,7 @@ async function produce(app: MadeApp): Promise<void> {
   await opened(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
   await setOffline(ben, false);
-  await ben.getByText('Your change was undone. Somebody else took “Book the hall” first.').waitFor();
+  await ben.getByText('Your change was not saved. Somebody else took “Book the hall” first.').waitFor();
   await mustShow(ben, 'Ben · Online');
   expect(await pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 1 unread conflict.');
   const description = (page: Page) => page.getByLabel('Description').inputValue();
@@ -143,7 +143,7 @@ async function produce(app: MadeApp): Promise<void> {
   }
   await mustDownload(ann, 'Hang the lights');
   await shoot(ben, 'member');
-  await press(ben, 'OK');
+  await press(ben, 'Discard the change');
   await invite(ann);
   await shoot(ann, 'admin');
 

@@ -105,7 +105,7 @@ async function shipReleases(app: MadeApp): Promise<void> {
   await mustShow(ann, 'Ann · Not syncing · 2 pending');
   await shoot(ann, 'stuck');
   await press(ann, 'Skip');
-  await answer(ann, 'It needs a feature that has been withdrawn', 'OK');
+  await answer(ann, 'It needs a feature that has been withdrawn', 'Discard the change');
   await answer(ann, 'The app ran into an error', 'Try again');
   await job(ann, 'Music').waitFor();
   await mustShow(ann, 'Ann · Online');

@@ -11,7 +11,7 @@ const withMutation = (name: string, changes: string): Edit => ['app.ts', '    gi
     }),
     giveBack:`];
 const withButton = (name: string, label: string): Edit =>
-  ['List.tsx', '{owner === null &&', `<button onClick={() => team.mutate.${name}({ id })}>${label}</button>\n{owner === null &&`];
+  ['List.tsx', '{owner !== null &&', `<button onClick={() => team.mutate.${name}({ id })}>${label}</button>\n{owner !== null &&`];
 
 export interface StarterRelease {
   readonly edits: readonly Edit[];
@@ -36,7 +36,8 @@ export const RELEASES: readonly StarterRelease[] = [
       ['app.ts', '  title,\n', '  label: title,\n'], ['app.ts', '{ id, title }', '{ id, label: title }'],
       ['app.ts', 'job.title', 'job.label'], ['Details.tsx', 'job.title', 'job.label'],
       ['List.tsx', 'title: String', 'label: String'], ['List.tsx', 'id, title,', 'id, label: title,'],
-      ['List.tsx', 'lastRemoved.title', 'lastRemoved.label'], ['guest/copy.ts', 'id, title', 'id, label'],
+      ['JobForm.tsx', '{ title, due', '{ label: title, due'], ['JobForm.tsx', "set('title'", "set('label'"],
+      ['JobForm.tsx', '"title" now={job?.title}', '"label" now={job?.label}'], ['guest/copy.ts', 'id, title', 'id, label'],
       ['app.test.ts', 'title:', 'label:'],
     ],
     refusal: "The field 'job.title' is gone",
@@ -45,6 +46,11 @@ export const RELEASES: readonly StarterRelease[] = [
       ['app.ts', 'const tables =', 'const renamed = ({ title, ...rest }: { title: string }) => ({ ...rest, label: title });\nconst tables ='],
       ['app.ts', 'schema: Job,', 'schema: Job, migrate: { 3: renamed },'],
       ['app.ts', 'add: mutation({', 'add: mutation({ version: 2, upgrade: { 1: renamed },'],
+      ['app.ts', 'const tables =', `type Old = { title?: string };
+const inEdit = ({ title, ...rest }: Old) => (title === undefined ? rest : { ...rest, label: title });
+const renamedEdit = (edit: { id: string; from: Old; to: Old }) => ({ ...edit, from: inEdit(edit.from), to: inEdit(edit.to) });
+const tables =`],
+      ['app.ts', 'edit: mutation({', 'edit: mutation({ version: 2, upgrade: { 1: renamedEdit },'],
     ],
   },
   // Version 4 has another mutation, and a bug that makes the server reject every new job.

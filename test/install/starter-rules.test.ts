@@ -37,6 +37,49 @@ test('a change to a job that somebody has removed is rejected', async () => {
   expect(late.map(({ outcome }) => outcome)).toMatchObject([{ code: 'removed' }, { code: 'removed' }]);
 });
 
+test('no mutation changes a job that is done, and neither does an undo', async () => {
+  const { ann, bob, settle } = await startTeam();
+  for (const id of ['cake', 'hall']) ann.team.mutate.add({ id, title: id });
+  await settle();
+  const id = 'hall';
+  const edited = bob.team.mutate.edit({ id, from: { title: id }, to: { title: 'Hall' } });
+  bob.team.mutate.take({ id });
+  await settle();
+
+  bob.replica.goOffline();
+  const text = openText(bob.team, 'describe', id);
+  text.splice(0, 0, 'For 40 people');
+  const { mutate } = bob.team;
+  const late = [
+    text.flush(), edited.undo(), mutate.giveBack({ id }), mutate.take({ id }), mutate.attach({ id }),
+    mutate.move({ id, before: 'cake' }), mutate.remove({ id }),
+  ];
+  text.close();
+  await ann.team.mutate.setDone({ id, isDone: true }).until('committed');
+  const locked = ann.team.query((tx) => tx.job.get(id));
+  bob.replica.goOnline();
+  await settle();
+
+  expect(late.map((receipt) => receipt?.outcome)).toMatchObject(late.map(() => ({ code: 'locked' })));
+  expect(bob.team.query((tx) => tx.job.get(id))).toEqual(locked);
+});
+
+test('editing a job and undoing that offline keeps the same edit by a teammate', async () => {
+  const { ann, bob, settle } = await startTeam();
+  ann.team.mutate.add({ id: 'hall', title: 'Book the hall' });
+  await settle();
+
+  const edit = { id: 'hall', from: { due: null }, to: { due: '2030-05-01' } };
+  ann.replica.goOffline();
+  ann.team.mutate.edit(edit).undo();
+  await bob.team.mutate.edit(edit).until('committed');
+  ann.replica.goOnline();
+  await settle();
+
+  expect(ann.team.query((tx) => tx.job.get('hall')?.due)).toBe('2030-05-01');
+  expect(ann.team.conflicts).toEqual([]);
+});
+
 test('a member changes their own name and nothing else', async () => {
   const { bob } = await startTeam();
   const people = await bob.replica.open(PEOPLE);

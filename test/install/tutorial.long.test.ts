@@ -75,20 +75,20 @@ async function addRule(reader: Reader): Promise<void> {
   await setOffline(ann, false);
   await mustShow(ann, 'Ann · Online');
   await setOffline(ben, false);
-  await ben.getByText('Your change was undone. Only €20 was left for Drinks.').waitFor();
+  await ben.getByText('Your change was not saved. Only €20 was left for Drinks.').waitFor();
   for (const page of [ann, ben]) await mustList(page, ['Cake, €30', 'Music, €50'], 80);
   await picture(reader, ben, 'conflict');
-  await press(ben, 'OK');
+  await press(ben, 'Discard the change');
 }
 
 async function addPermissions(reader: Reader): Promise<void> {
   const { ann, ben } = reader;
   await editAndReload(reader, 'Authorize a mutation on the server');
   await click(ben, 'Cake', 'Remove');
-  await ben.getByText('Your change was undone. Only an admin can do that.').waitFor();
+  await ben.getByText('Your change was not saved. Only an admin can do that.').waitFor();
   await mustList(ben, ['Cake, €30', 'Music, €50'], 80);
   await picture(reader, ben, 'permission');
-  await press(ben, 'OK');
+  await press(ben, 'Discard the change');
 
   // Both the owner of an expense and an admin may remove it.
   for (const remover of [ben, ann]) {
@@ -102,7 +102,7 @@ async function addPermissions(reader: Reader): Promise<void> {
 async function testRule(reader: Reader): Promise<void> {
   const { app: { bench, folder }, tutorial } = reader;
   tutorial.edit('Write the tests');
-  expect(await bench.run(folder, 'sh', '-ec', tutorial.next('sh'))).toMatch(/Tests +5 passed/);
+  expect(await bench.run(folder, 'sh', '-ec', tutorial.next('sh'))).toMatch(/Tests +6 passed/);
 
   await editAndReload(reader, 'Watch the fuzzer find a bug');
   const failingRun = bench.run(folder, 'sh', '-ec', tutorial.next('sh'));

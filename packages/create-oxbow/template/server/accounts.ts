@@ -9,6 +9,7 @@ import type { AccountStore } from './account-store.ts';
 import { guestHooks } from './guests.ts';
 import { lostAccounts, recordDeletion } from './lost-accounts.ts';
 import { MAILS, type SendMail } from './mail.ts';
+import { visitorOf } from './share-links.ts';
 
 export interface AccountsOptions {
   baseURL: BetterAuthOptions['baseURL'];
@@ -114,6 +115,8 @@ export async function openAccounts(options: AccountsOptions) {
 
   /** The sync server calls this for each connection. A token is valid only while its session is. */
   const authorize: Authorize = async (token = '') => {
+    const visitor = visitorOf(token);
+    if (visitor) return visitor;
     const keys = createLocalJWKSet(await auth.api.getJwks());
     const { payload } = await jwtVerify<{ sid: string }>(token, keys, TOKENS);
     const { sub: user, sid, exp } = payload;

@@ -24,12 +24,12 @@ export function Details({ team, job }: JobProps) {
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>{job.title}</summary>
       {isOpen && (
-        <>
+        <fieldset disabled={job.isDone}>
           <Suspense>
             <Description team={team} id={job.id} />
           </Suspense>
           <Attachment team={team} job={job} />
-        </>
+        </fieldset>
       )}
     </details>
   );

@@ -1,4 +1,5 @@
 /** Chooses which screen to show, based on the URL and on whether a user is signed in. */
+import { lazy, Suspense } from 'react';
 import { Account } from './account/Account.tsx';
 import { MailLinkResult, ResetPassword, VerifyEmail } from './account/MailLinks.tsx';
 import { isSignInScreen, SignIn } from './account/SignIn.tsx';
@@ -9,6 +10,8 @@ import { GuestFrame, GuestWork, TryAsGuest } from './guest/screens.tsx';
 import type { Session } from './session.ts';
 import { Invitation } from './workspaces/Invitation.tsx';
 import { Workspaces } from './workspaces/Workspaces.tsx';
+
+const Visit = lazy(() => import('./sharing/Visit.tsx'));
 
 export function Page({ session }: { session: Session | null }) {
   return (
@@ -23,6 +26,14 @@ export function Page({ session }: { session: Session | null }) {
 function Screen({ session }: { session: Session | null }) {
   const verifyToken = useHash('verify');
   const resetToken = useHash('reset');
+  const link = useHash('link');
+  if (link !== null) {
+    return (
+      <Suspense>
+        <Visit code={link} />
+      </Suspense>
+    );
+  }
   if (verifyToken !== null) return <VerifyEmail token={verifyToken} />;
   if (resetToken !== null) return <ResetPassword token={resetToken} />;
   if (session === null) return <Welcome />;

@@ -21,6 +21,21 @@ test('if two people take the same job, the first keeps it and the second is told
   expect(stranger.team.query((tx) => tx.job.all())).toEqual([]);
 }, 60_000);
 
+test('a job that is done takes no edit, even one that was made offline before', async () => {
+  const { ann, bob, settle } = await startTeam();
+  ann.team.mutate.add({ id: 'hall', title: 'Book the hall' });
+  await settle();
+
+  bob.replica.goOffline();
+  const late = bob.team.mutate.edit({ id: 'hall', from: { due: null }, to: { due: '2030-05-01' } });
+  await ann.team.mutate.setDone({ id: 'hall', isDone: true }).until('committed');
+  bob.replica.goOnline();
+  await settle();
+
+  expect(late.outcome).toMatchObject({ kind: 'rejected', code: 'locked' });
+  expect(bob.team.query((tx) => tx.job.get('hall')?.due)).toBe(undefined);
+}, 60_000);
+
 // Three devices add and take jobs, and go offline and online, in random order.
 test('a job has one owner', async () => {
   const job = fc.record({ id: fc.constantFrom('hall', 'food') });

@@ -5,6 +5,7 @@
  */
 import { defineApp, mutation, reject, table, type ReadTx } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
+import { clashingFields } from '@oxbow/sdk/forms';
 import { place } from '@oxbow/sdk/order';
 import { textMutation, textTable } from '@oxbow/sdk/text';
 import { z } from 'zod';
@@ -14,12 +15,19 @@ const id = z.string().min(1).max(40);
 const title = z.string().trim().min(1).max(100);
 const attachment = z.object({ file: z.string().max(100), name: z.string().max(255) }).optional();
 
-const Job = z.object({
-  id,
+// The fields of JobForm.tsx. Don't give them defaults, which partial() would put into every edit.
+export const Fields = z.object({
   title,
+  due: z.iso.date().nullish(),
+  helper: z.string().max(100).nullish(), // The ID of a user.
+});
+
+const Job = Fields.extend({
+  id,
   owner: z.string().nullable(),
   rank: z.string(),
   attachment,
+  isDone: z.boolean().optional(),
   isRemoved: z.boolean().optional(),
 });
 
@@ -29,12 +37,22 @@ const tables = {
   description: textTable(),
 };
 
-const removed = () => reject('removed', 'The job was removed.');
+type Tx = ReadTx<typeof tables>;
 
-function mustBeListed(tx: ReadTx<typeof tables>, id: string) {
+function listedJob(tx: Tx, id: string) {
   const job = tx.job.get(id);
-  return job === undefined || job.isRemoved ? removed() : true;
+  if (job && !job.isRemoved) return job;
+  throw reject('removed', 'The job was removed.');
 }
+
+/** A rule: a job that is done is locked. Each mutation that changes a job asks this first. */
+function unlockedJob(tx: Tx, id: string) {
+  const job = listedJob(tx, id);
+  if (!job.isDone) return job;
+  throw reject('locked', `“${job.title}” is done, so reopen it first.`);
+}
+
+const mustBeUnlocked = (tx: Tx, id: string) => Boolean(unlockedJob(tx, id));
 
 export default defineApp({
   ...base,
@@ -54,12 +72,31 @@ export default defineApp({
       },
     }),
 
+    edit: mutation({
+      args: z.object({ id, from: Fields.partial(), to: Fields.partial() }),
+      check: (tx, edit) => {
+        const job = unlockedJob(tx, edit.id);
+        if (clashingFields(job, edit).length === 0) return true;
+        return reject('changed', `“${job.title}” has changed in the meantime.`);
+      },
+      apply: (tx, { id, to }) => tx.job.update(id, to),
+      inverse: ({ id, from, to }) => ({
+        name: 'edit',
+        args: { id, from: to, to: from },
+      }),
+    }),
+
+    setDone: mutation({
+      args: z.object({ id, isDone: z.boolean() }),
+      check: (tx, { id }) => Boolean(listedJob(tx, id)),
+      apply: (tx, { id, isDone }) => tx.job.update(id, { isDone }),
+    }),
+
     take: mutation({
       args: z.object({ id }),
-      // The rule: a job has one owner. If two people take it offline, the first to sync keeps it.
+      // A rule: a job has one owner. If two people take it offline, the first to sync keeps it.
       check: (tx, { id }) => {
-        const job = tx.job.get(id);
-        if (job === undefined || job.isRemoved) return removed();
+        const job = unlockedJob(tx, id);
         if (job.owner !== null) return reject('taken', `Somebody else took “${job.title}” first.`);
         return true;
       },
@@ -75,7 +112,7 @@ export default defineApp({
     giveBack: mutation({
       args: z.object({ id }),
       check: (tx, { id }) => {
-        const isMine = tx.job.get(id)?.owner === tx.user;
+        const isMine = unlockedJob(tx, id).owner === tx.user;
         return isMine || reject('not-yours', 'The job is not yours.');
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: null }),
@@ -85,33 +122,33 @@ export default defineApp({
     // back the job as that device last saw it, and erase what teammates have changed since.
     remove: mutation({
       args: z.object({ id }),
-      check: (tx, { id }) => tx.job.has(id) || removed(),
+      check: (tx, { id }) => mustBeUnlocked(tx, id),
       apply: (tx, { id }) => tx.job.update(id, { isRemoved: true }),
       inverse: ({ id }) => ({ name: 'restore', args: { id } }),
     }),
 
     restore: mutation({
       args: z.object({ id }),
-      check: (tx, { id }) => tx.job.has(id) || removed(),
+      check: (tx, { id }) => tx.job.has(id),
       apply: (tx, { id }) => tx.job.update(id, { isRemoved: false }),
     }),
 
     // A move names a neighbour rather than a position, so it still works after others move jobs.
     move: mutation({
       args: z.object({ id, before: id }),
-      check: (tx, { id }) => mustBeListed(tx, id),
+      check: (tx, { id }) => mustBeUnlocked(tx, id),
       apply: (tx, move) => tx.job.update(move.id, { rank: place(tx.job, 'byRank', [], move) }),
     }),
 
     // Details.tsx uses the last two mutations.
     describe: textMutation<typeof tables>()({
       table: 'description',
-      allow: mustBeListed,
+      allow: mustBeUnlocked,
     }),
 
     attach: mutation({
       args: z.object({ id, attachment }),
-      check: (tx, { id }) => mustBeListed(tx, id),
+      check: (tx, { id }) => mustBeUnlocked(tx, id),
       apply: (tx, { id, attachment }) => tx.job.update(id, { attachment }),
     }),
   },

@@ -1,13 +1,14 @@
-/** The parts that app.ts builds on: workspaces with roles, files, and tasks for the backend. */
+/** The parts that app.ts builds on: workspaces with roles and links, files, and backend tasks. */
 import { mutation } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
+import { withShareLinks } from './sharing/links.ts';
 
 export const ROLES = { admin: 'manage', member: 'rw', viewer: 'r' } as const;
 export type Role = keyof typeof ROLES;
 
-const workspaces = defineWorkspaces({ roles: ROLES });
+const workspaces = withShareLinks(defineWorkspaces({ roles: ROLES }));
 
 /** Changes the user's own name in a list of members. A guest gets their name when they sign up. */
 const setMemberName = mutation<typeof workspaces.tables>()({

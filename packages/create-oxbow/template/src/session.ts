@@ -10,18 +10,9 @@ import app from './app.ts';
 import { navigate, restart } from './frame/hash.ts';
 import { confirmLoss } from './frame/unsent.ts';
 import { endGuest, GUEST_KEY, guestHeaders, hasGuestWork } from './guest/guest.ts';
+import type { User } from './user.ts';
 
-export interface User {
-  /** The ID never changes. Mutations see it as `tx.user`. */
-  id: string;
-  /** Use the name only for display, because two users can choose the same name. */
-  name: string;
-  email: string;
-  /** Lets the user create the account again if it gets lost. See server/lost-accounts.ts. */
-  proof?: string;
-  /** True for a visitor without an account, whose work stays on this device. */
-  isGuest?: boolean;
-}
+export type { User };
 export type Session = Awaited<ReturnType<typeof openSession>>;
 export type Space = Session['home'];
 

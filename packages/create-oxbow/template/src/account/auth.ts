@@ -1,5 +1,5 @@
 /** The client for the accounts in server/accounts.ts. */
-import type { User } from '../session.ts';
+import type { User } from '../user.ts';
 
 export const PROOF_HEADER = 'x-account-proof';
 

@@ -6,7 +6,7 @@ import { MissingAccount } from '../account/MissingAccount.tsx';
 import { isSignInScreen } from '../account/SignIn.tsx';
 import { client, signOut, type Session } from '../session.ts';
 import { Card } from './Form.tsx';
-import { navigate, useHash } from './hash.ts';
+import { mayLeave, navigate, useHash } from './hash.ts';
 import { Outdated } from './NewVersion.tsx';
 import { countOf, Notice } from './Notice.tsx';
 import { StuckWork, useStall } from './StuckWork.tsx';
@@ -18,7 +18,7 @@ export function Frame({ session, children }: { session: Session; children: React
   const missing = useAccountMissing();
   const isSigningIn = isSignInScreen(useHash('screen'));
   const isOutdated = useHealth(session.home, (health) => health.reloadRequired);
-  const askAndSignOut = () => signOut(session.user);
+  const askAndSignOut = () => mayLeave() && signOut(session.user);
 
   if (replica === undefined) return <Card title="Signing out…" />;
   if (missing && !isSigningIn) return <MissingAccount user={session.user} missing={missing} />;
@@ -28,7 +28,7 @@ export function Frame({ session, children }: { session: Session; children: React
       {!missing && <TopBar session={session} onSignOut={askAndSignOut} />}
       <UnsavedChanges session={session} />
       {!isSigningIn && <ExpiredSession session={session} />}
-      <UnfinishedWork replica={replica} />
+      <UnfinishedWork session={session} />
       <StuckWork session={session} />
       {isOutdated ? <Outdated session={session} /> : children}
     </>

@@ -20,7 +20,7 @@ function keepChecking(registration: ServiceWorkerRegistration | undefined): void
 }
 
 /** A plain reload would get the same version again from the service worker. */
-async function loadDeployedVersion(): Promise<void> {
+export async function loadDeployedVersion(): Promise<void> {
   const registration = await navigator.serviceWorker?.getRegistration();
   await registration?.update().catch(() => {
     // The device is offline, but it may have fetched that version earlier.

@@ -1,5 +1,5 @@
 /** Tells the user about changes that a server has lost because it was restored from a backup. */
-import type { UnfinishedSpace } from '@oxbow/sdk';
+import type { FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
 import { countOf, Notice } from './Notice.tsx';
 
 interface Change {
@@ -33,6 +33,9 @@ export function RolledBack({ changes }: { changes: readonly Change[] }) {
     </p>
   );
 }
+
+export const isUncertain = (outcome: FinalOutcome) =>
+  outcome.kind === 'unknown' || (outcome.kind === 'rejected' && outcome.code === 'maybe-applied');
 
 /** These changes may be there, so sending them again could apply them twice. */
 export function Uncertain({ changes }: { changes: readonly Change[] }) {

@@ -1,5 +1,16 @@
 /** Routing by the URL's hash, as in `#workspace=…`, which the browser never sends to a server. */
-import { useSyncExternalStore } from 'react';
+import { useEffect, useSyncExternalStore } from 'react';
+
+/** The page follows the URL only once the user has agreed to leave their typing. */
+let shownHash = location.hash;
+let draftCount = 0;
+
+// This listener is the first, so it runs before those of `useHash`.
+addEventListener('hashchange', () => {
+  if (location.hash === shownHash) return;
+  if (mayLeave()) shownHash = location.hash;
+  else history.replaceState(null, '', shownHash || '#');
+});
 
 function subscribe(listener: () => void) {
   addEventListener('hashchange', listener);
@@ -7,8 +18,26 @@ function subscribe(listener: () => void) {
 }
 
 export function useHash(name: string): string | null {
-  const read = () => new URLSearchParams(location.hash.slice(1)).get(name);
+  const read = () => new URLSearchParams(shownHash.slice(1)).get(name);
   return useSyncExternalStore(subscribe, read);
+}
+
+export function mayLeave(): boolean {
+  return draftCount === 0 || confirm('Discard what you have typed?');
+}
+
+/** Asks before the user goes to another screen, or closes or reloads the page. */
+export function useLeaveWarning(hasDraft: boolean): void {
+  useEffect(() => {
+    if (!hasDraft) return;
+    const ask = (event: Event) => event.preventDefault();
+    addEventListener('beforeunload', ask);
+    draftCount += 1;
+    return () => {
+      removeEventListener('beforeunload', ask);
+      draftCount -= 1;
+    };
+  }, [hasDraft]);
 }
 
 /** Replaces the URL, so that used links don't stay in the history. Null values are omitted. */

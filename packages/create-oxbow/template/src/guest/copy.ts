@@ -9,18 +9,26 @@ import type { Space } from '../session.ts';
 /** A guest's store is never deleted while it has rows in one of your other tables. */
 export const COPIED_TABLES = ['job', 'description'];
 
-export async function copyRows(from: Space, to: Space): Promise<void> {
+/** `userOf` turns the guest's ID into the account's. Use it for each field that names a user. */
+export async function copyRows(from: Space, to: Space, userOf: (id: string) => string) {
   const jobs = from.query((tx) => tx.job.index('byRank').all());
-  for (const { id, title, owner, attachment, isRemoved } of jobs) {
+  for (const { id, title, due, helper, owner, attachment, isDone, isRemoved } of jobs) {
     if (isRemoved) continue;
     if (attachment) await files(to).add(await files(from).blob(attachment.file));
 
     const copy = to.query((tx) => tx.job.get(id));
-    if (copy?.isRemoved) continue;
+    if (copy?.isRemoved || copy?.isDone) continue;
     if (!copy) to.mutate.add({ id, title });
+    if (due && !copy?.due) to.mutate.edit({ id, from: { due: null }, to: { due } });
+    if (helper && !copy?.helper) {
+      const edit = { from: { helper: null }, to: { helper: userOf(helper) } };
+      to.mutate.edit({ id, ...edit });
+    }
     if (owner && !copy?.owner) to.mutate.take({ id });
     if (attachment && !copy?.attachment) to.mutate.attach({ id, attachment });
     copyDescription(from, to, id);
+    // This locks the job, so it comes last.
+    if (isDone) to.mutate.setDone({ id, isDone });
   }
 }
 

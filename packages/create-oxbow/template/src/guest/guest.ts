@@ -4,7 +4,7 @@
  */
 import { destroyStorage, indexedDb } from '@oxbow/sdk';
 import app from '../app.ts';
-import type { User } from '../session.ts';
+import type { User } from '../user.ts';
 
 export const GUEST_KEY = 'oxbow-app-guest';
 /** Stores the ID of a guest whose store has not been deleted yet. */

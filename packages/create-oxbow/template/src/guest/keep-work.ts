@@ -52,7 +52,7 @@ async function copyWorkspaces(guest: Guest, session: Session): Promise<void> {
     }
     for (const workspace of workspaces) {
       await withSpace(old, teamSpace(workspace.id), (from) =>
-        copyWorkspace(workspace, from, session),
+        copyWorkspace(workspace, from, guest, session),
       );
     }
   } finally {
@@ -61,7 +61,7 @@ async function copyWorkspaces(guest: Guest, session: Session): Promise<void> {
 }
 
 /** The work gets a workspace of its own, so that the account's teammates don't see it. */
-async function copyWorkspace(workspace: WorkspaceRow, from: Space, session: Session) {
+async function copyWorkspace(workspace: WorkspaceRow, from: Space, guest: Guest, session: Session) {
   if (usedTables(from).length === 0) return;
   const { replica, home, user } = session;
   // With the same nonce, each attempt arrives at the same workspace.
@@ -77,18 +77,29 @@ async function copyWorkspace(workspace: WorkspaceRow, from: Space, session: Sess
   if (!home.query((tx) => tx.workspace.has(id))) throw new Error('The server has refused it.');
 
   await withSpace(replica, teamSpace(id), async (to) => {
-    await copyRows(from, to);
+    await copyRows(from, to, (id) => (id === guest.id ? user.id : id));
     await untilSent(to);
     if (to.conflicts.length > 0) throw new Error('The server has refused a part of it.');
+    const stale = usedTables(to).find((name) =>
+      to.query((tx) => mentions(tx[name].all(), guest.id)),
+    );
+    if (stale) throw new Error(`src/guest/copy.ts leaves the guest’s ID in the table “${stale}”.`);
   });
 }
 
 /** Returns the names of the app's own tables that have rows in this space. */
-function usedTables(space: Space): string[] {
+function usedTables(space: Space) {
   // reason: Object.keys forgets the type of the keys.
   const names = Object.keys(app.tables) as (keyof typeof app.tables)[];
   const own = names.filter((name) => !(name in base.tables));
   return space.query((tx) => own.filter((name) => tx[name].all().length > 0));
+}
+
+function mentions(value: unknown, id: string): boolean {
+  if (typeof value !== 'object' || value === null) return value === id;
+  const isCollection = value instanceof Set || value instanceof Map;
+  const parts = isCollection ? [...value] : Object.entries(value).flat();
+  return parts.some((part) => mentions(part, id));
 }
 
 /** Unlike a receipt, this also waits for the updates of an earlier attempt. */

@@ -5,6 +5,7 @@ import { SignIn } from '../account/SignIn.tsx';
 import { Form } from '../frame/Form.tsx';
 import { restart, useHash } from '../frame/hash.ts';
 import { Notice } from '../frame/Notice.tsx';
+import { UnfinishedWork } from '../frame/UnfinishedWork.tsx';
 import type { Session } from '../session.ts';
 import { endGuest, hasGuestWork, storedGuest } from './guest.ts';
 
@@ -57,6 +58,7 @@ export function GuestFrame({ session, children }: { session: Session; children: 
       {cannotSave && (
         <p role="alert">This device cannot save your changes. Create an account to keep them.</p>
       )}
+      <UnfinishedWork session={session} />
       {children}
     </>
   );

@@ -4,8 +4,9 @@ import { workspaceSpace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { teamSpace } from '../base.ts';
 import { Outdated } from '../frame/NewVersion.tsx';
 import { Notice } from '../frame/Notice.tsx';
-import { List } from '../List.tsx';
 import type { Session } from '../session.ts';
+import { ShareLinks } from '../sharing/ShareLinks.tsx';
+import { Content } from './Content.tsx';
 import { Members } from './Members.tsx';
 import { Settings } from './Settings.tsx';
 
@@ -17,10 +18,6 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
   const isReadOnly = useRight(team) === 'r';
   const { loading, stalled } = useHealth(people);
   const isOutdated = useHealth(team, (health) => health.reloadRequired);
-
-  function nameOf(id: string): string {
-    return members.find((member) => member.user === id)?.name ?? 'A former member';
-  }
 
   if (isOutdated) return <Outdated session={session} />;
   // The user's list of workspaces can be out of date, for example while the backend is down.
@@ -44,14 +41,13 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
   }
   return (
     <>
-      <fieldset disabled={isReadOnly}>
-        <List team={team} user={user} nameOf={nameOf} />
-      </fieldset>
+      <Content people={people} team={team} user={user} isReadOnly={isReadOnly} />
       {user.isGuest ? (
         <p className="hint">Create an account to invite others, and to keep your work safe.</p>
       ) : (
         <Members people={people} user={user} />
       )}
+      <ShareLinks people={people} user={user} />
       <Settings session={session} workspace={workspace} people={people} />
     </>
   );

@@ -3,19 +3,14 @@ import { useHealth, useLive } from '@oxbow/sdk/react';
 import { foundWorkspace } from '@oxbow/sdk/workspaces';
 import { Suspense, useState } from 'react';
 import { Card, Form, NameField } from '../frame/Form.tsx';
-import { navigate, useHash } from '../frame/hash.ts';
+import { navigate } from '../frame/hash.ts';
 import { Notice } from '../frame/Notice.tsx';
 import type { Session, Space } from '../session.ts';
+import { NEW, useShownWorkspace } from './shown.ts';
 import { Workspace } from './Workspace.tsx';
 
-const NEW = 'new';
-
 export function Workspaces({ session }: { session: Session }) {
-  const listed = useLive(session.home, (tx) => tx.workspace.all());
-  const workspaces = listed.toSorted((a, b) => a.name.localeCompare(b.name));
-  const wanted = useHash('workspace');
-  const fallback = wanted === NEW ? undefined : workspaces[0];
-  const shown = workspaces.find(({ id }) => id === wanted) ?? fallback;
+  const { workspaces, shown } = useShownWorkspace(session.home);
   const isLoading = useHealth(session.home, (health) => health.loading);
   // Reconnecting must not take away a form that the user is filling in.
   const [hasWaited, setWaited] = useState(false);

@@ -1,0 +1,50 @@
+/** The server's part of the share links in src/sharing/. */
+import { randomUUID } from 'node:crypto';
+import type { ServerAccess } from '@oxbow/sdk/backend';
+import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { membersSpaceOf, workspaceSpace } from '@oxbow/sdk/workspaces';
+import app from '../src/app.ts';
+import { teamSpace } from '../src/base.ts';
+import { readCode, TOKEN_PREFIX } from '../src/sharing/code.ts';
+
+/** Returns undefined for other tokens. The app's `access` rule decides whether the link works. */
+export function visitorOf(token: string) {
+  const link = token.startsWith(TOKEN_PREFIX) && readCode(token.slice(TOKEN_PREFIX.length));
+  if (!link) return undefined;
+  const spaces: Record<string, 'ask'> = {
+    [workspaceSpace(link.workspace)]: 'ask',
+    [teamSpace(link.workspace)]: 'ask',
+  };
+  return { user: link.visitor, spaces };
+}
+
+/** A backup has links that were revoked later, so a restore ends them all. Returns their number. */
+export async function endAllLinks({ url, token }: ServerAccess): Promise<number> {
+  const sync = [server(url, { token })];
+  const replica = await openReplica({ app, user: 'backend', storage: memory(), sync });
+
+  async function endLinksIn(people: string): Promise<number> {
+    const outcome = await replica.transact([people], { id: randomUUID() }, (tx) => {
+      const links = tx.in(people).shareLink.all();
+      for (const { id } of links) tx.in(people).shareLink.delete(id);
+      return links.length;
+    });
+    if (outcome.kind === 'applied') return outcome.result;
+    throw new Error(`The links in ${people} could not be ended: ${JSON.stringify(outcome)}`);
+  }
+
+  try {
+    let count = 0;
+    let after: string | undefined;
+    do {
+      const { names, next } = await replica.spaces('{*', { after });
+      for (const name of names) {
+        if (name === membersSpaceOf(name)) count += await endLinksIn(name);
+      }
+      after = next;
+    } while (after !== undefined);
+    return count;
+  } finally {
+    await replica.close();
+  }
+}

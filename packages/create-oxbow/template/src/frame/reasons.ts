@@ -1,0 +1,34 @@
+/** Puts the rejection of a change into words. */
+import type { ArgsListOf, MutationName, Receipt } from '@oxbow/sdk';
+import { tryMutate } from '@oxbow/sdk/forms';
+import type app from '../app.ts';
+import type { Space } from '../session.ts';
+
+/** Messages for the rejections that don't come with their own text from app.ts. */
+const REASONS: Record<string, string> = {
+  forbidden: 'You no longer have permission to do that.',
+  'managers-only': 'Only an admin can do that.',
+  'last-manager': 'The workspace needs another admin first.',
+  'space-deleted': 'The workspace was deleted.',
+  'too-late': 'Somebody has changed the same thing since.',
+  'text-missing': 'The text that you edited is no longer there.',
+  'mutation-failed': 'The app ran into an error. You can try again once that is fixed.',
+  'row-not-migrated': 'This item could not be converted for the new version of the app yet.',
+  'update-newer': 'It needs a feature that has been withdrawn.',
+  'app-outdated': 'It was made on a page that was out of date.',
+};
+
+export function reasonOf({ code, detail }: { code: string; detail?: unknown }): string {
+  return typeof detail === 'string' ? detail : (REASONS[code] ?? `Reason: ${code}.`);
+}
+
+/** Use this in a `Form`, which then shows why a rule refuses the change, and keeps the typing. */
+export function mutateOrThrow<Name extends MutationName<typeof app>>(
+  space: Space,
+  name: Name,
+  ...args: ArgsListOf<typeof app, Name>
+): Receipt {
+  const result = tryMutate(space, name, ...args);
+  if (result.kind === 'rejected') throw new Error(reasonOf(result));
+  return result.receipt;
+}

@@ -1,0 +1,40 @@
+/** The app's own screens in a workspace, for its members and for the visitors of a link. */
+import { useHealth, useLive } from '@oxbow/sdk/react';
+import { useState } from 'react';
+import { List } from '../List.tsx';
+import type { ScreenProps } from '../screen.ts';
+import type { Space, User } from '../session.ts';
+
+interface ContentProps {
+  people: Space;
+  team: Space;
+  user: User;
+  isReadOnly: boolean;
+}
+
+export function Content({ people, team, user, isReadOnly }: ContentProps) {
+  const members = useLive(people, (tx) => tx.member.all());
+  const { loaded, loading } = useHealth(team);
+  // A workspace that was created here and has not synced yet has no rows to wait for.
+  const [isNew] = useState(!people.health.loaded);
+  // Reconnecting must not take away a form that the user is filling in.
+  const [hasWaited, setWaited] = useState(isNew || team.health.pending > 0);
+  if (!loading && !hasWaited) setWaited(true);
+
+  function nameOf(id: string): string {
+    return members.find((member) => member.user === id)?.name ?? 'A former member';
+  }
+
+  if (!hasWaited) return <p className="hint">Loading…</p>;
+  const screen: ScreenProps = { team, user, members, nameOf };
+  return (
+    <fieldset disabled={isReadOnly}>
+      {!loaded && !isNew && (
+        <p className="hint">
+          This workspace has not finished loading, so something may be missing.
+        </p>
+      )}
+      <List {...screen} />
+    </fieldset>
+  );
+}
