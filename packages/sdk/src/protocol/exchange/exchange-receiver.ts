@@ -6,6 +6,7 @@
  * frame makes many later frames look wrong, but must not cause many questions.
  */
 import { BadField } from '../data/check.js';
+import { explain } from '../data/explain.js';
 import type { HolderSink, HolderSource, Reception } from '../wire/holder.js';
 import { byReplica, type ReplicaId, type SpaceId, type Summary } from '../data/ids.js';
 import * as limits from '../data/limits.js';
@@ -279,7 +280,7 @@ export class ExchangeReceiver {
       case 'gap':
         return this.#gap();
       case 'malformed':
-        return this.#refuse('bad-message', 'Cannot read the ledger in a page. Update the sender.');
+        return this.#refuse('bad-message', explain('Cannot read the ledger in a page. Update the sender.'));
       case 'damaged':
         return this.#refuse('page-damaged', 'A page does not match its hash. Send it again.');
       case 'too-large':
@@ -324,7 +325,7 @@ export class ExchangeReceiver {
   #takesCommits(): boolean {
     if (this.#state === 'closed') return false;
     if (this.#config.wants === 'all') return true;
-    this.#refuse('not-primary', 'Cannot take commits: they are made here. Send updates only.');
+    this.#refuse('not-primary', explain('Cannot take commits: they are made here. Send updates only.'));
     return false;
   }
 
@@ -362,7 +363,7 @@ export class ExchangeReceiver {
     this.#lacks = 0;
   }
 
-  #refuse(code: string, message: string, retryMs?: number): void {
+  #refuse(code: string, message = code, retryMs?: number): void {
     this.stop();
     this.#hasRefused = true;
     const { space, out } = this.#config;

@@ -5,6 +5,7 @@
  */
 import { sameValue } from '../../model/index.js';
 import { byReplica, isRival, updateKey } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
   CommitEntry, Mark, Reception, ReplicaId, Told, Update, UpdateId,
@@ -15,7 +16,8 @@ import type { LogEntry } from '../log/log.js';
 
 export const OK: Reception = { kind: 'ok' };
 const GAP: Reception = { kind: 'gap' };
-const refused = (code: string, message: string): Reception => ({ kind: 'refused', code, message });
+/** A page for production lacks the texts about a broken sender, and repeats the code instead. */
+const refused = (code: string, message = code): Reception => ({ kind: 'refused', code, message });
 
 /** The facts about a space that these decisions need. */
 export interface Holding {
@@ -158,10 +160,10 @@ function refusalOf(
   // Our next updates get higher counters than this one, and the server refuses counters above a
   // limit. So leave room for as many updates as may wait here.
   if (update.lamport > limits.lamportMaxAt(csn) - limits.ownPendingMax) {
-    return refused('lamport-jump', 'The Lamport counter of an update is far too high.');
+    return refused('lamport-jump', explain('The Lamport counter of an update is far too high.'));
   }
   if (before !== undefined && update.lamport <= before.lamport) {
-    return refused('bad-update', 'The Lamport counters of a replica must ascend.');
+    return refused('bad-update', explain('The Lamport counters of a replica must ascend.'));
   }
   return undefined;
 }
@@ -192,7 +194,7 @@ export function takeCommits(
     // accept any.
     const isKnown = before > 0 || holding.held({ ...id, seq: id.seq - 1 }) !== undefined;
     if (id.seq !== before + 1 && isKnown) {
-      return end(refused('commit-out-of-order', 'Updates of a replica must commit in sequence.'));
+      return end(refused('commit-out-of-order', explain('Updates of a replica must commit in sequence.')));
     }
     const held = holding.held(id);
     const isHeld = held !== undefined && isEntryOf(entry, held.update, holding.authorOf(held));
