@@ -8,6 +8,7 @@ import { PartEntry } from '../../../packages/sdk/src/features/multi-space/machin
 import { JointSpace } from '../../../packages/sdk/src/features/multi-space/machine/joint-space.js';
 import type { LogEntry } from '../../../packages/sdk/src/replica/log/log.js';
 import type { Layers } from '../../../packages/sdk/src/replica/log/layers.js';
+import { spaceId } from '../clients/open-space.js';
 
 /** A peer's update from `home`, and the rows in `space` that both updates have touched. */
 export interface SeenAcross {
@@ -26,7 +27,7 @@ export function seenAcross(home: string, { neighbours }: Layers, made: LogEntry)
   const runs = [[home, made.execution] as const, ...made.execution.parts ?? []];
   return runs.flatMap(([space, { effects }]) => {
     const written = rowsIn(effects);
-    const shown = neighbours.find(space)?.layers.log.all ?? [];
+    const shown = neighbours.find(spaceId(space))?.layers.log.all ?? [];
     return shown.flatMap((entry) => {
       const whole = entry instanceof PartEntry ? entry.whole : entry;
       const itsHome = entry instanceof PartEntry ? entry.home : space;
@@ -42,6 +43,6 @@ export function commitIn(
   space: string, commits: readonly CommitEntry[], home: string, ofHome: CommitEntry,
 ): CommitEntry | undefined {
   if (space === home) return ofHome;
-  const part = commits[(ofHome.parts?.[space] ?? 0) - 1];
+  const part = commits[(ofHome.parts?.[spaceId(space)] ?? 0) - 1];
   return part?.of?.space === home && part.of.csn === ofHome.csn ? part : undefined;
 }
