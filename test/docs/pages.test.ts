@@ -3,7 +3,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, normalize } from 'node:path';
+import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { errorCodes } from './error-codes.js';
@@ -59,12 +59,13 @@ test('every link in the docs to a section leads to a heading', () => {
 });
 
 test('the contents of the manual list each of its pages', () => {
-  const unlisted = pages.filter((page) => /^docs\/(internals\/|decisions\/)?[a-z-]+\.md$/.test(page) && page !== 'docs/index.md')
-    .filter((page) => !read(`${dirname(page)}/README.md`).includes(`](${basename(page)})`));
+  const contentsOf = (page: string): string =>
+    (/^docs\/(internals|decisions)\//.test(page) ? `${dirname(page)}/README.md` : 'docs/README.md');
+  const listed = pages.filter((page) => /^docs\/(.*\/)?[a-z-]+\.md$/.test(page) && page !== 'docs/index.md');
+  expect(listed.length).toBeGreaterThan(100);
+  const unlisted = listed.filter((page) =>
+    !read(contentsOf(page)).includes(`](${relative(dirname(contentsOf(page)), page)})`));
   expect(unlisted).toEqual([]);
-  for (const page of pages.filter((each) => /^docs\/(benchmarks|examples)\//.test(each))) {
-    expect(read('docs/README.md')).toContain(`](${page.slice('docs/'.length)})`);
-  }
 });
 
 test('every page and section of the docs that a message or comment names exists', () => {
