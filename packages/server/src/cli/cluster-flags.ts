@@ -41,7 +41,8 @@ export function togetherOf(flags: ClusterFlags): readonly string[] {
   const stray = clusterFlagsIn(flags).find((flag) => !isFree(flag));
   if (stray === undefined) return flags.together ?? [];
   throw new OxbowError('config-invalid', `Cannot use ${stray} with --processes, which is for a server on one machine. To use the ` +
-    'cores of several machines, start several nodes on each of them: see docs/partitions.md.');
+    'cores of several machines, start several nodes on each of them: see ' +
+    'docs/reference/cluster.md, "Machines and zones".');
 }
 
 function listOf(
