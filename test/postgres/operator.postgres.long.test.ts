@@ -23,7 +23,8 @@ const APP = `import * as z from 'zod';
     name: 'calendar', version: 1, tables: { booking: table({ schema: Booking, key: 'id' }) },
     mutations: { book: mutation({ args: Booking, apply: (tx, booking) => tx.booking.put(booking) }) },
   });`;
-const SQL = [...readFileSync(join(ROOT, 'docs/postgres.md'), 'utf8').matchAll(/```sql\n(.*?)```/gs)];
+const SQL = ['docs/postgres.md', 'docs/reference/postgres.md']
+  .flatMap((page) => [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```sql\n(.*?)```/gs)]);
 const printed = (start: string): string => SQL.find(([, sql]) => sql?.startsWith(start))?.[1] ?? `missing ${start}`;
 
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-operator-'));

@@ -33,7 +33,7 @@ export interface EngineOptions extends DatabasePlace {
   readonly peer?: string | undefined;
   /**
    * The network interface on which this node listens for other nodes. For the default, see
-   * docs/postgres.md.
+   * docs/reference/postgres.md.
    */
   readonly peerHost?: string | undefined;
   /** The URL that the status page shows for this node. Default: the address that it listens on. */
