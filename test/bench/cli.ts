@@ -17,6 +17,7 @@ import { measureFallback } from './fallback.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFastChanges } from './fast-changes.js';
 import { measureFiles } from './files.js';
+import { measureFirstLoad } from './first-load.js';
 import { measureGrowth } from './growth.js';
 import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
@@ -66,6 +67,7 @@ const benches: Readonly<Record<string, Bench>> = {
     documented('end-to-end', (options) => measureEndToEnd({ ...flags, ...options }))(flags),
   bytes: documented('bytes', measureBytes),
   fallback: documented('fallback', measureFallback),
+  'first-load': documented('first-load', measureFirstLoad),
   commit: inTurn(partsOfCommit),
   ...partsOfCommit,
   backends: inTurn(partsOfBackends),
@@ -121,7 +123,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:

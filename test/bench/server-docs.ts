@@ -128,6 +128,17 @@ export const TABLES = {
     ] as const).map(([title, figure]): [string, ...Cell[]] =>
       [title, `http.${figure}`, `websocket.${figure}`, [`http.${figure}`, `websocket.${figure}`]]),
   ]],
+  'first-load': [[
+    ['a good network', 'time, s', 'polls', 'received, kB'],
+    ...([['WebSocket', 'websocket'], ['HTTP', 'http'], ['HTTP, if batches stayed at 32 KiB', 'small']] as const)
+      .map(([title, way]): [string, ...Cell[]] => [title, `${way}.s`, `${way}.polls`, `${way}.kb`]),
+  ], [
+    ['a weak network that allows WebSockets', 'time, s', 'without the fallback, s', 'ratio'],
+    ...([
+      ['round trips of 0.6 s, cut every 10 s', 'breaking'], ['round trips of 2 s', 'late'], ['round trips of 2 s, cut every 20 s', 'both'],
+    ] as const).map(([title, network]): [string, ...Cell[]] =>
+      [title, `${network}.today.s`, `${network}.released.s`, [`${network}.today.s`, `${network}.released.s`]]),
+  ]],
   storm: [[
     ['devices that arrive at once', 'until all are in sync, s', 'processor time for each, ms', 'health check, ms', 'heap, MB'],
     ofStorm('1,000 return to 100 teams with 30 commits each', 'young'),
