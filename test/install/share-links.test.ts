@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, test } from 'vitest';
-import { endAllLinks, visitorOf } from '../../packages/create-oxbow/template/server/share-links.js';
+import { endAllLinks, endAllLinksInFolder, visitorOf } from '../../packages/create-oxbow/template/server/share-links.js';
 import app from '../../packages/create-oxbow/template/src/app.js';
 import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
 import { visitorId } from '../../packages/create-oxbow/template/src/sharing/code.js';
@@ -97,6 +97,24 @@ test('a link outlives a new history, until endAllLinks, and a recovery brings no
   await expect.poll(() => people.conflicts, PATIENT).toMatchObject([{ outcome: { code: 'link-ended' } }]);
   await (await visit(later)).mustBeOut();
   await (await visit(await share())).mustSee();
+});
+
+test('the links in restored data end before its server starts, and the lost work still comes back', async () => {
+  const { stage, id, ann, ben, share, visit } = await start();
+  const inBackup = await share();
+  const backup = await stage.backUp();
+  await (await ann.open(teamSpace(id))).mutate.add({ id: 'cake', title: 'Bake a cake' }).until('committed');
+  ann.goOffline();
+  ben.goOffline();
+  await stage.restore(backup, '--recover');
+  await stage.stop();
+
+  expect(await endAllLinksInFolder(stage.data)).toBe(1);
+  await stage.restart();
+  await (await visit(inBackup)).mustBeOut();
+  ann.goOnline();
+  const team = await (await stage.device('ben')).open(teamSpace(id));
+  await expect.poll(() => team.query((tx) => tx.job.has('cake')), PATIENT).toBe(true);
 });
 
 test('a token that is no whole link is left to the accounts', () => {

@@ -3,9 +3,11 @@ import { randomUUID } from 'node:crypto';
 import type { ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { membersSpaceOf, workspaceSpace } from '@oxbow/sdk/workspaces';
+import { createLogger, createServer } from '@oxbow/server';
 import app from '../src/app.ts';
 import { teamSpace } from '../src/base.ts';
 import { readCode, TOKEN_PREFIX } from '../src/sharing/code.ts';
+import { limits } from './limits.ts';
 
 /** Returns undefined for other tokens. The app's `access` rule decides whether the link works. */
 export function visitorOf(token: string) {
@@ -46,5 +48,29 @@ export async function endAllLinks({ url, token }: ServerAccess): Promise<number>
     return count;
   } finally {
     await replica.close();
+  }
+}
+
+/** Ends the links in restored data, on a server of its own that lets in no visitor meanwhile. */
+export async function endAllLinksInFolder(data: string): Promise<number> {
+  const token = randomUUID();
+  const sync = createServer({
+    app,
+    data,
+    host: '127.0.0.1',
+    port: 0,
+    auth: { authorize: async () => undefined },
+    backendToken: token,
+    limits,
+    dev: false,
+    logger: createLogger({ level: 'error' }),
+    // The logger has printed the cause, and the replica would wait for this server for ever.
+    onFailure: () => process.exit(1),
+  });
+  try {
+    const { url } = await sync.listen();
+    return await endAllLinks({ url, token });
+  } finally {
+    await sync.close();
   }
 }

@@ -96,6 +96,9 @@ async function stage(backup: string, staged: string, acceptsDamage: boolean): Pr
   fs.mkdirSync(staged);
   const places = ['--from', join(backup, ROWS), '--files', FILES, '--data', join(staged, SYNC)];
   mustAccept(await oxbow(['restore', '--recover', ...places], { isQuiet: true }));
+  // This loads the whole server, which the nightly backup can do without.
+  const { endAllLinksInFolder } = await import('../share-links.ts');
+  console.log(`Share links that end: ${await endAllLinksInFolder(join(staged, SYNC))}`);
   for (const name of ACCOUNT_FILES) {
     fs.writeFileSync(join(staged, name), fs.readFileSync(join(backup, name)), { flush: true });
   }
