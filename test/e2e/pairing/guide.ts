@@ -1,4 +1,4 @@
-/** Builds the dialog of "Connect by hand" from the text of docs/peers.md, and serves it. */
+/** Builds the dialog for pairing from the text of docs/examples/peers.md, and serves it. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createServer } from '@oxbow/server';
@@ -21,8 +21,8 @@ const MAIN = `
 `;
 
 function exampleIn(language: string): string {
-  const guide = readFileSync(join(root, 'docs/peers.md'), 'utf8');
-  const [, code] = new RegExp(`## Connect by hand.*?\`\`\`${language}\n(.*?)\`\`\``, 's').exec(guide) ?? [];
+  const guide = readFileSync(join(root, 'docs/examples/peers.md'), 'utf8');
+  const [, code] = new RegExp(`## A dialog for pairing.*?\`\`\`${language}\n(.*?)\`\`\``, 's').exec(guide) ?? [];
   if (code === undefined) throw new Error(`The guide has no example in ${language}.`);
   return code;
 }
