@@ -171,7 +171,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'file-lost': 'No node has a right copy of a piece of this file. A device that has the file uploads it again.',
   'file-fetched': 'This node has fetched pieces of a file that it lacked from other nodes.',
   'file-not-fetched': 'This node lacks pieces of a file, and could not fetch or store them. It tries again.',
-  'files-absent': 'Rows of this `space` refer to [files that it does not have](files-server.md#rows-without-their-files). `files` lists up to 100 of them.',
+  'files-absent': 'Rows of this `space` refer to [files that it does not have](reference/files.md#rows-without-their-files). `files` lists up to 100 of them.',
   'files-failed': 'The store of files has failed. `message` says why. This is logged once a minute at most.',
   'files-not-collected': 'Files that no row names could not be deleted now. The next round tries again.',
 
