@@ -1,4 +1,4 @@
-/** Runs the commands and files of docs/calls.md as they are printed there. */
+/** Runs the commands of docs/calls.md and the files of docs/examples/calls.md as printed. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,8 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(join(root, 'docs/calls.md'), 'utf8');
+const page = ['calls', 'examples/calls']
+  .map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
 
 test('the guide calls with curl, a webhook and an agent, and its rendered page goes on live', async () => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
