@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 const PAGES = [
-  'app', 'live-queries', 'lists', 'conflicts', 'rights', 'replica', 'sign-in', 'recipes',
+  'app', 'examples/several-files', 'live-queries', 'reference/client', 'lists', 'conflicts', 'rights', 'replica', 'sign-in', 'recipes',
 ];
 
 /** An example that begins with the name of its file, and its output if the page shows that. */

@@ -31,7 +31,7 @@ test('each example of the guides to writing an app prints what its page says', a
   expect(await run('all.mjs')).toEqual({ stdout: printing.map(({ output }) => output).join(''), stderr: '' });
 });
 
-test('the example in docs/app.md that splits an app over several files works', async () => {
+test('the example that splits an app over several files works', async () => {
   writeFileSync(join(folder, 'split.mjs'), `
     import { memory, openReplica } from '@oxbow/sdk';
     import app from './jobs.ts';
