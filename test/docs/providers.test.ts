@@ -125,7 +125,7 @@ test('the server warns of a claim that names no app, and of a tag that may be me
 test.each([
   ['login_required', 401], ['invalid_grant', 401], ['missing_refresh_token', 401], ['timeout', undefined],
 ])("the manual's client for Auth0 gives the error %s the status %s", async (error, status) => {
-  const [code = ''] = /const SESSION_ENDED.*?^\}\);/ms.exec(readFileSync('docs/sign-in.md', 'utf8')) ?? [];
+  const [code = ''] = /const SESSION_ENDED.*?^\}\);/ms.exec(readFileSync('docs/providers.md', 'utf8')) ?? [];
   const auth0 = { getTokenSilently: () => Promise.reject(Object.assign(new Error(error), { error })) };
   const thrown = await runInNewContext(`${code} client.token()`, { app: {}, auth0, defineClient: Object }).catch(Object);
   expect([thrown.error, thrown.status]).toEqual([error, status]);
