@@ -14,8 +14,13 @@ import { sveltePlugin } from '../frameworks/svelte-plugin.js';
 export type Recipe = 'React' | 'Vue' | 'Svelte' | 'Solid' | 'Angular' | 'TanStack DB';
 
 const root = process.cwd();
-const sections = ['docs/frameworks.md', 'docs/examples/frameworks.md']
-  .flatMap((page) => readFileSync(join(root, page), 'utf8').split(/^## /m));
+const read = (page: string): string => readFileSync(join(root, page), 'utf8');
+/** Each begins with its heading. A framework with a page of its own has only one. */
+const sections = [
+  ...['docs/frameworks.md', 'docs/examples/frameworks.md'].flatMap((page) => read(page).split(/^## /m)),
+  ...['docs/react.md', 'docs/vue.md', 'docs/svelte.md', 'docs/tanstack.md'].map((page) => read(page).slice('# '.length)),
+];
+
 /** An example whose first line is a comment with the name of its file. */
 const FILE = /^```\w+\n((?:\/\/|<!--) (\w+\.\w+)\b[\s\S]*?)^```/gm;
 const STARTER = join(root, 'packages/create-oxbow/template/src');
@@ -34,7 +39,7 @@ export function projectOf(recipe: Recipe): string {
   for (const name of ['app.ts', 'base.ts', 'sharing/links.ts']) cpSync(join(STARTER, name), join(folder, name));
   for (const heading of ['Define a client', 'Other frameworks', recipe]) {
     const section = sections.filter((text) => text.startsWith(`${heading}\n`)).join('');
-    if (section === '') throw new Error(`docs/frameworks.md has no section "${heading}".`);
+    if (section === '') throw new Error(`The guides to frameworks have no section "${heading}".`);
     for (const [, code = '', name = ''] of section.matchAll(FILE)) writeFileSync(join(folder, name), code);
   }
   return folder;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(join(root, 'docs/testing.md'), 'utf8');
+const page = ['docs/testing.md', 'docs/examples/testing.md'].map((file) => readFileSync(join(root, file), 'utf8')).join('');
 const files = new Map([...page.matchAll(/```ts\n\/\/ ([\w.]+)\n([\s\S]*?)```/g)].map(([, name = '', code = '']) => [name, code]));
 
 mkdirSync(join(root, '.tmp'), { recursive: true });

@@ -19,7 +19,8 @@ test('Vue and React components can be tested, and a test with a server says whic
   }
   for (const recipe of ['Vue', 'React'] as const) cpSync(projectOf(recipe), folder, { recursive: true });
   const save = (name: string, text: string): void => writeFileSync(join(folder, name), text);
-  for (const [, name = '', code = ''] of readFileSync('docs/testing.md', 'utf8').matchAll(/```tsx?\n\/\/ ([\w.]+)\n(.*?)```/gs)) {
+  const pages = ['docs/testing.md', 'docs/examples/testing.md'].map((page) => readFileSync(page, 'utf8'));
+  for (const [, name = '', code = ''] of pages.join('').matchAll(/```tsx?\n\/\/ ([\w.]+)\n(.*?)```/gs)) {
     // Vitest would take the whole comment in this file for its own.
     const inNode = `// @vitest-${'environment'} node\n${code}`;
     save(name, name === 'deadline.test.ts' ? inNode : code);

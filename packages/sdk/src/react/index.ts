@@ -1,4 +1,4 @@
-/** React hooks. docs/frameworks.md shows how to connect other view libraries. */
+/** `@oxbow/sdk/react`: hooks for React. See docs/react.md. */
 export { useReplica } from './use-replica.js';
 export { useSpace } from './opened.js';
 export type { Opening } from './opened.js';
