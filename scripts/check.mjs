@@ -1,5 +1,6 @@
-// npm run check: everything that a change must pass before you share it. It takes a few minutes.
-// With --source, as in CI, it leaves out the steps that concern tests, and stops at the first failure.
+// npm run check: the types, the lint and the import rules, which you run after each change. With
+// --source, as in CI, it leaves out the types of the tests, and also measures and packs the packages.
+// It stops after the first stage in which a step has failed.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -8,33 +9,36 @@ import { ensureInstalled } from './setup.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 ensureInstalled(root);
 const isSourceOnly = process.argv.includes('--source');
-const OF_TESTS = true;
+const TSC = 'node_modules/typescript-7/bin/tsc';
 const OXLINT = 'node_modules/oxlint/bin/oxlint';
 const WITHOUT_TESTS = ['*.test.ts', '*.test-d.ts', 'testing'].map((pattern) => `--ignore-pattern=${pattern}`);
+const IMPORT_RULES = ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err'];
 /** The steps of a stage need those of the earlier stages, and run two at a time. */
 const stages = [[
-  ['types of the packages (pure folders without timers, DOM and Node types)', ['node_modules/typescript-7/bin/tsc', '-b']],
+  ['types of the packages (pure folders without timers, DOM and Node types)', [TSC, '-b']],
   ['lint', [OXLINT]],
 ], [
+  ...(isSourceOnly ? [
+    ['types of the calendar', [TSC, '-p', 'packages/examples/calendar/tsconfig.source.json']],
+  ] : [
+    ['types of tests and tools', [TSC, '-p', 'tsconfig.test.json']],
+    ['types of the calendar and its tests', [TSC, '-p', 'packages/examples/calendar']],
+  ]),
+  ['types of the inspections', [TSC, '-p', 'packages/examples/inspections']],
+  ['types of create-oxbow', [TSC, '-p', 'packages/create-oxbow']],
+  ['types of the status page', [TSC, '-p', 'packages/server/status-page']],
   // Only one rule needs types, and oxlint would compile every file that it is given.
   ['exhaustive switches', [OXLINT, '--type-aware', 'packages/sdk/src', 'packages/server/src', ...WITHOUT_TESTS]],
-  ['import boundaries', ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err']],
-  ['types of create-oxbow', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/create-oxbow']],
-], [
-  ['types of the calendar', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/examples/calendar/tsconfig.source.json']],
-  ['types of the inspections', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/examples/inspections']],
-  ['types of the status page', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/server/status-page']],
+  ['import boundaries', [...IMPORT_RULES, ...(isSourceOnly ? [] : ['--cache', '--cache-strategy', 'content'])]],
+], !isSourceOnly ? [] : [
+  ['packages as they would be published', ['scripts/packages.mjs']],
   ['bundle size', ['scripts/size.mjs']],
   ['public API is the committed one', ['scripts/api.mjs']],
-  ['packages as they would be published', ['scripts/packages.mjs']],
-  ['types of tests and tools', ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.test.json'], OF_TESTS],
-  ['types of the tests of the calendar', ['node_modules/typescript-7/bin/tsc', '-p', 'packages/examples/calendar'], OF_TESTS],
-], [
-  ['unit tests and transcripts', ['node_modules/vitest/vitest.mjs', 'run', 'packages', 'test/house', '--reporter=dot'], OF_TESTS],
-  ['a short simulation', ['scripts/run.mjs', 'test/sim/cli.ts', '--seeds', '1..60'], OF_TESTS],
 ]];
 const failed = [];
-for (const steps of stages) await Promise.all([inTurn(steps), inTurn(steps)]);
+for (const steps of stages) {
+  if (failed.length === 0) await Promise.all([inTurn(steps), inTurn(steps)]);
+}
 if (failed.length > 0) {
   console.error(`check failed: ${failed.join(', ')}`);
   process.exitCode = 1;
@@ -43,8 +47,7 @@ if (failed.length > 0) {
 /** Takes steps from the queue until it is empty. A step prints its output in one piece. */
 async function inTurn(queue) {
   while (queue.length > 0) {
-    const [name, args, isOfTests] = queue.shift();
-    if (isSourceOnly && (isOfTests || failed.length > 0)) continue;
+    const [name, args] = queue.shift();
     const started = Date.now();
     const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
     const output = [];

@@ -24,6 +24,7 @@ jobs:
         command: [npm test, npm test -- test/platforms/smoke.long.test.ts]
         include:
           - { os: ubuntu-latest, command: npm run check }
+          - { os: ubuntu-latest, command: npm run sim -- --seeds 1..60 }
     steps:
       - uses: actions/checkout@v5
         with:
