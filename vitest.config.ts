@@ -1,16 +1,19 @@
 import { randomInt } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
-import { filesOf, FUZZERS, type TestSet } from './test/sets.js';
+import { filesOf, FUZZERS, isOfGate, SHARING } from './test/sets.js';
 import { OPTIMIZING_LATE } from './test/v8-flags.js';
 
-/** Long tests run in the gate and the extended set, and when one of them is named. */
-const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
-// reason: scripts/test.mjs sets the variable.
-const set = (process.env.OXBOW_SET ?? 'all') as TestSet;
+/** scripts/test.mjs names the set. */
+const set = process.env.OXBOW_SET ?? 'all';
+const isAtLength = process.env.OXBOW_TESTS === 'all';
+/** An editor uses Vitest's API, and must see every file. */
+const isInEditor = !/vitest(\.mjs)?$/u.test(process.argv[1] ?? '');
+/** On the command line, the name of a folder selects only its short tests. */
+const withLong = isAtLength || isInEditor || process.argv.some((arg) => arg.includes('.long'));
 const inSet = new Set(filesOf(set));
 const exclude = [
   '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
@@ -32,7 +35,7 @@ const inBrowsers = [
   'test/docs/frameworks.long.test.ts',
 ];
 const long = ['{packages/*/src,packages/examples/*/src,test}/**/*.long.test.ts'];
-const simulated = ['test/sim/**/*.test.ts'];
+const simulated = ['test/{sim,planted}/**/*.test.ts'];
 /**
  * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:
  * once an array has got a property `constructor`, V8 is slow with all arrays of the process.
@@ -43,38 +46,26 @@ const pure = [
   'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
   'test/checkers/*.test.ts',
 ];
-/**
- * The other short tests in these folders share processes, too, unless they change what the whole
- * process sees. Loading the SDK and the server anew would take longer than most of them. The tests
- * of the LMDB store do not share: after 5,000 commits a process writes in another thread.
- */
-const SHARING_FOLDERS = [
-  'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src', 'packages/examples/inspections/src',
-  ...[
-    'backends', 'bench', 'calls', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
-    'queries', 'released', 'reports', 'spaces', 'stage', 'text',
-  ].map((name) => `test/${name}`),
-];
-const NEEDS_OWN_PROCESS = new RegExp([
-  'vi\\.(mock|stub|useFakeTimers)', '@vitest-environment', 'globalThis', 'process\\.(env|chdir|on)', '(Object|Array)\\.prototype',
-  'fake-browser', 'kept-in-session', 'node-datachannel',
-].join('|'), 'u');
 const inRoot = (path: string): URL => new URL(path, import.meta.url);
-const sharing = SHARING_FOLDERS
-  .flatMap((folder) => readdirSync(inRoot(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file.replaceAll('\\', '/')}`))
-  .filter((file) => /(?<!fuzz|\.long)\.test\.ts$/u.test(file) && !file.includes('/store/lmdb/'))
-  .filter((file) => !NEEDS_OWN_PROCESS.test(readFileSync(inRoot(file), 'utf8')));
-/** By default there is one worker fewer than there are cores, but most tests wait much of their time. */
-const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
-/** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
-const computing = { ...inParallel, testTimeout: 3_600_000 };
-/** In a brief run the computing tests end first, and then a core would be idle while a test waits. */
-const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), sequence: { groupOrder: 1 } };
+
+/**
+ * Vitest runs one group after the other. A brief run has a single group, with one worker more than
+ * there are cores, because many tests wait for timers and disks.
+ */
+const cores = availableParallelism();
+const group = (groupOrder: number, maxWorkers: number) =>
+  (set === 'quick' ? { maxWorkers: cores + 1, sequence: { groupOrder: 0 } } : { maxWorkers, sequence: { groupOrder } });
+/** The gate gives these tests only the processor time that the others leave (scripts/test.mjs). */
+const computing = { ...group(0, cores), testTimeout: 3_600_000 };
+/** A browser keeps several cores busy, and some of these tests follow the mouse. */
+const oneBrowser = group(1, 1);
+const waiting = group(2, cores + 1);
+const isolated = group(3, cores);
 
 /** The length and the seed of the fuzzers, as test/chance.ts reads them. */
 function variablesOfFuzzers(): Record<string, string> {
-  if (set === 'gate' || set === 'short') return { OXBOW_TESTS: 'brief' };
-  if (process.env.OXBOW_TESTS !== 'all') return {};
+  if (isOfGate(set)) return { OXBOW_TESTS: 'brief' };
+  if (!isAtLength) return {};
   return { SEED: process.env.SEED ?? String(randomInt(2, 2 ** 31)) };
 }
 
@@ -105,6 +96,9 @@ export default defineConfig({
   test: {
     pool: 'forks',
     execArgv: [OPTIMIZING_LATE],
+    // test/released/builds.ts reads this.
+    env: { OXBOW_OLD_PROGRAMS: isOfGate(set) ? 'few' : 'all' },
+    silent: 'passed-only',
     testTimeout: 300_000,
     // Some build a page and start a browser first, on machines that are busy with other tests.
     hookTimeout: 300_000,
@@ -116,7 +110,7 @@ export default defineConfig({
     // need longer to transform that bundle than the dev loop waits for it.
     server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u] } },
     setupFiles: ['test/setup.ts'],
-    globalSetup: ['test/start-postgres.ts'],
+    globalSetup: ['scripts/build-for-tests.mjs', 'test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [
       // These files share their processes, and so the thread of test/sim/bundled.ts.
@@ -129,29 +123,25 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...FUZZERS, ...inBrowsers], isolate: false, restoreMocks: true, ...waiting,
+          name: 'shared', include: [...SHARING], exclude: [...exclude, ...pure, ...FUZZERS, ...inBrowsers], isolate: false, restoreMocks: true, ...waiting,
         },
       },
-      { extends: true, test: { name: 'fuzzers', include: [...FUZZERS], exclude, env: variablesOfFuzzers(), ...waiting } },
+      { extends: true, test: { name: 'fuzzers', include: [...FUZZERS], exclude, env: variablesOfFuzzers(), ...isolated } },
       {
         extends: true,
         test: {
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...sharing, ...inBrowsers, ...long],
-          ...waiting,
+          exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...SHARING, ...inBrowsers, ...long],
+          ...isolated,
         },
       },
       {
         extends: true,
         test: { name: 'long', include: long, exclude: [...exclude, ...simulated, ...pure, ...inBrowsers, ...last], ...waiting },
       },
-      {
-        extends: true,
-        // A browser keeps several cores busy, and some of these tests follow the mouse.
-        test: { name: 'browsers', include: inBrowsers, exclude: [...exclude, ...last], maxWorkers: 1, sequence: { groupOrder: 2 } },
-      },
-      { extends: true, test: { name: 'last', include: last, exclude, ...inParallel, sequence: { groupOrder: 3 } } },
+      { extends: true, test: { name: 'browsers', include: inBrowsers, exclude: [...exclude, ...last], ...oneBrowser } },
+      { extends: true, test: { name: 'last', include: last, exclude, ...group(4, cores) } },
     ],
   },
 });

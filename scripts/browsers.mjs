@@ -53,6 +53,13 @@ export function ensureBrowsers() {
   return missing();
 }
 
+/** The same for the quick tests, which need only a Chromium without a window. */
+export function ensureChromium() {
+  const isMissing = () => (findHeadlessChromium() ?? ENGINES.Chromium.find()) === undefined;
+  if (isMissing()) install(['chromium-headless-shell']);
+  return isMissing() ? ['Chromium'] : [];
+}
+
 function install(packages) {
   if (process.platform !== 'linux' || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return;
   console.error(`Installing ${packages.join(', ')} (apt-get) …`);

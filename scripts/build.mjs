@@ -9,11 +9,15 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** `npm test` leaves the types to `npm run check`. */
 export function build({ checksTypes = true } = {}) {
+  buildPackages({ checksTypes });
+  buildCalendar();
+}
+
+export function buildPackages({ checksTypes }) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
   step('tsc', process.execPath, ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
   bundleCommand();
-  buildCalendar();
 }
 
 /** Needs no other build, because the page takes the SDK from its source. */

@@ -7,6 +7,7 @@ import { appendFileSync } from 'node:fs';
  * @property {string} file
  * @property {string} [project]
  * @property {number} ms
+ * @property {number} [processorMs] as test/setup.ts has measured it
  * @property {number} passed
  * @property {string[]} failures each with its name and the start of its message
  * @property {string[]} skipped
@@ -24,6 +25,7 @@ export default class TestReport {
       file,
       project: module.project.name,
       ms: Math.round(prepareDuration + setupDuration + collectDuration + duration),
+      processorMs: module.meta().processorMs,
       passed: tests('passed').length,
       failures: [
         ...failedSuites.map((suite) => described(suite === module ? file : `${file} > ${suite.fullName}`, suite.errors())),

@@ -1,8 +1,9 @@
 /**
  * Says which command runs which test files. The gate runs on each commit, and has all short tests
- * and the long ones that are listed here. The other long tests are the extended set, which has
- * three parts. The quick tests are a part of the gate.
+ * and the long ones that are listed here. The other long tests are the extended set, whose
+ * parts are divided into pieces. The quick tests are a part of the gate.
  */
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { globSync } from 'tinyglobby';
 
@@ -11,7 +12,7 @@ export const LONG_IN_GATE: readonly string[] = [
   // Every seed.
   'test/sim/**/*.long.test.ts',
   // Released data, except where whole clusters of processes must start for each release.
-  'test/released/{cafe.postgres,files,group,import,office,peers,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
+  'test/released/{cafe.postgres,files,group,office,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
   // Every kind of server.
   'test/ways/{ways,ways.s3}.long.test.ts',
   // Servers that are killed, and programs that pretend to be nodes.
@@ -37,15 +38,32 @@ export const LONG_IN_GATE: readonly string[] = [
 
 /** `npm test` runs these briefly, except for long tests. They touch each part of the product. */
 export const QUICK: readonly string[] = [
-  'packages/sdk/src/**/*.test.ts',
-  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files,admin,in-page}/**/*.test.ts',
-  'packages/server/src/{app-tests/test-server,backup/backup,cli/cli,resharding/regrouper,store/lmdb/lmdb-store}.test.ts',
-  'packages/server/src/host/{create-server,on-database.postgres,partitions/partitioned-node}.test.ts',
-  'packages/examples/{calendar/src/app,inspections/src/server/rules}.test.ts',
+  // The machines.
+  'packages/sdk/src/{model,protocol,replica,features/*/machine}/**/*.test.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files}/**/*.test.ts',
+  // The SDK's host and drivers, and each feature.
+  'packages/sdk/src/{open-replica,drivers/storage/storage-file,react/hooks}.test.ts',
   'test/{backends/jobs,calls/mutations,files/spaces,groups/groups,import/import,keep/keep,peers/peers}.test.ts',
-  'test/{presence/clients,queries/queries,reports/reports,spaces/workspaces,text/plain,text/editors}.test.ts',
-  'test/frameworks/client.test.ts',
-  'test/{docs/pages,docs/examples,e2e/storage-laws.browser,install/create-command,released/released,sim/short,ways/ways}.test.ts',
+  'test/{presence/clients,queries/queries,reports/reports,spaces/workspaces,text/plain}.test.ts',
+  // Each way to run a server.
+  'packages/server/src/{app-tests/test-server,cli/cli,host/create-server,host/on-database.postgres}.test.ts',
+  'test/ways/ways.test.ts',
+  // A few seeds, the data of a release, the calendar in Chromium, and the links of the manual.
+  'test/{sim/short,released/released,e2e/first-booking,docs/pages,house/sharing}.test.ts',
+];
+
+/** The files that sharing-processes.txt lists. */
+export const SHARING: readonly string[] = readFileSync(new URL('sharing-processes.txt', import.meta.url), 'utf8')
+  .split('\n').filter((line) => line !== '' && !line.startsWith('#'));
+
+/**
+ * The gate runs these with the clients and servers of only three releases (released/builds.ts), and
+ * the extended set runs them again with those of all releases.
+ */
+export const WITH_OLD_PROGRAMS: readonly string[] = [
+  'test/released/{accounts,cafe,depot,lab,large,office,released,wiki,yard}.test.ts',
+  'test/released/{cafe.postgres,files,group,office,rights,shop.postgres,yard}.long.test.ts',
+  'test/set-back/set-back.long.test.ts',
 ];
 
 /**
@@ -65,6 +83,7 @@ export const FUZZERS: readonly string[] = [
 export const TOOLS: readonly string[] = [
   'test/{calls,check,deploy,dev,frameworks,monitoring,phones,platforms}/*.long.test.ts',
   'test/install/{creating,installing,monorepo}.long.test.ts',
+  'test/**/*.nginx.long.test.ts',
   'test/e2e/{dev-loop,site}.long.test.ts',
 ];
 
@@ -76,12 +95,56 @@ export const EXAMPLES: readonly string[] = [
 ];
 
 /** `faults` has all long tests that no list names, so a new file cannot be forgotten. */
-export const PARTS = ['faults', 'tools', 'examples'] as const;
+export const PARTS = ['faults', 'tools', 'examples', 'planted'] as const;
+
+const PLANTED = ['test/planted/*.long.test.ts'];
+const PLANTED_PIECES = Array.from({ length: 12 }, (_, index) => `planted/${index + 1}`);
+
+/**
+ * Each piece is meant to take at most 20 minutes on two cores. A file belongs to the first piece of
+ * its part that matches it, and the last piece of a part takes what is left.
+ */
+const PATTERNS_OF_PIECES: Readonly<Record<string, readonly string[]>> = {
+  'faults/old-programs': WITH_OLD_PROGRAMS,
+  'faults/releases': ['test/released/**', 'test/cluster/released.*'],
+  'faults/ways': ['test/ways/rest.*'],
+  'faults/http-postgres': ['test/ways/over-http.s3.*'],
+  'faults/http': ['test/{ways,network}/**'],
+  'faults/mirror': ['test/mirror/**'],
+  'faults/browsers': ['test/e2e/*.browser.*'],
+  'faults/pages': ['test/e2e/**'],
+  'faults/postgres': ['**/*.postgres.*'],
+  'faults/partitions': ['packages/server/src/{host,resharding}/**'],
+  'faults/cluster': ['test/{cluster,keep}/**'],
+  'faults/disks': ['packages/**'],
+  'faults/peers': ['test/{groups,peers,files}/**'],
+  'faults/other': ['**'],
+  'tools/fuzzers': FUZZERS,
+  'tools/packages': ['test/install/**'],
+  'tools/deploy': ['test/{deploy,monitoring}/**'],
+  'tools/platforms': ['test/{phones,platforms}/**'],
+  'tools/other': ['**'],
+  'examples/calendar-sync': ['test/e2e/calendar-{demo,engines,group,installed,nearby,office,restored}.*'],
+  'examples/calendar-board': ['test/e2e/calendar-{board,drag,month,series}.*'],
+  'examples/calendar': ['test/e2e/calendar-*'],
+  'examples/frameworks': ['test/{e2e/framework-examples,docs/frameworks}.*'],
+  'examples/starter': ['test/install/**'],
+  'examples/manual': ['test/docs/**'],
+  'examples/other': ['**'],
+};
+
+export const PIECES: readonly string[] = [...Object.keys(PATTERNS_OF_PIECES), ...PLANTED_PIECES];
 
 /** The GitHub workflow runs these parts of the gate side by side. */
 export const GATE_PARTS = ['simulation', 'ways', 'long', 'short'] as const;
 
-export type TestSet = 'quick' | 'gate' | typeof GATE_PARTS[number] | typeof PARTS[number] | 'extended' | 'all';
+export const isOfGate = (set: string): boolean => ['gate', ...GATE_PARTS].includes(set);
+
+/** The bugs are dealt out like cards, because neighbours in the list take about equally long. */
+export function plantedBugsOf<T>(set: string, bugs: readonly T[]): readonly T[] {
+  if (!PLANTED_PIECES.includes(set)) return bugs;
+  return bugs.filter((_, index) => PLANTED_PIECES[index % PLANTED_PIECES.length] === set);
+}
 
 const find = (patterns: readonly string[], ignore: readonly string[] = []): string[] => globSync(patterns, {
   cwd: fileURLToPath(new URL('..', import.meta.url)),
@@ -89,7 +152,8 @@ const find = (patterns: readonly string[], ignore: readonly string[] = []): stri
   ignore: ['**/{node_modules,dist}/**', 'packages/create-oxbow/template/**', ...ignore],
 }).sort();
 
-export function filesOf(set: TestSet): string[] {
+/** The set is `quick`, `gate`, `extended` or `all`, or the name of a part or a piece. */
+export function filesOf(set: string): string[] {
   const everyTest = ['{packages,test}/**/*.test.ts'];
   const long = ['{packages,test}/**/*.long.test.ts'];
   switch (set) {
@@ -99,10 +163,22 @@ export function filesOf(set: TestSet): string[] {
     case 'ways': return filesOf('gate').filter((file) => file.startsWith('test/ways/'));
     case 'long': return find(LONG_IN_GATE, ['test/{sim,ways}/**']);
     case 'short': return find(everyTest, [...long, 'test/{sim,ways}/**']);
-    case 'faults': return find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES]);
+    case 'faults': return [...find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES, ...PLANTED]), ...find(WITH_OLD_PROGRAMS)];
     case 'tools': return find([...TOOLS, ...FUZZERS]);
     case 'examples': return find(EXAMPLES);
+    case 'planted': return find(PLANTED);
     case 'extended': return PARTS.flatMap(filesOf);
     case 'all': return find(everyTest);
+    default: return filesOfPiece(set);
   }
+}
+
+function filesOfPiece(piece: string): string[] {
+  if (PLANTED_PIECES.includes(piece)) return filesOf('planted');
+  const patterns = PATTERNS_OF_PIECES[piece];
+  if (patterns === undefined) throw new Error(`There is no set of tests called ${piece}. test/sets.ts lists them.`);
+  const part = piece.slice(0, piece.indexOf('/'));
+  const earlier = PIECES.slice(0, PIECES.indexOf(piece)).filter((name) => name.startsWith(`${part}/`));
+  const matching = new Set(find(patterns, earlier.flatMap((name) => PATTERNS_OF_PIECES[name] ?? [])));
+  return filesOf(part).filter((file) => matching.has(file));
 }

@@ -26,11 +26,18 @@ jobs:
 
   extended:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        part: [faults, tools, examples]
+        piece: [
+          faults/old-programs, faults/releases, faults/ways, faults/http-postgres, faults/http, faults/mirror,
+          faults/browsers, faults/pages, faults/postgres, faults/partitions, faults/cluster, faults/disks,
+          faults/peers, faults/other, tools/fuzzers, tools/packages, tools/deploy, tools/platforms,
+          tools/other, examples/calendar-sync, examples/calendar-board, examples/calendar, examples/frameworks,
+          examples/starter, examples/manual, examples/other, planted/1, planted/2, planted/3, planted/4,
+          planted/5, planted/6, planted/7, planted/8, planted/9, planted/10, planted/11, planted/12
+        ]
     # `.ci/run` installs Debian's packages as root, and some tests make namespaces.
     container:
       image: node:20-bookworm
@@ -46,10 +53,10 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: matrix.part == 'tools'
+      - if: startsWith(matrix.piece, 'planted/')
         uses: actions/cache@v5
         with:
           path: .tmp/planted-seeds
-          key: planted-seeds-${{ github.run_id }}
-          restore-keys: planted-seeds-
-      - run: .ci/run --extended ${{ matrix.part }}
+          key: seeds-${{ matrix.piece }}-${{ github.run_id }}
+          restore-keys: seeds-${{ matrix.piece }}-
+      - run: .ci/run --extended ${{ matrix.piece }}

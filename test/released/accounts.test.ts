@@ -10,6 +10,7 @@ import { Nodes } from '../cluster/nodes.js';
 import { credit } from './accounts-app.js';
 import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
+import { casesFor, testWithProgramOf } from './old-programs.js';
 import {
   balancesAfter, balancesAt, balancesShown, CARRIED, commit, COMMITTED, EARNED, fill, grant, make, round, SIGNED,
   WAITING,
@@ -27,7 +28,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     return { scene, urls };
   }
 
-  test.each(CLIENTS)('%s finds the rows, the past and the id of transact on the server, and goes on', async (_, isReleased) => {
+  test.each(casesFor(build, CLIENTS))('%s finds the rows, the past and the id of transact on the server, and goes on', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const bank = await scene.client(urls, { isReleased });
     expect(await grant(bank)).toBe('repeated');
@@ -46,7 +47,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank)).toEqual(balancesAfter(COMMITTED));
   });
 
-  test.each(CLIENTS)('%s shows the waiting updates of a store, and commits them in their order', async (_, isReleased) => {
+  test.each(casesFor(build, CLIENTS))('%s shows the waiting updates of a store, and commits them in their order', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const bank = await scene.client(urls, { isReleased, store: scene.unpack('accounts-replica.gz'), offline: true });
     expect(await balancesShown(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
@@ -75,7 +76,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING, last]));
   });
 
-  test.each(CLIENTS)('%s with peers() keeps its certificate, and brings the update that it carries', async (_, isReleased) => {
+  test.each(casesFor(build, CLIENTS))('%s with peers() keeps its certificate, and brings the update that it carries', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const device = scene.unpack('peer-replica.gz');
     const bank = await scene.client(urls, { isReleased, store: join(device, 'store'), keys: join(device, 'keys'), offline: true });
@@ -96,7 +97,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     await expect.poll(async () => fifth(await balancesAt(cem)), WAIT).toBe(fifth(balancesAfter([...COMMITTED, CARRIED, SIGNED])));
   });
 
-  test('today\'s client works with a server of that build, also with updates that it made offline', async () => {
+  testWithProgramOf(build, 'today\'s client works with a server of that build, also with updates that it made offline', async () => {
     const scene = new Scene(build);
     const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...scene.releasedProgram(), flags: ['--history', '1d'] });
     scene.atEnd(() => nodes.stop());
@@ -110,7 +111,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
   });
 
-  test('today\'s clients close spaces and compete by transact on a server of that build', async () => {
+  testWithProgramOf(build, 'today\'s clients close spaces and compete by transact on a server of that build', async () => {
     const scene = new Scene(build);
     const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...scene.releasedProgram() });
     scene.atEnd(() => nodes.stop());

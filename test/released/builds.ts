@@ -19,3 +19,16 @@ export const isBefore08 = (build: string): boolean => isBefore07(build) || build
 
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;
+
+/** From the oldest to the newest. test/house/sets.test.ts checks that no folder is missing. */
+export const BUILDS_BY_AGE: readonly string[] = [
+  'a0870e5', '4166b556', 'c37881b0', '1311e094', 'b80b8e0f', '1de86d7b', 'a936a331', 'a6fa1693', 'a9df5a09',
+];
+
+/**
+ * The gate opens the data of every release, but runs the clients and servers only of the oldest one
+ * and of the two newest, because it would otherwise grow with each release. List a test file that
+ * asks this in `WITH_OLD_PROGRAMS` of test/sets.ts, so that the extended set runs the others.
+ */
+export const runsProgramsOf = (build: string): boolean =>
+  process.env.OXBOW_OLD_PROGRAMS !== 'few' || !BUILDS_BY_AGE.slice(1, -2).includes(build);

@@ -11,17 +11,18 @@ import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { salesIn, startCafe, startMirror, today } from './cafe.js';
 import { cafe, CAFE_MIRROR } from './cafe-app.js';
 import { confirmReplacement } from './dump.js';
+import { casesFor } from './old-programs.js';
 
 let postgres: SharedPostgres;
 beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 describe.each(buildsWith('cafe-mirror.gz'))('the mirror of build %s copies what devices did, and keeps the team\'s edit and deletion,', (build) => {
-  test.each([
+  test.each(casesFor(build, [
     ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
     ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
     ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
-  ])('%s', async (_, { isReleased, isInstalledAgain }) => {
+  ]))('%s', async (_, { isReleased, isInstalledAgain }) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('cafe-mirror.gz');
     const url = await postgres.createDatabase();

@@ -9,6 +9,7 @@ import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { isBefore08 } from './builds.js';
 import { startCafe, startWorker, today, type Device, type SaleIds } from './cafe.js';
 import { menus, QUEUE } from './cafe-app.js';
+import { casesFor } from './old-programs.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
 const SOLD = { cake: 3, coffee: 60, juice: 1, pie: 1, tea: 0 };
@@ -21,7 +22,7 @@ const soldAt = ({ bar }: Device) =>
 const saleIdsIn = (folder: string): SaleIds => JSON.parse(readFileSync(join(folder, 'sales.json'), 'utf8'));
 
 describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (build) => {
-  describe.each([['with today\'s clients:', false], ['with the clients of that build:', true]])('%s', (_, isReleased) => {
+  describe.each(casesFor(build, [['with today\'s clients:', false], ['with the clients of that build:', true]]))('%s', (_, isReleased) => {
     async function reopen(name: string, app?: typeof menus.faulty) {
       const scene = new Scene(build).soonAfter();
       const folder = scene.unpack(name);

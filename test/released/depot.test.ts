@@ -14,6 +14,7 @@ import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { startCafe, today } from './cafe.js';
 import { depots } from './depot-app.js';
 import { runOnNode24 } from './office-servers.js';
+import { casesFor } from './old-programs.js';
 import { startForImport } from './servers.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
@@ -26,7 +27,7 @@ describe.each(buildsWith('depot.gz'))('the depot that build %s stored,', (build)
     return { scene, folder: scene.unpack('depot.gz') };
   }
 
-  describe.each([['with today\'s clients:', false], ['with the clients of that build:', true]])('%s', (_, isReleased) => {
+  describe.each(casesFor(build, [['with today\'s clients:', false], ['with the clients of that build:', true]]))('%s', (_, isReleased) => {
     async function reopen(name: 'faulty' | 'corrected') {
       const { scene, folder } = unpacked();
       const of: typeof today & { depots: typeof depots } = isReleased ? await import(scene.stored('client.mjs')) : { ...today, depots };

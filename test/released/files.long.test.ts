@@ -14,11 +14,13 @@ import { bytesFrom, randomFor } from '../chance.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
 import { app } from './app.js';
+import { runsProgramsOf } from './builds.js';
+import { testWithProgramOf } from './old-programs.js';
 import { startNode } from './servers.js';
 
 const WAIT = { timeout: 30_000, interval: 50 };
 const photo = cutFile(bytesFrom(randomFor('photo'), 100));
-const builds = ['a0870e5', '4166b556'];
+const builds = ['a0870e5', '4166b556'].filter(runsProgramsOf);
 
 async function opened(url: string): Promise<RawClient> {
   const client = await RawClient.connect({ url, app: app.name, replica: 'raw', token: 'dev:bob' });
@@ -93,7 +95,7 @@ describe.concurrent.each(builds)('build %s:', (build) => {
   });
 });
 
-test('a cluster with one released node takes no file until it is updated, and keeps files when it goes back', async ({ expect, onTestFinished }) => {
+testWithProgramOf('4166b556', 'a cluster with one released node takes no file until it is updated, and keeps files when it goes back', async ({ expect, onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-mixed-'));
   const build = join(import.meta.dirname, '4166b556');
   const old = { command: join(build, 'server.mjs'), app: join(folder, 'old.mjs') };

@@ -5,13 +5,14 @@ import { importFile } from '../../packages/server/src/cli/import/import-file.js'
 import { buildsWith, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
 import { admit, connect, GroupDevices } from './group-devices.js';
+import { casesFor } from './old-programs.js';
 import { ACCOUNTS, balancesAfter, balancesAt, commit, EARNED, round, WAITING } from './payments.js';
 import { startForImport } from './servers.js';
 
 const COMMITTED = [...EARNED, ...round('paid')];
 
 describe.each(buildsWith('group.gz'))('the group that build %s stored:', (build) => {
-  test.each([['today\'s', false], ['that', true]])('the primary commits what a member of %s build has waiting, and admits a new one', async (_, isReleased) => {
+  test.each(casesFor(build, [['today\'s', false], ['that', true]]))('the primary commits what a member of %s build has waiting, and admits a new one', async (_, isReleased) => {
     const scene = new Scene(build).soonAfter();
     const devices = new GroupDevices(scene.unpack('group.gz'));
     const ann = await scene.running(devices.open('ann'));

@@ -9,8 +9,10 @@ import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { PagedTable } from '../../packages/sdk/src/replica/disk/paged-table.js';
 import { Wires } from '../groups/wires.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { runsProgramsOf } from './builds.js';
 import { openDevice, SAMPLES, startLab, today } from './lab.js';
 import { sampleOf } from './lab-app.js';
+import { casesFor } from './old-programs.js';
 import { oxbow } from './servers.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
@@ -35,11 +37,11 @@ describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (buil
     expect(reports).toEqual([]);
   });
 
-  test.each([
+  test.each(casesFor(build, [
     ['with today\'s clients', { isReleased: false, isRestoredAgain: false }],
     ['with the clients of that build', { isReleased: true, isRestoredAgain: false }],
     ['after today\'s server has restored the backup again', { isReleased: false, isRestoredAgain: true }],
-  ])('a recovery brings each update back once and in its old order %s', async (_, { isReleased, isRestoredAgain }) => {
+  ]))('a recovery brings each update back once and in its old order %s', async (_, { isReleased, isRestoredAgain }) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('lab-recovery.gz');
     if (isRestoredAgain) {
@@ -61,7 +63,7 @@ describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (buil
     expect(await board.read((tx) => tx.line.all().map(({ text }) => text), PATIENT)).toEqual(['backed up', 'ann 2', 'bob 2', 'cem 2']);
   });
 
-  test.each(['nobody', 'ann', 'bob'])('a signed commit reaches the peer that missed it if %s still runs that build', async (outdated) => {
+  test.each(runsProgramsOf(build) ? ['nobody', 'ann', 'bob'] : ['nobody'])('a signed commit reaches the peer that missed it if %s still runs that build', async (outdated) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('lab-peers.gz');
     const away = await startLab(folder, { withPeers: true });

@@ -11,7 +11,7 @@ import { MemoryStore } from '../../packages/sdk/src/drivers/storage/memory-store
 import { PagedTable } from '../../packages/sdk/src/replica/disk/paged-table.js';
 import { readPage } from '../../packages/sdk/src/replica/disk/pages.js';
 import { PATIENT, Stage } from '../stage/stage.js';
-import { builds, isInThisRun } from './builds.js';
+import { builds, isInThisRun, runsProgramsOf } from './builds.js';
 
 const ROWS = 700;
 
@@ -90,7 +90,7 @@ describe('a large table', () => {
     const disk = new Disk();
     await visit(today, disk, true);
     expect(disk.crashes()).toHaveLength(2);
-    for (const sdk of [today, ...await Promise.all(builds.filter(isInThisRun).map(releasedSdk))]) {
+    for (const sdk of [today, ...await Promise.all(builds.filter(isInThisRun).filter(runsProgramsOf).map(releasedSdk))]) {
       expect(await visit(sdk, new Disk([...disk.writes]))).toBe(ROWS - 1);
       for (const crashed of disk.crashes()) {
         expect(await visit(sdk, crashed)).toBeUndefined();

@@ -9,6 +9,7 @@ import { Scene, WAIT } from './accounts-scene.js';
 import { DAY, hasPhotoAt, leaveWaiting, NOTES, notesAt, sendWaiting, signIn, today } from './office.js';
 import { buildsWithOffice, expectJobsToRun, factsOf } from './office-scene.js';
 import { OFFICE_SERVER, runSqliteDevice } from './office-servers.js';
+import { testWithProgramOf } from './old-programs.js';
 import { oxbow, startForImport, startNode } from './servers.js';
 
 describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
@@ -43,7 +44,7 @@ describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
     ]);
   });
 
-  test('today\'s clients use files, jobs and presence on a server of that build', async () => {
+  testWithProgramOf(build, 'today\'s clients use files, jobs and presence on a server of that build', async () => {
     const scene = new Scene(build);
     const nodes = await Nodes.start({ folder: scene.folder, count: 1, isAlone: true, ...scene.releasedProgram('office') });
     scene.atEnd(() => nodes.stop());

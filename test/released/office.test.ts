@@ -12,6 +12,7 @@ import { isInThisRun } from './builds.js';
 import { DAY, hasPhotoAt, NOTES, notesAt, sendWaiting, signIn, SITE, today } from './office.js';
 import { buildsWithOffice, expectFeedToGoOn, expectJobsToRun, factsOf, takeStoredLock } from './office-scene.js';
 import { OFFICE_SERVER } from './office-servers.js';
+import { casesFor, testWithProgramOf } from './old-programs.js';
 import { startNode } from './servers.js';
 import { writeDatabase, type StoredDatabase } from './stored-database.js';
 
@@ -28,7 +29,7 @@ describe.each(buildsWithOffice.filter(isInThisRun))('the office that build %s st
     return { scene, as, released, facts: factsOf(scene).node };
   }
 
-  describe.each([['today\'s client', false], ['a client of that build', true]])('%s', (_, isReleased) => {
+  describe.each(casesFor(build, [['today\'s client', false], ['a client of that build', true]]))('%s', (_, isReleased) => {
     test('reads the file on the server, and uploads the one that waits in a file store', async () => {
       const { scene, as, released } = await withServer();
       const of = isReleased ? released : today;
@@ -80,7 +81,7 @@ describe.each(buildsWithOffice.filter(isInThisRun))('the office that build %s st
     await expect.poll(seen, WAIT).toEqual([['access-ended', 0], [undefined, 3]]);
   });
 
-  test('a client of that build and today\'s client see each other\'s presence', async () => {
+  testWithProgramOf(build, 'a client of that build and today\'s client see each other\'s presence', async () => {
     const { as, released } = await withServer();
     const [old, fresh] = [await (await as('ann', { of: released })).open(NOTES), await (await as('dan')).open(NOTES)];
     old.presence.set({ reading: 'stored' });

@@ -19,6 +19,7 @@ import { buildsWith } from './accounts-scene.js';
 import { isBefore05, isInThisRun } from './builds.js';
 import { contentsOf, rowsOf } from './contents.js';
 import { COMMITS, committedRows, conflictsOf, homeRows, storedContents } from './expected.js';
+import { testWithProgramOf } from './old-programs.js';
 import { unpackFolder } from './packed-folder.js';
 import type { StoredSite } from './released.page.js';
 import { startCluster, startNode, type Servers } from './servers.js';
@@ -151,7 +152,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(home.committed).toEqual(homeRows('cem'));
   });
 
-  test('a client of that build sends its updates to a new server, and learns their outcomes', async () => {
+  testWithProgramOf(build, 'a client of that build sends its updates to a new server, and learns their outcomes', async () => {
     // reason: the module has the SDK of that build, and the app.
     const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
     const { urls } = await node();
@@ -171,7 +172,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toEqual(committedRows(['ann', 'bob'], ['cem']));
   });
 
-  test('a client of that build follows a busy space over one link', async () => {
+  testWithProgramOf(build, 'a client of that build follows a busy space over one link', async () => {
     // reason: the module has the SDK of that build, and the app.
     const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
     const { urls } = await node();
@@ -203,7 +204,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(welcomes.map((frame) => frame.includes('quiet'))).toEqual([!isBefore05(build)]);
   });
 
-  test('a client of that build opens a store that today\'s code has changed, and sends everything', async () => {
+  testWithProgramOf(build, 'a client of that build opens a store that today\'s code has changed, and sends everything', async () => {
     const { urls } = await node();
     const today = await open('cem', fileStore());
     const written = (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 });
@@ -224,7 +225,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
 
-  test('a store goes on with peers(), and a client of that build goes on with it afterwards', async () => {
+  testWithProgramOf(build, 'a store goes on with peers(), and a client of that build goes on with it afterwards', async () => {
     unpackFolder(stored('node.gz'), join(folder, 'node'));
     const file = join(folder, 'peers.json');
     addPeersKey(file);
@@ -252,7 +253,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
 
-  test('a client of that build shows what a backend wrote to several spaces at once, and goes on', async () => {
+  testWithProgramOf(build, 'a client of that build shows what a backend wrote to several spaces at once, and goes on', async () => {
     // reason: the module has the SDK of that build, and the app.
     const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
     unpackFolder(stored('node.gz'), join(folder, 'node'));
@@ -294,7 +295,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await titleIn(again, 'zoo')).toBe(row.title);
   });
 
-  test('a client of that build can receive all rows at once, and goes on', async () => {
+  testWithProgramOf(build, 'a client of that build can receive all rows at once, and goes on', async () => {
     // reason: the module has the SDK of that build, and the app.
     const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
     const { urls } = await running(startNode(join(folder, 'node'), { keptEntriesMax: 8 }));

@@ -9,10 +9,11 @@ import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
 import { app } from './app.js';
+import { runsProgramsOf } from './builds.js';
 import { startNode } from './servers.js';
 
 const WAIT = { timeout: 30_000, interval: 20 };
-const builds = ['a0870e5', '4166b556'];
+const builds = ['a0870e5', '4166b556'].filter(runsProgramsOf);
 
 describe.concurrent.each(builds)('build %s:', (build) => {
   const client = pathToFileURL(join(import.meta.dirname, build, 'client.mjs')).href;

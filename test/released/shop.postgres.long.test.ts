@@ -8,6 +8,7 @@ import { SharedPostgres } from '../../packages/server/src/engine/postgres/testin
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { isBefore07 } from './builds.js';
 import { confirmReplacement } from './dump.js';
+import { casesFor } from './old-programs.js';
 import { startNode } from './servers.js';
 import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
 import { SHOP_MIRROR } from './shop-app.js';
@@ -20,12 +21,12 @@ beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unread notes catches up', (build) => {
-  test.each([
+  test.each(casesFor(build, [
     ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
     ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
     ['with the backend of that build', { isReleased: true, isInstalledAgain: false }],
     ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
-  ])('%s', async (_, { isReleased, isInstalledAgain }) => {
+  ]))('%s', async (_, { isReleased, isInstalledAgain }) => {
     const scene = new Scene(build);
     const folder = scene.unpack('shop.gz');
     const url = await postgres.createDatabase();

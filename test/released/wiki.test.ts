@@ -13,7 +13,8 @@ import type { EditorView } from 'prosemirror-view';
 import { describe, expect, test } from 'vitest';
 import { schema } from '../text/schema.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { isBefore05 } from './builds.js';
+import { isBefore05, runsProgramsOf } from './builds.js';
+import { casesFor, testWithProgramOf } from './old-programs.js';
 import { startNode } from './servers.js';
 import { editRich, rangeOf, shownBy, signIn, synced, today, WIKI_SERVER, type WikiFacts } from './wiki.js';
 
@@ -31,7 +32,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     return { as, facts, released, bobsStore: join(folder, 'bob') };
   }
 
-  describe.each([['today\'s client', false], ['a client of that build', true]])('%s', (_, isReleased) => {
+  describe.each(casesFor(build, [['today\'s client', false], ['a client of that build', true]]))('%s', (_, isReleased) => {
     test('shows the stored texts and ranks, and commits the edits that wait on a device', async () => {
       const { as, facts, released, bobsStore } = await withServer();
       const of = isReleased ? released : today;
@@ -65,7 +66,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     });
   });
 
-  test('a client of that build shows words that today\'s client has deleted and restored, and edits them', async () => {
+  testWithProgramOf(build, 'a client of that build shows words that today\'s client has deleted and restored, and edits them', async () => {
     const { as, facts, released } = await withServer();
     const [oldPages, freshPages] = [await (await as('ann', { of: released })).pages(), await (await as('bob')).pages()];
     for (const pages of [oldPages, freshPages]) await synced(pages);
@@ -81,7 +82,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     expect(JSON.stringify(shownBy(freshPages).rich)).toBe(JSON.stringify(facts.onServer.rich).replace('the beans', 'the old beans'));
   });
 
-  test('a client of that build and today\'s client edit one text and one list at the same time', async () => {
+  testWithProgramOf(build, 'a client of that build and today\'s client edit one text and one list at the same time', async () => {
     const { as, facts, released } = await withServer();
     const [old, fresh] = [await as('ann', { of: released }), await as('bob')];
     const [oldPages, freshPages] = [await old.pages(), await fresh.pages()];
@@ -103,7 +104,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     expect([shownBy(oldPages, released), shownBy(freshPages)]).toEqual([expected, expected]);
   });
 
-  test.each([['that build', true], ['today', false]])('blocks of that build and of today merge if the page of %s syncs first', async (_, isOldFirst) => {
+  test.each(runsProgramsOf(build) ? [['that build', true], ['today', false]] : [])('blocks of that build and of today merge if the page of %s syncs first', async (_, isOldFirst) => {
     const { as, released } = await withServer();
     const [old, fresh] = [await as('ann', { of: released }), await as('bob')];
     const [oldPages, freshPages] = [await old.pages(), await fresh.pages()];
@@ -137,7 +138,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
     expect(docs).toEqual(Array(2).fill('doc(paragraph("ONE!"), paragraph("NEW?"), paragraph, heading("SIX"))'));
   });
 
-  test('`cleanText` removes a deleted link from the rows that a client of that build has written, and nothing else', async () => {
+  testWithProgramOf(build, '`cleanText` removes a deleted link from the rows that a client of that build has written, and nothing else', async () => {
     const { as, released } = await withServer();
     const old = await as('ann', { of: released });
     const pages = await old.pages();

@@ -2,9 +2,10 @@
 import { expect, test, vi } from 'vitest';
 import { Nodes } from '../cluster/nodes.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { runsProgramsOf } from './builds.js';
 import { keptOrders, ordersOn, SITES, today } from './yard.js';
 
-test.each(buildsWith('yard.json'))('a server of build %s keeps the ids of updates that were made in several spaces in one millisecond', async (build) => {
+test.each(buildsWith('yard.json').filter(runsProgramsOf))('a server of build %s keeps the ids of updates that were made in several spaces in one millisecond', async (build) => {
   const scene = new Scene(build);
   const nodes = await Nodes.start({ folder: scene.folder, ...scene.releasedProgram('yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
   scene.atEnd(() => nodes.stop());
@@ -24,7 +25,7 @@ test.each(buildsWith('yard.json'))('a server of build %s keeps the ids of update
   expect(await ordersOn(ann)).toEqual(shown);
 });
 
-test.each(buildsWith('yard.json'))('spaces are kept offline with a server of build %s', async (build) => {
+test.each(buildsWith('yard.json').filter(runsProgramsOf))('spaces are kept offline with a server of build %s', async (build) => {
   const scene = new Scene(build);
   const nodes = await Nodes.start({ folder: scene.folder, ...scene.releasedProgram('yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
   scene.atEnd(() => nodes.stop());

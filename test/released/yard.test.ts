@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { casesFor, testWithProgramOf } from './old-programs.js';
 import { startNode } from './servers.js';
 import {
   ARCHIVE, DEPOT, imageOf, keptOrders, MANUAL, orderByCall, ordersOn, pageWith, sendOrders, signIn, today, YARD_SERVER,
@@ -25,9 +26,9 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
     return { scene, facts, folder, urls, as, bobsDevice };
   }
 
-  test.each([
+  test.each(casesFor(build, [
     ['today\'s client', false], ['a client of that build', true],
-  ])('pending updates keep their random ids and the keys of their jobs if %s sends them', async (_, isReleased) => {
+  ]))('pending updates keep their random ids and the keys of their jobs if %s sends them', async (_, isReleased) => {
     const { scene, facts: { orders, jobKeys }, bobsDevice } = await withServer();
     expect([orders.map(({ isUrgent }) => isUrgent), jobKeys.length]).toEqual([[true, true], 2]);
     const bob = await bobsDevice(isReleased ? await import(scene.stored('client.mjs')) as typeof today : today);
@@ -61,7 +62,7 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
     expect(Buffer.from(await image.arrayBuffer())).toEqual(imageOf(ARCHIVE));
   });
 
-  test('a client of that build keeps spaces offline', async () => {
+  testWithProgramOf(build, 'a client of that build keeps spaces offline', async () => {
     const { scene, as } = await withServer();
     const of = await import(scene.stored('client.mjs')) as typeof today;
     const [ann, cem] = [await as('ann'), await as('cem', { of })];

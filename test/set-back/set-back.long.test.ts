@@ -7,7 +7,7 @@ import * as sdk from '@oxbow/sdk/node';
 import { fetchQuery } from '@oxbow/sdk/queries';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { app as releasedApp } from '../released/app.js';
-import { builds, isBefore06, isInThisRun } from '../released/builds.js';
+import { builds, isBefore06, isInThisRun, runsProgramsOf } from '../released/builds.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { add, app, lostIn, notesIn, untilStalled } from './app.js';
 
@@ -99,7 +99,7 @@ describe('on an old copy', () => {
     expect(counts).toEqual([2, 1]);
   });
 
-  test.each(builds.filter(isInThisRun))('a client of build %s stalls while it has more commits, as on an empty folder', async (build) => {
+  test.each(builds.filter(isInThisRun).filter(runsProgramsOf))('a client of build %s stalls while it has more commits, as on an empty folder', async (build) => {
     const client = pathToFileURL(join(import.meta.dirname, '../released', build, 'client.mjs')).href;
     // reason: the module has the SDK of that build, and the app.
     const old = await import(client) as typeof sdk & { readonly app: typeof releasedApp };

@@ -55,12 +55,15 @@ function isInRun(topic: unknown, way: Way): boolean {
   return way.hasAllTopics === true || !ALIKE_EVERYWHERE.includes(topic);
 }
 
-export function suite(way: Way, set: 'gate' | 'extended' | 'over HTTP' = 'gate'): void {
+export function suite(way: Way, set: 'gate' | 'extended' | 'over HTTP' | 'one topic' = 'gate'): void {
   const setOf = (name: string): typeof set => (way.topicsInGate?.includes(name) === false ? 'extended' : 'gate');
   const isOverHttp = set === 'over HTTP';
-  // The topic `bytes` opens sockets of its own.
-  const chosen = Object.entries(topics)
-    .filter(([name, topic]) => (isOverHttp ? topic !== bytes : setOf(name) === set) && isInRun(topic, way));
+  const isInSet = (name: string, topic: unknown): boolean => {
+    if (set === 'one topic') return topic === transactions;
+    // The topic `bytes` opens sockets of its own.
+    return isOverHttp ? topic !== bytes : setOf(name) === set;
+  };
+  const chosen = Object.entries(topics).filter(([name, topic]) => isInSet(name, topic) && isInRun(topic, way));
   if (chosen.length === 0) return;
   describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`${isOverHttp ? 'over HTTP ' : ''}on ${way.name}`, () => {
     const site = new Site(way);

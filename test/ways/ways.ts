@@ -14,7 +14,7 @@ export interface Way {
   readonly copies: number;
   /** Over how many processes the partitions are spread. Undefined: there are no partitions. */
   readonly partitionedOver?: number;
-  /** True: it runs in `npm test`. The others are long tests. */
+  /** True: it is a short test. The others are long tests, of which `npm test` tries one topic. */
   readonly isQuick?: boolean;
   /** True: it also runs the topics that do not depend on the kind of server. */
   readonly hasAllTopics?: boolean;
