@@ -16,7 +16,7 @@ const isInEditor = !/vitest(\.mjs)?$/u.test(process.argv[1] ?? '');
 const withLong = isAtLength || isInEditor || process.argv.some((arg) => arg.includes('.long'));
 const inSet = new Set(filesOf(set));
 const exclude = [
-  '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
+  '**/node_modules/**', '**/dist/**', '.tmp/**', ...(withLong ? [] : ['**/*.long.test.ts']),
   // Where CI is set, a test that lacks its program runs and fails.
   ...(process.env.CI ? [] : testsLeftOut().map(({ files }) => files)),
   ...filesOf('all').filter((file) => !inSet.has(file)),
@@ -34,7 +34,10 @@ const inBrowsers = [
   'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo,releases}*.test.ts',
   'test/docs/frameworks.long.test.ts',
 ];
-const long = ['{packages/*/src,packages/examples/*/src,test}/**/*.long.test.ts'];
+/** With a slash between braces, the search for files would go through the whole repository. */
+const everywhere = (name: string): string[] =>
+  ['packages/*/src', 'packages/examples/*/src', 'test'].map((folder) => `${folder}/**/${name}`);
+const long = everywhere('*.long.test.ts');
 const simulated = ['test/{sim,planted}/**/*.test.ts'];
 /**
  * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:
@@ -131,7 +134,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'node',
-          include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
+          include: everywhere('*.test.ts'),
           exclude: [...exclude, ...simulated, ...pure, ...FUZZERS, ...SHARING, ...inBrowsers, ...long],
           ...isolated,
         },

@@ -15,9 +15,26 @@ import { appendFileSync } from 'node:fs';
 
 /** Appends one `FileReport` to OXBOW_REPORT for each test file, as a line of JSON. */
 export default class TestReport {
+  /** @type {Set<string>} */
+  #running = new Set();
+  /** The quick tests print a dot for each test, but on a slow machine the next one can take long. */
+  #signOfLife = process.env.OXBOW_SET !== 'quick' ? undefined : setInterval(() => {
+    console.log(`\nStill running ${[...this.#running].join(', ') || 'the tests'} …`);
+  }, 20_000).unref();
+
+  /** @param {import('vitest/node').TestModule} module */
+  onTestModuleQueued(module) {
+    this.#running.add(module.relativeModuleId);
+  }
+
+  onTestCaseResult() {
+    this.#signOfLife?.refresh();
+  }
+
   /** @param {import('vitest/node').TestModule} module */
   onTestModuleEnd(module) {
     const file = module.relativeModuleId;
+    this.#running.delete(file);
     const tests = (state) => [...module.children.allTests(state)];
     const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
     const failedSuites = [module, ...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
@@ -39,6 +56,7 @@ export default class TestReport {
 
   /** @param {readonly import('vitest/node').SerializedError[]} errors */
   onTestRunEnd(_modules, errors) {
+    clearInterval(this.#signOfLife);
     for (const error of errors) {
       const file = String(error.VITEST_TEST_PATH ?? 'vitest');
       write({ file, ms: 0, passed: 0, failures: [described(`${file}, outside of its tests`, [error])], skipped: [] });
@@ -47,7 +65,11 @@ export default class TestReport {
 }
 
 /** @param {FileReport} report */
-const write = (report) => appendFileSync(process.env.OXBOW_REPORT, `${JSON.stringify(report)}\n`);
+function write(report) {
+  appendFileSync(process.env.OXBOW_REPORT, `${JSON.stringify(report)}\n`);
+  // Vitest explains failures only at its end, which in a long run can be an hour later.
+  if (process.env.OXBOW_TESTS === 'all') for (const failure of report.failures) console.log(failure);
+}
 
 /**
  * @param {string} name

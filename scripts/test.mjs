@@ -28,6 +28,11 @@ const { filesOf, GATE_PARTS, PARTS, PIECES } = await tsImport('../test/sets.ts',
 const { set, isAtLength, args } = readArguments(process.argv.slice(2));
 const isQuick = set === 'quick';
 const node24 = findNode24();
+const isSideBySide = isAtLength && args.length === 0;
+mkdirSync(`${root}/.tmp`, { recursive: true });
+// These only compute, and no delay changes their results. So they get a low priority, and use the
+// time in which the installation of the browsers and the other tests wait.
+const computing = isSideBySide ? vitest('computing', projects('simulation', 'pure'), { node: node24, isBehind: true }) : [];
 build({ checksTypes: false });
 const absent = [...(isQuick ? ensureChromium() : ensureBrowsers()), ...needsOf(filesOf(set)).filter(isMissing)];
 if (node24 === undefined && !isQuick) absent.push('Node 24');
@@ -38,8 +43,7 @@ if (absent.length > 0 && process.env.CI) {
 }
 await signOfLife.terminate();
 
-mkdirSync(`${root}/.tmp`, { recursive: true });
-const files = await (isAtLength && args.length === 0 ? runSideBySide() : vitest('test', args));
+const files = [...await (isSideBySide ? runSideBySide() : vitest('test', args)), ...await computing];
 const failures = files.flatMap((file) => file.failures);
 const isFiltered = args.some((arg) => /^(-t|--test-?name-?pattern)/i.test(arg) || /:\d+$/.test(arg));
 const skipped = isFiltered ? [] : files.flatMap((file) => file.skipped);
@@ -65,18 +69,24 @@ function readArguments(all) {
   return { set: flag.slice(2), isAtLength: true, args: all.slice(1) };
 }
 
-/** One Vitest can neither lower the priority of a project, nor run it on another version of Node. */
-async function runSideBySide() {
+function projects(...names) {
   // A part of a set has no tests in some projects. test/house/sets.test.ts checks that none is lost.
-  const projects = (...names) => [...names.map((name) => `--project=${name}`), '--passWithNoTests'];
-  const runs = await Promise.all([
-    // These only compute, and no delay changes their results, so they use the time in which others wait.
-    vitest('computing', projects('simulation', 'pure'), { node: node24, isBehind: true }),
-    vitest('waiting', projects('browsers', 'long', 'shared', 'last'), { node: node24 }),
+  return [...names.map((name) => `--project=${name}`), '--passWithNoTests'];
+}
+
+/**
+ * One Vitest can neither run two projects side by side with different numbers of workers, nor on
+ * different versions of Node. The long tests and the browsers begin, because they wait the most,
+ * and the short tests then keep the cores busy to the end.
+ */
+async function runSideBySide() {
+  const browsersThenIsolated = async () => [
+    ...await vitest('browsers', projects('browsers'), { node: node24 }),
     // In CI, the present Node is the oldest that Oxbow supports.
-    vitest('isolated', projects('node', 'fuzzers')),
-  ]);
-  return runs.flat();
+    ...await vitest('isolated', projects('node', 'fuzzers')),
+  ];
+  const runs = await Promise.all([vitest('waiting', projects('long', 'shared'), { node: node24 }), browsersThenIsolated()]);
+  return [...runs.flat(), ...await vitest('last', projects('last'), { node: node24 })];
 }
 
 /** Runs Vitest to its end, and returns a `FileReport` for each test file. */
