@@ -35,7 +35,7 @@ const app = defineApp({
 });
 
 /** Returns a device that is offline except during `sync`. */
-async function device(server: TestServer<typeof app>) {
+async function device(server: TestServer) {
   const transport = memoryTransport({ clock: systemClock, accept: server.accept });
   const replica = await openReplica({ app, storage: memory(), offline: true, sync: [transport] });
   onTestFinished(() => replica.close());
@@ -79,7 +79,7 @@ describe('editOf', () => {
     const noted: { note?: string | undefined } = { note: 'x' };
     const { to } = editOf(noted, { note: undefined });
     expect(to).toStrictEqual({ note: null });
-    expectTypeOf(to).toEqualTypeOf<{ note?: string | null | undefined }>();
+    expectTypeOf(to).toEqualTypeOf<{ note?: string | null }>();
   });
 
   it('does not take an inherited property for a field', () => {
