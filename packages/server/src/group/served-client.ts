@@ -225,8 +225,23 @@ export class ServedClient implements ClientHandler, PastReader {
           return client.signal(message);
         case 'address':
           return client.announce(message);
-        default:
-          // The other kinds are sent only by a server, or from one device to another.
+        // These are sent only by a server, or from one device to another.
+        case 'revocations':
+        case 'signed-commits':
+        case 'refused':
+        case 'signatures':
+        case 'prove':
+        case 'members':
+        case 'withheld':
+        case 'digests':
+        case 'rival':
+        case 'hand-over':
+        case 'taken':
+        case 'signed-presence':
+        case 'file-ask':
+        case 'file-slice':
+        case 'marker':
+        case 'note':
           return this.#connection.unexpected(message.kind);
       }
     } catch (error) {
