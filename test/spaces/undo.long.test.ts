@@ -131,19 +131,22 @@ test('rows that an undo has restored offline stay on the screen during a sync wi
   await sheet.mutate.write(cells).until('committed');
   const [history, before] = [undoStack(sheet), cellsOf(sheet)];
   ann.goOffline();
-  const [first] = history.group('Delete', () => cells.map(({ id }) => sheet.mutate.write([id])));
+  const deletions = history.group('Delete', () => cells.map(({ id }) => sheet.mutate.write([id])));
   history.undo();
   const shown = new Set<number>();
   sheet.subscribe(() => shown.add(sheet.query((tx) => tx.cell.scan().count())));
   ann.goOnline();
-  await first?.until('committed');
+  await deletions[0]?.until('committed');
   ann.goOffline();
   for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
   ann.goOnline();
   await synced(sheet);
-  // Ben may have edited the rows of the deletions that the snapshot has skipped, so Ann is told.
-  const others = sheet.conflicts.filter(({ changed, overwritten }) => changed !== 'undo' || overwritten);
-  expect([[...shown], await onServer() === before, others.length]).toEqual([[2_501], true, 0]);
+  expect([[...shown], await onServer() === before]).toEqual([[2_501], true]);
+  // A snapshot doesn't show whether Ben's commits came before the deletions that it skips, or which
+  // rows they wrote. So Ann is told of each of these deletions, and of no other.
+  const skipped = deletions.filter(({ timestamp }) => timestamp === undefined);
+  expect(sheet.conflicts.map(({ id, changed, overwritten }) => ({ id, changed, overwritten })))
+    .toEqual(skipped.map(({ id }) => ({ id, changed: 'undo', overwritten: undefined })));
 });
 
 test('a step is refused if a skipped commit had another outcome than the user saw', async () => {
