@@ -83,6 +83,11 @@ export class Page {
     return Math.max(...Array.from(this.#spaces.values(), ({ base }) => formOf(base).version));
   }
 
+  /** The same, with the spaces that it has loaded for other tabs or for their unsent updates. */
+  get loadedVersion(): number {
+    return Math.max(...Array.from(this.host.machine.spaces.values(), ({ replica }) => formOf(replica.base).version));
+  }
+
   read<R>(name: SpaceId, fn: (tx: JobsTx) => R): R {
     return this.space(name).query((tx) => fn(Object(tx)));
   }

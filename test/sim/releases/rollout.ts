@@ -124,8 +124,7 @@ export class Rollout {
       if (!(error instanceof OxbowError)) throw error;
       // A backend validates the rows itself, so it notices those of another release.
       const isOtherRelease = device.user === BACKEND && error.code === 'bad-row';
-      // A tab also loads the spaces that other tabs want, or that have unsent updates.
-      const mayBeOutdated = version < SINCE.minutes && this.#highest > version && error.code === 'app-outdated';
+      const mayBeOutdated = version < SINCE.minutes && page.loadedVersion > version && error.code === 'app-outdated';
       must(isOtherRelease || mayBeOutdated || excuses.includes(error.code), 'sound work is not rejected', error.message);
       this.#count(`calls refused with ${error.code}`);
     }
