@@ -15,7 +15,9 @@ const FILES = {
 export function priceOf(product: Product): number {
   return product.price;
 }`,
+  'src/library.cjs': "exports.separator = require('path').sep;",
   'src/app.ts': `import { defineApp, mutation, table } from '@oxbow/sdk';
+import './library.cjs';
 import { priceOf } from './prices.js';
 
 setTimeout(() => { throw new Error('by a timer of the app'); }, 100);
@@ -34,7 +36,7 @@ const ofDevice = defineApp({
   mutations: { order: mutation({ apply: () => undefined }), reset: mutation({ apply: () => undefined }) },
 });
 
-const [BUNDLE = ''] = /^npx esbuild .*\\\n.*/m.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
+const [BUNDLE = ''] = /^npx esbuild (.*\\\n)*.*/m.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
 
 test.each([
   ['its source', 'src/app.ts', []],

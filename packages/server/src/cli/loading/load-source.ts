@@ -77,17 +77,39 @@ const INSTALLED = /[\\/]node_modules[\\/].*\.[cm]?js$/u;
 /** Marks our own question to esbuild, which passes through the plugin again. */
 const ASKED = Symbol('asked');
 
+const COMMON_JS = 'commonjs';
+
+/** By the path of the file. Node loads an installed file only once, so it is examined only once. */
+const formats = new Map<string, string | undefined>();
+
+async function isCommonJs(file: string): Promise<boolean> {
+  if (!formats.has(file)) {
+    const { metafile } = await build({
+      entryPoints: [file], bundle: true, external: ['*'], platform: 'node', format: 'esm',
+      write: false, metafile: true, logLevel: 'silent',
+    });
+    formats.set(file, Object.values(metafile.inputs)[0]?.format);
+  }
+  return formats.get(file) === 'cjs';
+}
+
 const projectFiles = (files: WatchedFiles, alias: Alias | undefined): Plugin => ({
   name: 'oxbow',
   setup(bundler) {
     bundler.onResolve({ filter: /^[^.]/ }, async (asked) => {
       const { path, kind, importer, resolveDir } = asked;
+      if (asked.namespace === COMMON_JS) return { path, external: true };
       if (asked.pluginData === ASKED || kind === 'entry-point') return undefined;
       const name = await alias?.(path, importer) ?? path;
       const found = await bundler.resolve(name, { kind, importer, resolveDir, pluginData: ASKED });
       if (kind === 'require-call' || !INSTALLED.test(found.path)) return found;
+      if (await isCommonJs(found.path)) return { path: found.path, namespace: COMMON_JS };
       return { path: pathToFileURL(found.path).href, external: true };
     });
+    // Node finds only some named exports of CommonJS, and none of lodash's. esbuild reads them from
+    // `module.exports` while the app runs, as it does in a bundle.
+    bundler.onLoad({ filter: /./, namespace: COMMON_JS }, ({ path }) =>
+      ({ contents: `module.exports = require(${JSON.stringify(path)});` }));
     bundler.onLoad({ filter: /./, namespace: 'file' }, ({ path }) => void files.add(path));
   },
 });
