@@ -1,5 +1,5 @@
 /**
- * The starter's form and notices in Chromium, with the autosaving input of docs/forms.md. The page
+ * The starter's form and notices in Chromium, with the additions of docs/forms.md. The page
  * is bundled from the template's source, so that no app has to be installed.
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,11 +8,11 @@ import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
 import { build } from 'esbuild';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import app from '../../packages/create-oxbow/template/src/app.js';
+import type starter from '../../packages/create-oxbow/template/src/app.js';
 import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
 import { exampleFilesOf, writeExamples } from '../docs/app-guides.js';
 import { root } from '../docs/examples.js';
-import { add, becomeGuest, click, job, mustShow, press, pressAndAnswer, setOffline } from '../install/starter-page.js';
+import { add, becomeGuest, click, found, job, mustShow, press, pressAndAnswer, setOffline } from '../install/starter-page.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { chromiumFor, launchBrowser, servePage, type PageServer } from './browser.js';
 
@@ -32,6 +32,22 @@ async function bundleStarter(folder: string): Promise<string> {
   edit('session.ts', "url: '/sync', token: fetchToken", 'url: window.syncUrl, token: (id) => rememberedUser() ? id : fetchToken(id)');
   edit('List.tsx', 'import { Details }', "import { AutoTitle } from './AutoTitle.tsx';\nimport { Details }");
   edit('List.tsx', '{due &&', '<AutoTitle team={(window.team = team)} job={job} />{due &&');
+  // "A form that creates a row", with the rule that no two jobs have the same title.
+  edit('app.ts', '    setDone: mutation({', `
+    create: mutation({
+      args: z.object({ id, from: z.object({}), to: Fields }),
+      check: (tx, { to }) => !tx.job.all().some(({ title }) => title === to.title) || reject('listed', 'It is listed.'),
+      apply: (tx, { id, to }) => tx.job.put({ ...to, id, owner: null, rank: place(tx.job, 'byRank', [], { id }) }),
+    }),
+    setDone: mutation({`);
+  edit('frame/draft.ts', "['edit']", "['edit', 'create']");
+  edit('List.tsx', '{editId &&', '<button onClick={() => openForm(team, uuid())}>New</button>{editId &&');
+  edit('JobForm.tsx', 'schema: Fields', "schema: Fields, initial: { due: '2030-05-01' }");
+  edit('JobForm.tsx', 'function save() {', `function save() {
+    if (!job) {
+      mutateOrThrow(team, 'create', { id, from: {}, to: draft.parse() });
+      return draft.close();
+    }`);
   const worker = join(folder, 'no-worker.js');
   writeFileSync(worker, 'export const useRegisterSW = () => ({ needRefresh: [false] });');
   const { outputFiles } = await build({
@@ -44,11 +60,13 @@ async function bundleStarter(folder: string): Promise<string> {
 
 describe.runIf(chromium !== undefined)('the starter', () => {
   let folder: string;
+  let app: typeof starter;
   let browser: Browser;
   let pages: PageServer;
   beforeAll(async () => {
     folder = writeExamples(exampleFilesOf('forms'));
     pages = await servePage(await bundleStarter(folder));
+    ({ default: app } = await import(/* @vite-ignore */ join(folder, 'src/app.ts')) as { default: typeof starter });
     browser = await launchBrowser(chromium ?? '');
   });
   afterAll(async () => {
@@ -69,13 +87,14 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   async function start() {
     const stage = await Stage.start(app, { rightsOf });
     const replica = await stage.device('ann');
-    const { id } = foundWorkspace(await replica.open(homeSpace('ann')), { name: 'Party', memberName: 'Ann' });
+    const home = await replica.open(homeSpace('ann'));
+    const { id } = foundWorkspace(home, { name: 'Party', memberName: 'Ann' });
     const other = await replica.open(teamSpace(id));
     await other.mutate.add({ id: 'hall', title: 'Hall' }).until('committed');
     const page = await open(stage.url, `localStorage.setItem('oxbow-app-user', '${ANN}')`);
     await job(page, 'Hall').waitFor();
     const mustEndWith = (row: object) => expect.poll(() => other.read((tx) => tx.job.get('hall')), PATIENT).toMatchObject(row);
-    return { page, other, mustEndWith };
+    return { page, other, home, id, mustEndWith };
   }
 
   test('keeps a change to another field, and asks about one to the same field', async () => {
@@ -106,6 +125,29 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await mustEndWith({ title: 'Typed', owner: 'ann', isRemoved: false });
   });
 
+  test('offers a new row that the server refuses in one form, with the edits that were made to it', async () => {
+    const { page, other } = await start();
+    await setOffline(page, true);
+    await press(page, 'New');
+    await title(page).fill('Cake');
+    await press(page, 'Save');
+    await title(page).waitFor({ state: 'detached' });
+    await click(page, 'Cake', 'Edit');
+    await page.getByLabel('Helper').selectOption('ann');
+    await press(page, 'Save');
+    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('committed');
+    await setOffline(page, false);
+    await mustShow(page, 'Ann · Online');
+
+    await notices(page).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Edit again' }).click();
+    expect(await title(page).inputValue()).toBe('Cake');
+    await title(page).fill('Second cake');
+    await press(page, 'Save');
+    const newest = () => other.read((tx) => tx.job.all().find((one) => one.title === 'Second cake'));
+    await expect.poll(newest, PATIENT).toMatchObject({ due: '2030-05-01', helper: 'ann' });
+    expect(await notices(page).count()).toBe(0);
+  });
+
   test('asks before it leaves a form with typing', async () => {
     const { page } = await start();
     await click(page, 'Hall', 'Edit');
@@ -122,6 +164,22 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     page.once('dialog', (dialog) => void dialog.accept());
     await page.getByRole('link', { name: 'Cancel' }).click();
     await title(page).waitFor({ state: 'detached' });
+    expect(await notices(page).count()).toBe(0);
+  });
+
+  test('shows the typing of a form whose workspace is deleted', async () => {
+    const { page, home, id } = await start();
+    await click(page, 'Hall', 'Edit');
+    await title(page).fill('Typed');
+    home.mutate.deleteWorkspace({ workspace: id });
+    await page.getByRole('heading', { name: 'A new workspace' }).waitFor();
+    // The notice is on every screen, so only signing out asks about it.
+    await found(page, 'Choir');
+    await page.getByLabel('New job').waitFor();
+    expect(await pressAndAnswer(page, 'Sign out', 'dismiss')).toBe('Discard what you have typed?');
+    await notices(page).getByText('title: Typed').waitFor();
+    await press(page, 'Discard my typing');
+    expect(await notices(page).count()).toBe(0);
   });
 
   test('shows a refusal while offline, and not again once the server has confirmed it', async () => {

@@ -14,7 +14,7 @@ interface JobFormProps extends ScreenProps {
 
 export function JobForm({ team, members, nameOf, id, onSaved }: JobFormProps) {
   const job = useLive(team, (tx) => tx.job.get(id), [id]);
-  const draft = useDraft(team, id, job, Fields);
+  const draft = useDraft(team, { id, row: job, schema: Fields });
   const { title, due, helper } = draft.values;
 
   function save() {

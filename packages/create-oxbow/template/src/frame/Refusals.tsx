@@ -5,7 +5,7 @@ import { useState } from 'react';
 import type { Space } from '../session.ts';
 import { isEdit, openForm } from './draft.ts';
 import { countOf } from './Notice.tsx';
-import { reasonOf } from './reasons.ts';
+import { fieldsInWords, reasonOf } from './reasons.ts';
 import { codeOf, isConflict, useRefused, type Refused } from './refused.ts';
 import { retryAll } from './RestoredWork.tsx';
 
@@ -82,14 +82,5 @@ function enteredIn(change: Refused): string[] {
   const entered = edit?.to ?? change.args;
   if (entered === undefined || entered === null) return [];
   if (typeof entered !== 'object') return [String(entered)];
-  return Object.entries(entered)
-    .filter(([field]) => field !== 'id')
-    .map(([field, value]) => `${field}: ${textOf(value)}`);
-}
-
-function textOf(value: unknown): string {
-  if (value instanceof Date) return value.toLocaleString();
-  if (typeof value !== 'object' || value === null) return String(value ?? 'empty');
-  const isCollection = value instanceof Set || value instanceof Map;
-  return (isCollection ? [...value] : Object.values(value)).map(textOf).join(' ');
+  return fieldsInWords(entered);
 }

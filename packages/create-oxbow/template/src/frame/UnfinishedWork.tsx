@@ -6,6 +6,7 @@ import { Suspense } from 'react';
 import { teamSpace } from '../base.ts';
 import type { Session } from '../session.ts';
 import { useShownWorkspace } from '../workspaces/shown.ts';
+import { ClosedForms } from './ClosedForms.tsx';
 import { countOf, Notice } from './Notice.tsx';
 import { Refusals } from './Refusals.tsx';
 import { isRecovering, isUncertain, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
@@ -24,6 +25,7 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
   ]);
   return (
     <div className="notices">
+      <ClosedForms />
       {[...watched].map((name) => (
         <Suspense key={name}>
           <Conflicts

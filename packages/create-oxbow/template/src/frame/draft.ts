@@ -8,6 +8,7 @@ import { membersSpaceOf } from '@oxbow/sdk/workspaces';
 import { useState } from 'react';
 import type { ZodType } from 'zod';
 import type { Space } from '../session.ts';
+import { useKeptIfClosed } from './ClosedForms.tsx';
 import { navigate, useLeaveWarning } from './hash.ts';
 
 /** The mutations that take `{ id, from, to }`, and have a form that `#edit=ID` opens. */
@@ -25,27 +26,44 @@ export function openForm(team: Space, id: string): void {
 
 const UNTOUCHED = { seen: {}, typed: {} };
 
-/** `row` is undefined if it is gone, or doesn't exist yet. */
-export function useDraft<Values extends object>(
-  team: Space,
-  id: string,
-  row: NoInfer<Values> | undefined,
-  schema: ZodType<Values>,
-) {
+interface DraftOptions<Values> {
+  id: string;
+  /** Undefined if the row is gone, or doesn't exist yet. */
+  row: NoInfer<Values> | undefined;
+  schema: ZodType<Values>;
+  /** The values to start with if there is no row. */
+  initial?: NoInfer<Partial<Values>>;
+}
+
+export function useDraft<Values extends object>(team: Space, options: DraftOptions<Values>) {
+  const { id, row, schema, initial } = options;
   const unsaved = unsavedEdits(useConflicts(team).filter(isEdit)).find((edit) => edit.id === id);
   const [own, setOwn] = useState(UNTOUCHED);
-  const current: Partial<Values> = row ?? {};
+  const current: Partial<Values> = row ?? initial ?? {};
   const seen: Partial<Values> = { ...current, ...unsaved?.from, ...own.seen };
   const values: Partial<Values> = { ...current, ...unsaved?.to, ...own.typed };
   const { to } = editOf<object, object>(current, values);
   const clashes: string[] = row ? clashingFields(row, { from: seen, to }) : [];
-  useLeaveWarning(Object.keys(own.typed).some((field) => field in to));
+  const hasTyping = Object.keys(own.typed).some((field) => field in to);
+  useLeaveWarning(hasTyping);
+  useKeptIfClosed(`${team.id} ${id}`, hasTyping ? to : undefined);
 
   function change(field: keyof Values, from: unknown, to: unknown) {
     setOwn((own) => ({
       seen: { ...own.seen, [field]: from },
       typed: { ...own.typed, [field]: to },
     }));
+  }
+
+  /** Returns all fields. Throws a message for the user if the form can't be saved like this. */
+  function parse(): Values {
+    if (clashes.length > 0) throw new Error('Choose which version to keep first.');
+    const parsed = schema.safeParse(values);
+    if (parsed.success) return parsed.data;
+    const problems = parsed.error.issues.map(
+      ({ path, message }) => `${String(path[0])}: ${message}`,
+    );
+    throw new Error(problems.join(' '));
   }
 
   return {
@@ -58,17 +76,11 @@ export function useDraft<Values extends object>(
     keepTyped: (field: keyof Values) => change(field, current[field], values[field]),
     takeCurrent: (field: keyof Values) => change(field, current[field], current[field]),
 
-    /** Returns undefined if nothing has changed. Throws a message for the user if it is invalid. */
+    parse,
+
+    /** Returns undefined if nothing has changed. Throws like `parse`. */
     toEdit() {
-      if (clashes.length > 0) throw new Error('Choose which version to keep first.');
-      const parsed = schema.safeParse(values);
-      if (!parsed.success) {
-        const problems = parsed.error.issues.map(
-          ({ path, message }) => `${String(path[0])}: ${message}`,
-        );
-        throw new Error(problems.join(' '));
-      }
-      const edit = editOf<object, object>(current, parsed.data);
+      const edit = editOf<object, object>(current, parse());
       // reason: the fields are those of the schema.
       return Object.keys(edit.to).length > 0 ? (edit as Edit<Values>) : undefined;
     },

@@ -3,12 +3,13 @@ import { useEffect, useSyncExternalStore } from 'react';
 
 /** The page follows the URL only once the user has agreed to leave their typing. */
 let shownHash = location.hash;
-let draftCount = 0;
+/** Counts the drafts by what the user must leave to lose them. */
+const drafts = { screen: 0, page: 0 };
 
 // This listener is the first, so it runs before those of `useHash`.
 addEventListener('hashchange', () => {
   if (location.hash === shownHash) return;
-  if (mayLeave()) shownHash = location.hash;
+  if (drafts.screen === 0 || mayLeave()) shownHash = location.hash;
   else history.replaceState(null, '', shownHash || '#');
 });
 
@@ -23,21 +24,21 @@ export function useHash(name: string): string | null {
 }
 
 export function mayLeave(): boolean {
-  return draftCount === 0 || confirm('Discard what you have typed?');
+  return drafts.screen + drafts.page === 0 || confirm('Discard what you have typed?');
 }
 
-/** Asks before the user goes to another screen, or closes or reloads the page. */
-export function useLeaveWarning(hasDraft: boolean): void {
+/** Asks before the page is closed or reloaded, and before the user leaves the draft's screen. */
+export function useLeaveWarning(hasDraft: boolean, keptBy: keyof typeof drafts = 'screen'): void {
   useEffect(() => {
     if (!hasDraft) return;
     const ask = (event: Event) => event.preventDefault();
     addEventListener('beforeunload', ask);
-    draftCount += 1;
+    drafts[keptBy] += 1;
     return () => {
       removeEventListener('beforeunload', ask);
-      draftCount -= 1;
+      drafts[keptBy] -= 1;
     };
-  }, [hasDraft]);
+  }, [hasDraft, keptBy]);
 }
 
 /** Replaces the URL, so that used links don't stay in the history. Null values are omitted. */

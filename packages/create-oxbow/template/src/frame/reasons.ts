@@ -1,4 +1,4 @@
-/** Puts the rejection of a change into words. */
+/** Puts a change that was not saved into words. */
 import type { ArgsListOf, MutationName, Receipt } from '@oxbow/sdk';
 import { tryMutate } from '@oxbow/sdk/forms';
 import type app from '../app.ts';
@@ -31,4 +31,17 @@ export function mutateOrThrow<Name extends MutationName<typeof app>>(
   const result = tryMutate(space, name, ...args);
   if (result.kind === 'rejected') throw new Error(reasonOf(result));
   return result.receipt;
+}
+
+export function fieldsInWords(fields: object): string[] {
+  return Object.entries(fields)
+    .filter(([field]) => field !== 'id')
+    .map(([field, value]) => `${field}: ${textOf(value)}`);
+}
+
+function textOf(value: unknown): string {
+  if (value instanceof Date) return value.toLocaleString();
+  if (typeof value !== 'object' || value === null) return String(value ?? 'empty');
+  const isCollection = value instanceof Set || value instanceof Map;
+  return (isCollection ? [...value] : Object.values(value)).map(textOf).join(' ');
 }

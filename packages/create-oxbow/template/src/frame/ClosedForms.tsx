@@ -1,0 +1,45 @@
+/**
+ * Shows the typing of a form that the page had to close, for example because the user was removed
+ * from its workspace, or because the page is out of date.
+ */
+import { useEffect, useRef, useSyncExternalStore } from 'react';
+import { useLeaveWarning } from './hash.ts';
+import { Notice } from './Notice.tsx';
+import { fieldsInWords } from './reasons.ts';
+
+let closed: readonly { form: string; typed: object }[] = [];
+const listeners = new Set<() => void>();
+
+function subscribe(listener: () => void) {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+function keep(form: string, typed?: object): void {
+  closed = [...closed.filter((one) => one.form !== form), ...(typed ? [{ form, typed }] : [])];
+  for (const listener of listeners) listener();
+}
+
+export function useKeptIfClosed(form: string, typed: object | undefined): void {
+  const latest = useRef(typed);
+  useEffect(() => void (latest.current = typed));
+  useEffect(() => {
+    const openedAt = location.hash;
+    // A hot reload ends this effect without closing the form.
+    if (latest.current) keep(form);
+    return () => {
+      // At another URL, the user has saved their typing or agreed to discard it.
+      if (latest.current && location.hash === openedAt) keep(form, latest.current);
+    };
+  }, [form]);
+}
+
+export function ClosedForms() {
+  const forms = useSyncExternalStore(subscribe, () => closed);
+  useLeaveWarning(forms.length > 0, 'page');
+  return forms.map(({ form, typed }) => (
+    <Notice key={form} button="Discard my typing" onClick={() => keep(form)}>
+      A form had to be closed, so copy what you need. {fieldsInWords(typed).join(', ')}
+    </Notice>
+  ));
+}
