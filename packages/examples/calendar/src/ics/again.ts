@@ -10,6 +10,7 @@ import {
   isSameSlot, WordsInFile, type Booking, type BookInput, type EditInput, type Relocation,
 } from '../shapes.js';
 import type { Planned } from './plan.js';
+import { PRIVATE_TITLE } from './private.js';
 import type { Window } from './recurrence.js';
 
 /** Looks up bookings that are in the calendar now. */
@@ -205,6 +206,8 @@ function hasMoved(planned: Planned, standing: Booking): boolean {
 function editOf(planned: Planned, standing: Booking): EditInput[] {
   const { booking, inFile } = planned;
   const { inFile: was } = standing;
+  // A file with one changed date may lack the mark that has made its series private.
+  if (planned.ofFirst !== undefined && standing.title === PRIVATE_TITLE) return [];
   const isNew = (name: 'title' | 'notes'): boolean => {
     if (inFile[name] === undefined) return false;
     if (booking[name].trim() === standing[name].trim()) return false;

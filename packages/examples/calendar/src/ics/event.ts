@@ -49,6 +49,8 @@ export interface ParsedEvent {
   readonly notes: string;
   readonly location: string;
   readonly cancelled: boolean;
+  /** True if the file marks the event as private. private.ts drops its words. */
+  readonly isPrivate: boolean;
   /**
    * True if the event is marked as free, or is a whole day from another calendar, such as a
    * holiday. It gets a room only if it names one.
@@ -154,6 +156,14 @@ const NO_EVENTS: ReadonlyMap<string, string> = new Map([
   ['REFRESH', 'it is an answer to an invitation, and only asks for the newest version'],
 ]);
 const HOUR_MS = 3_600_000;
+
+/**
+ * Every class but PUBLIC counts as private, also an unknown or unreadable one (RFC 5545 §3.8.1.3).
+ * Apple's calendar server has a property of its own for this.
+ */
+const marksAsPrivate = (content: ContentLine): boolean =>
+  ['CLASS', 'X-CALENDARSERVER-ACCESS'].includes(nameOf(content) ?? '')
+  && !/^[^:]*:\s*(PUBLIC)?\s*$/i.test(content.text);
 
 class EventReader {
   readonly #block: Block;
@@ -279,6 +289,7 @@ class EventReader {
       location: this.#text('location'),
       // RFC 5546 §3.2.5: METHOD:CANCEL cancels every event of the file.
       cancelled: this.#text('status').toUpperCase() === 'CANCELLED' || method === 'CANCEL',
+      isPrivate: lines.some(marksAsPrivate),
       isNote: (start.wall.isDate && !isOwn) || this.#text('transp').toUpperCase() === 'TRANSPARENT',
       changedAt,
       writtenAt: isOwn ? writtenAt : undefined,

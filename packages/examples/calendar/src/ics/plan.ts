@@ -6,6 +6,7 @@
 import {
   bookable, LENGTH_MAX_MS, LENGTH_MIN_MS, type BookInput, type InFile, type Room,
 } from '../shapes.js';
+import { nameOfEvent } from './private.js';
 import type { CalendarEvent } from './read.js';
 import { idOfUid, seriesOfUid } from './uid.js';
 import { instantOf, wallAt, type Wall } from '../zone.js';
@@ -119,9 +120,9 @@ export interface Planned {
  * an event that has moved in the file is still the same booking.
  */
 function idsOf(event: CalendarEvent, start: number, part: number) {
-  const { id, uid, title, original, isWithoutSeries } = event;
+  const { id, uid, original, isWithoutSeries } = event;
   const idOf = (...words: readonly unknown[]): string => `ics-${digest(words.join('\n'))}`;
-  const named = uid || title;
+  const named = nameOfEvent(event);
   const first = id ?? (original === undefined ? idOfUid(uid) : undefined);
   const own = part === 0 ? first : undefined;
   const repetition = original === undefined ? [] : [original];
@@ -144,7 +145,7 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
     const named = roomOf(event.location, options.rooms);
     const room = named ?? (event.isNote ? undefined : options.fallbackRoom);
     if (room === undefined) return [];
-    const shared = event.series ?? (parts.length > 1 ? event.uid || event.title : undefined);
+    const shared = event.series ?? (parts.length > 1 ? nameOfEvent(event) : undefined);
     return parts.map(({ start, end }, part): Planned => {
       const { id, ...otherIds } = idsOf(event, start, part);
       const inFile = {

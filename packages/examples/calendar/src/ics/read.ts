@@ -10,6 +10,7 @@ import {
   instantOf, noEnd, parseEvent, type Inherited, type Moment, type ParsedEvent, type UnknownZone,
 } from './event.js';
 import { describe, readBlocks, type Block, type Problem } from './lines.js';
+import { nameOfEvent, withoutPrivateWords } from './private.js';
 import {
   endOf, isSeries, occurrences, originalStart, type Occurrence, type Span, type Window,
 } from './recurrence.js';
@@ -27,6 +28,8 @@ export interface CalendarEvent extends Span {
   readonly title: string;
   readonly notes: string;
   readonly location: string;
+  /** Set if the file marks the event as private. It then has neither its title nor its notes. */
+  readonly isPrivate?: true;
   /**
    * True for events of other calendars that take a whole day or are marked as free, such as
    * holidays and birthdays.
@@ -177,6 +180,7 @@ export function readCalendar(file: string | Uint8Array, options: ReadOptions): R
   const { events: parsed, unknownZones, lost } = readEvents(blocks, zones, problems);
   const found = byUid(parsed)
     .map(withSeriesOf)
+    .map(withoutPrivateWords)
     .flatMap((same) => eventsOf(same, lost.get(same[0]?.uid ?? '') ?? [], options, problems))
     .sort((a, b) => a.event.line - b.event.line);
   const eventsWhere = (isOff: boolean): CalendarEvent[] =>
@@ -294,12 +298,13 @@ function eventsOf(
       cancelled: event.cancelled,
       event: {
         ...span, line, uid, title, notes, location, isNote, changedAt, writtenAt,
+        ...(event.isPrivate && { isPrivate: true }),
         zone: start.zone.iana,
         id,
         original: isFirst ? undefined : original,
         isWithoutSeries: first === undefined,
         ...(event.unsaid.length > 0 && { unsaid: event.unsaid }),
-        series: isOfSeries ? uid || title : undefined,
+        series: isOfSeries ? nameOfEvent(event) : undefined,
       },
     };
   };

@@ -8,6 +8,7 @@ import type { There, Todo } from '../../ics/again.js';
 import { importingOf, type Importing } from '../../ics/importing.js';
 import { isLeftOut } from '../../ics/plan.js';
 import type { Problem } from '../../ics/lines.js';
+import { PRIVATE_TITLE } from '../../ics/private.js';
 import type { ReadResult } from '../../ics/read.js';
 import type { Booking, BookInput, EditInput, Relocation, Room } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
@@ -162,9 +163,16 @@ function foundText({ events, calledOff, problems, unknownZones }: ReadResult): s
 function Preview({ result, rooms, roomless, now }: PreviewProps) {
   const { events } = result;
   const leftOut = events.filter((event) => isLeftOut(event, rooms)).length;
+  const hidden = events.filter(({ isPrivate }) => isPrivate).length;
   return (
     <>
       <p data-testid="import-count">{foundText(result)}</p>
+      {hidden > 0 && (
+        <p className="hint" data-testid="import-private">
+          {plural(hidden, 'event')} {hidden === 1 ? 'is' : 'are'} private. Your team will see
+          “{PRIVATE_TITLE}” with the room and the time, but no title or notes.
+        </p>
+      )}
       {leftOut > 0 && (
         <p className="hint" data-testid="import-left-out">
           {plural(leftOut, 'event')} left out. All-day events and events marked as free are imported
