@@ -50,6 +50,11 @@ describe('any free room', () => {
     expect(all).toEqual(['nook', 'hall', 'green'].map((id) => ({ ...wanted, room: id })));
   });
 
+  it('tries a large room that looks taken before a small one that looks free', () => {
+    const all = withAnyRoom(wanted, [], options([booking('a', 'green', 10, 11)]));
+    expect(all.map(({ room: id }) => id)).toEqual(['hall', 'green', 'nook']);
+  });
+
   it('finds the only free room of a team that has more rooms than a booking has alternatives', () => {
     const many = Array.from({ length: 30 }, (_, n) => room(`room-${n}`, n + 1));
     const taken = many.slice(0, -1).map(({ id }) => booking(id, id, 10, 11));

@@ -92,8 +92,8 @@ export function otherRooms(wanted: Wanted, { bookings, rooms, count }: SearchOpt
 
 /**
  * Adds "any free room" to the alternatives in `orElse`. Rooms that look taken are added, too,
- * because they may be free when the server decides. They come last, so that they are left out first
- * if the team has more rooms than a booking can have alternatives.
+ * because they may be free when the server decides, but they are left out first if the team has
+ * more rooms than a booking can have alternatives. Rooms with too few seats always come last.
  */
 export function withAnyRoom(
   wanted: Omit<Wanted, 'people'>, orElse: readonly Slot[],
@@ -101,10 +101,14 @@ export function withAnyRoom(
 ): Slot[] {
   const taken = (slot: Slot): number =>
     (inTheWay(bookings, { ...slot, self: wanted.self }) === undefined ? 0 : 1);
+  const seatsOf = ({ room }: Slot): number => rooms.find(({ id }) => id === room)?.capacity ?? 0;
+  const smaller = (slot: Slot): number => (seatsOf(slot) < seatsOf(wanted) ? 1 : 0);
   const others = inOtherRooms(wanted, rooms)
     .filter((slot) => !orElse.some((listed) => isSameSlot(listed, slot)))
-    .sort((a, b) => taken(a) - taken(b));
-  return [...orElse, ...others].slice(0, WISHES_MAX);
+    .sort((a, b) => taken(a) - taken(b))
+    .slice(0, Math.max(WISHES_MAX - orElse.length, 0))
+    .sort((a, b) => smaller(a) - smaller(b));
+  return [...orElse, ...others];
 }
 
 /** Other rooms at the wanted time, followed by the earliest free times in other rooms. */
