@@ -15,6 +15,8 @@ ICAL.foldLength = 74;
 export interface About {
   readonly name: string;
   readonly writtenAt: number;
+  /** Set for a feed: after how many minutes a subscriber should fetch it again. */
+  readonly refreshMinutes?: number;
 }
 
 /**
@@ -33,7 +35,7 @@ function bySeries(bookings: readonly Exported[]): ReadonlyMap<string, readonly E
 
 /** `bookings` must be in order of time. */
 export function writeCalendar(
-  { name, writtenAt }: About,
+  { name, writtenAt, refreshMinutes }: About,
   bookings: readonly Exported[],
 ): string {
   const root = new ICAL.Component('vcalendar');
@@ -42,6 +44,12 @@ export function writeCalendar(
   root.addPropertyWithValue('calscale', 'GREGORIAN');
   // The library escapes nothing in a property that it does not know.
   root.addPropertyWithValue('x-wr-calname', clean(name).replace(/[\\,;]/g, '\\$&').replaceAll('\n', '\\n'));
+  if (refreshMinutes !== undefined) {
+    // RFC 7986 §5.7 defines the first property, and Outlook reads the second.
+    const interval = `PT${refreshMinutes}M`;
+    root.addPropertyWithValue('refresh-interval', interval).setParameter('value', 'DURATION');
+    root.addPropertyWithValue('x-published-ttl', interval);
+  }
   for (const zone of new Set(bookings.map((b) => b.zone).filter(isNamed))) {
     const times = bookings.filter((b) => b.zone === zone).flatMap((b) => [b.start, b.end]);
     root.addSubcomponent(zoneRules(zone, times));

@@ -24,6 +24,8 @@ export interface Exported {
   /** The time zone in which the booking was made. */
   readonly zone?: string;
   readonly seriesId?: string;
+  /** If set, the other calendar reminds its user this many minutes before the start. */
+  readonly reminderMinutes?: number;
 }
 
 const instant = (ms: number): ICAL.Time => ICAL.Time.fromJSDate(new Date(ms), true);
@@ -88,7 +90,17 @@ export function eventOf(booking: Exported, { uid, at }: Written): ICAL.Component
   event.addPropertyWithValue('location', clean(booking.location));
   if (booking.notes !== '') event.addPropertyWithValue('description', clean(booking.notes));
   event.addPropertyWithValue('contact', clean(booking.by));
+  if (booking.reminderMinutes !== undefined)
+    event.addSubcomponent(alarmOf(booking.title, booking.reminderMinutes));
   return event;
+}
+
+function alarmOf(title: string, minutes: number): ICAL.Component {
+  const alarm = new ICAL.Component('valarm');
+  alarm.addPropertyWithValue('action', 'DISPLAY');
+  alarm.addPropertyWithValue('description', clean(title));
+  alarm.addPropertyWithValue('trigger', ICAL.Duration.fromSeconds(-60 * minutes));
+  return alarm;
 }
 
 export function timedEventOf(booking: Exported, written: Written): ICAL.Component {
