@@ -50,7 +50,7 @@ describe.runIf(chromium !== undefined)('people in an office', () => {
   async function arrive(name: string): Promise<Person> {
     const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
     await allowConnections(context);
-    return Person.arrive(context, name, { url: `${pages.url}?space=team`, day: DAY });
+    return Person.arrive(context, name, { url: `${pages.url}?space=team-42`, day: DAY });
   }
 
   it('go on without server and internet, also after a page was loaded anew', async () => {
