@@ -12,6 +12,7 @@ import type { Notice } from '../../packages/examples/calendar/src/session/notice
 import type { Session } from '../../packages/examples/calendar/src/session/session.js';
 import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
 import { bookingAt, clock, settle, useTeams } from '../../packages/examples/calendar/src/testing/team.js';
+import { extensionOf } from '../../packages/examples/calendar/src/view/booking/extending.js';
 import { formOf, submissionOf, type BookingForm, type Draft } from '../../packages/examples/calendar/src/view/booking/form.js';
 import { useNotices } from '../../packages/examples/calendar/src/view/status/hooks.js';
 import { saveForm } from '../../packages/examples/calendar/src/view/booking/save-form.js';
@@ -100,7 +101,7 @@ describe('a notice', () => {
       person.book({ ...wanted, orElse: [{ room, start: wanted.start, end: wanted.end }] });
     }
     await settle(ann, ben);
-    expect(noticesOf(ben)).toMatchObject([{ text: expect.stringMatching(/^Your first choice, Harbour, .* to “Sync” \(Ann\)\.$/) }]);
+    expect(noticesOf(ben)).toMatchObject([{ text: expect.stringMatching(/^Your first choice, Harbour, .* to “Sync” \(Ann\)\. Kiln is smaller: it has 4 seats instead of 6\.$/) }]);
     expect(noticesOf(ann)).toMatchObject([{ text: expect.stringMatching(/went to your own “Sync”\.$/) }]);
   });
 
@@ -139,7 +140,7 @@ describe('a series from Monday to Friday', () => {
     save(ann, draftOn(ann, 0), onTuesday, MONDAY);
     await settle(ann);
     expect(weekOf(ann)).toEqual([...['Mon', 'Tue', 'Wed', 'Thu', 'Fri'].map((day) => `${day} 9 Stand-up`), 'Sat 9 Fair']);
-    expect(noticesOf(ann)).toMatchObject([{ headline: '“Stand-up” was not moved' }]);
+    expect(noticesOf(ann)).toMatchObject([{ headline: expect.stringMatching(/^“Stand-up” was not moved on Mon,? (May 12|12 May),? 2031$/) }]);
   });
 
   it('keeps the first change if two people move it at once, and tells the other person', async () => {
@@ -165,6 +166,89 @@ describe('a series from Monday to Friday', () => {
     await settle(ann);
     expect(weekOf(ann)).toEqual(['Mon 9', 'Tue 9', 'Wed 15', 'Thu 9', 'Fri 9'].map((time) => `${time} Stand-up`));
   });
+});
+
+describe('a guest', () => {
+  async function invited() {
+    const { ann, ben } = await newTeam();
+    ann.book({ ...bookingAt('Sync', 9, ann.me), people: [ann.me, ben.me] });
+    await settle(ann, ben);
+    await readAll(ben);
+    return { ann, ben };
+  }
+
+  async function readAll(session: Session): Promise<void> {
+    await session.own.read(() => undefined);
+    session.dismissAll();
+    await session.own.pending().at(-1)?.receipt?.until('committed');
+  }
+
+  async function toldTo(session: Session): Promise<string[]> {
+    await session.own.read(() => undefined);
+    return noticesOf(session).map(({ headline, text }) => `${headline}. ${text}`);
+  }
+
+  it('is told once of several moves, with the place that they knew, and then of the cancellation', async () => {
+    const { ann, ben } = await invited();
+    ann.move({ id: 'Sync', ...slotOn(2, 10) });
+    ann.move({ id: 'Sync', ...slotOn(2, 14), room: 'room-kiln' });
+    await settle(ann, ben);
+    expect(await toldTo(ben)).toEqual([expect.stringMatching(/^Ann moved “Sync” to Kiln, .*\. It was in Harbour, .*9:00/)]);
+    expect(await toldTo(ann)).toEqual([]);
+    await readAll(ben);
+    expect(await toldTo(ben)).toEqual([]);
+
+    ann.cancel('Sync');
+    await settle(ann, ben);
+    expect(await toldTo(ben)).toEqual([expect.stringMatching(/^Ann has cancelled “Sync”\. It was in Kiln, /)]);
+  });
+
+  it('is told of being removed, and only of the new invitation if that is undone', async () => {
+    const { ann, ben } = await invited();
+    ann.steps.group({ words: 'Changed' }, () => ann.uninvite('Sync', [ben.me]));
+    await settle(ann, ben);
+    expect(await toldTo(ben)).toEqual([expect.stringMatching(/^Ann has removed you from “Sync”/)]);
+    ann.undo();
+    await settle(ann, ben);
+    expect(await toldTo(ben)).toEqual([expect.stringMatching(/^Ann has invited you to “Sync”/)]);
+  });
+
+  it('who declines leaves the booking in place, and its organiser is told until that is undone', async () => {
+    const { ann, ben } = await invited();
+    ben.steps.group({ words: 'Declined' }, () => ben.uninvite('Sync', [ben.me]));
+    await settle(ben, ann);
+    expect(ann.booking('Sync')?.booking.declined).toEqual([ben.me]);
+    expect(await toldTo(ann)).toEqual([expect.stringMatching(/^Ben has declined “Sync”\. It is in Harbour, /)]);
+    expect(await toldTo(ben)).toEqual([]);
+    expect(ben.own.query((tx) => tx.engagement.all())).toEqual([]);
+    ben.undo();
+    await settle(ben, ann);
+    expect(await toldTo(ann)).toEqual([]);
+  });
+
+  it('who declines does not keep the organiser from cancelling offline', async () => {
+    const { ann, ben } = await invited();
+    goOffline(ann);
+    ann.cancel('Sync');
+    ben.uninvite('Sync', [ben.me]);
+    await settle(ben, ann);
+    expect(ben.booking('Sync')).toBeUndefined();
+  });
+});
+
+it('a series on the last Friday is extended from its end, with its guests and its rule', async () => {
+  const { ann, ben } = await newTeam();
+  const draft = { title: 'Retro', notes: '', slot: slotOn(18, 9), wishes: [], invited: [ben.me] };
+  save(ann, draft, () => ({ repeat: { every: 'lastWeekday', times: '2', until: '' } }));
+  const first = ann.booking('new')?.booking ?? expect.unreachable();
+  const extension = extensionOf(ann, first, { every: first.repeats ?? expect.unreachable(), times: '2', until: '' }, 'UTC');
+  if (typeof extension === 'string') throw new Error(extension);
+  extension.book();
+  await settle(ann, ben);
+  const dates = ben.series('new', 0);
+  expect(dates.map(({ start }) => new Date(start).toISOString().slice(5, 13))).toEqual(['05-30T09', '06-27T09', '07-25T09', '08-29T09']);
+  expect(dates.map(({ people }) => people)).toEqual(Array(4).fill([ann.me, ben.me]));
+  expect(extensionOf(ann, first, { every: 'week', times: '', until: '2031-08-29' }, 'UTC')).toContain('after the last date');
 });
 
 describe('a change that is made offline while a colleague changes the same thing', () => {

@@ -108,7 +108,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     await dates.getByTestId('notice-retry').first().click();
     await ann.at('field-room').first().selectOption('room-kiln');
     await ann.at('save-booking').click();
-    expect(await ann.isTold(1)).toMatchObject([{ headline: '“Stand-up” was not moved' }]);
+    expect(await ann.isTold(1)).toMatchObject([{ headline: expect.stringMatching(/^“Stand-up” was not moved on \w+,? \d+ Jun/) }]);
     await shows(ann, [
       'Mon 14 Stand-up', 'Tue 14 Stand-up', 'Wed 14 Bob’s', 'Wed 14 Stand-up',
       'Thu 9 Stand-up', 'Thu 14 Bob’s', 'Fri 14 Stand-up',

@@ -1,5 +1,5 @@
 /**
- * The app definition of the calendar: its tables and mutations, which every browser and the server
+ * The app definition of the calendar: the mutations of its tables, which browsers and the server
  * load. It follows the meeting room example of Terry et al., SOSP'95 §2. Its promise: in the
  * committed view no room is ever booked twice. With a booking the user may name alternatives in
  * order, such as other times or rooms. If none of them fits, the booking is refused, and the answer
@@ -11,13 +11,14 @@
  * which it writes. So `book`, `move`, `edit` and `cancel` have the argument `people`, with
  * everybody who takes part.
  *
- * Each booking has an agenda: a shared text that only the people of the booking can write.
+ * Each booking has an agenda: a shared text that only the people of the booking can write. With
+ * real sign-in, rights.ts also says who may call each mutation.
  *
  * Nothing here may touch a clock, the DOM or the network, because every replica must compute the
  * same result from the same data.
  */
-import { defineApp, mutation, reject, table, type CheckTx, type Tx } from '@oxbow/sdk';
-import { deleteText, textMutation, textOf, textTable } from '@oxbow/sdk/text';
+import { defineApp, mutation, reject, type CheckTx, type Tx } from '@oxbow/sdk';
+import { deleteText, textMutation, textOf } from '@oxbow/sdk/text';
 import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
 import {
   AddPersonArgs,
@@ -28,30 +29,28 @@ import {
   bookArgs,
   bookable,
   BookSeriesArgs,
-  BookingRow,
   CancelArgs,
-  CancelledRow,
   CancelSeriesArgs,
   DismissCancelledArgs,
   DismissInvitationArgs,
   DismissMovedArgs,
+  DismissNewsArgs,
   EditArgs,
   EditRoomArgs,
-  EngagementRow,
-  FormerAgendaRow,
+  FeedRow,
+  guestsOf,
   inBounds,
   isSameSlot,
   Looking,
   MoveArgs,
-  MovedRow,
   newlyAsked,
   ofVersion1,
   PEOPLE_MAX,
   PeopleArgs,
-  PersonRow,
+  RemoveFeedArgs,
   RemoveRoomArgs,
-  RoomRow,
   seriesArgs,
+  SetRoleArgs,
   takesPart,
 } from './shapes.js';
 import { LENGTH_MAX_MS } from './shapes.js';
@@ -59,28 +58,11 @@ import type {
   BlockedBy, Booking, BookSeriesInput, Busy, ChangedSince, Slot, StillBooked, Wish,
 } from './shapes.js';
 import { calendarOf } from './calendar-of.js';
+import { forgetDecline, forgetNews, tellOfDecline, tellOfEnd, tellOfMove } from './news.js';
+import { access } from './rights.js';
 import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
 import { isSameName } from './starter.js';
-
-const tables = {
-  room: table({ schema: RoomRow, key: 'id' }),
-  person: table({ schema: PersonRow, key: 'id' }),
-  booking: table({
-    schema: BookingRow,
-    key: 'id',
-    indexes: { byRoomStart: ['room', 'start'], byStart: ['start'], byPerson: ['by', 'start'] },
-  }),
-  cancelled: table({
-    schema: CancelledRow,
-    key: 'id',
-    indexes: { byPerson: ['by', 'cancelledAt'] },
-  }),
-  moved: table({ schema: MovedRow, key: 'id', indexes: { byPerson: ['by', 'movedAt'] } }),
-  /** The meetings of one person. Only personal calendars have rows in this table. */
-  engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),
-  agenda: textTable(),
-  formerAgenda: table({ schema: FormerAgendaRow, key: 'id', indexes: { byAge: ['cancelledAt'] } }),
-};
+import { tables } from './tables.js';
 
 type Lookup = CheckTx<typeof tables>;
 
@@ -139,6 +121,7 @@ function engage(
   for (const person of meeting.people ?? []) {
     const { engagement } = tx.in(calendarOf(person));
     const isTold = person !== by && person !== tx.user;
+    if (!engagement.has(id)) forgetNews(tx, id, person);
     const was = engagement.get(id) ?? (isTold ? { invitedBy: tx.user ?? by } : {});
     engagement.put({ ...was, id, start, end, by, title, place });
   }
@@ -151,6 +134,13 @@ function engage(
  */
 const namesAll = (was: WithPeople, { people = [] }: WithPeople): boolean =>
   (was.people ?? []).every((person) => people.includes(person));
+
+/** The people of a booking, together with the guests who have declined. */
+const everAsked = ({ by, people = [by], declined = [] }: Booking): string[] =>
+  [...people, ...declined];
+
+const without = (people: readonly string[], others: readonly string[]): string[] =>
+  people.filter((person) => !others.includes(person));
 
 /**
  * The booking with its new room and time. `people` stays as it was: a move names the people only
@@ -180,6 +170,8 @@ function joining({ by, people = [] }: Booking, invited: readonly string[]): stri
 function givingWay(tx: Lookup, was: Booking, to: Slot, moveId?: string): Booking | undefined {
   const there = moveId === undefined ? undefined : firstOverlap(tx, to, was.id);
   if (there === undefined || there.moveId !== moveId) return undefined;
+  // Anybody can read a `moveId`, and the right to move one booking must not move a colleague's.
+  if (there.by !== was.by) return undefined;
   // Never swap with a meeting. It is also in the calendars of its people, and this mutation does
   // not name them.
   if (there.people !== undefined) return undefined;
@@ -302,12 +294,13 @@ function putEach(tx: Tx<typeof tables>, { notes, bookings }: BookSeriesInput): n
   return fitting.length;
 }
 
-/** Cancels a booking. If it belongs to somebody else, leaves a note for its owner. */
+/** Cancels a booking and tells its guests. If it belongs to somebody else, tells its owner too. */
 function cancel(tx: Tx<typeof tables>, id: string): void {
   const was = tx.booking.get(id);
   if (was === undefined) return;
   tx.booking.delete(id);
   for (const space of calendarsOf(was)) tx.in(space).engagement.delete(id);
+  tellOfEnd(tx, was, guestsOf(was), 'cancelled');
   forgetMove(tx, id);
   if (was.by !== tx.user) tx.cancelled.put({ ...was, cancelledBy: tx.user, cancelledAt: tx.now });
   if (textOf(tx.agenda, agendaIdOf(id)) !== undefined)
@@ -349,8 +342,9 @@ const asBefore = (args: unknown): unknown => args;
 
 export const calendar = defineApp({
   name: 'calendar',
-  version: 5,
+  version: 6,
   tables,
+  access,
   presence: Looking,
   mutations: {
     /**
@@ -415,6 +409,22 @@ export const calendar = defineApp({
         if (!tx.person.all().some(({ id }) => isSameName(id, a.id))) tx.person.put(a);
       },
       server: { authorize: (tx, a) => tx.user === a.id },
+    }),
+
+    /** Removing a member also ends their feeds, which stay ended if the member is let back in. */
+    setRole: mutation({
+      args: SetRoleArgs,
+      spaces: ({ id }) => [calendarOf(id)],
+      check: (tx, { id }) => tx.member.has(id),
+      apply: (tx, { id, role }) => tx.member.update(id, { role }),
+      server: {
+        after: (tx, { id, role }, { serverNow }) => {
+          if (role !== 'removed') return;
+          tx.member.update(id, { removedAt: Math.ceil(serverNow) });
+          const { feed } = tx.in(calendarOf(id));
+          for (const each of feed.all()) feed.delete(each.id);
+        },
+      },
     }),
 
     book: mutation({
@@ -485,6 +495,7 @@ export const calendar = defineApp({
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
         tx.booking.update(id, { ...to, moveId, changedAt, changedBy });
         engage(tx, { ...was, ...to });
+        tellOfMove(tx, was, { ...was, ...to });
       },
       // Leave out `moveId`, so that for an alternative no other booking of the same group has to
       // give up its place. That booking may be in its final place already.
@@ -567,7 +578,9 @@ export const calendar = defineApp({
         const was = tx.booking.get(a.id);
         const people = was === undefined ? [] : joining(was, a.people);
         if (was === undefined || people.length === 0) return;
-        tx.booking.update(a.id, { people: [...(was.people ?? []), ...people] });
+        const declined = was.declined && { declined: without(was.declined, people) };
+        tx.booking.update(a.id, { people: [...(was.people ?? []), ...people], ...declined });
+        for (const guest of people) forgetDecline(tx, was, guest);
         engage(tx, { ...was, people });
       },
       merge: (tx, a) => {
@@ -589,7 +602,8 @@ export const calendar = defineApp({
 
     /**
      * Removes people from a meeting. The person who made the booking always stays. If no other
-     * people are left, it is an ordinary booking again, and in no personal calendar.
+     * people are left, it is an ordinary booking again, and in no personal calendar. A guest who
+     * removes themselves declines the meeting.
      */
     uninvite: mutation({
       args: PeopleArgs,
@@ -601,8 +615,13 @@ export const calendar = defineApp({
         const { people, ...booking } = was;
         const left = people.filter((one) => one === a.by || !a.people.includes(one));
         const isMeeting = left.length > 1;
-        tx.booking.put(isMeeting ? { ...booking, people: left } : booking);
-        const leaving = isMeeting ? people.filter((one) => !left.includes(one)) : people;
+        const guests = without(people, left);
+        const decliner = guests.find((guest) => guest === tx.user);
+        const declined = decliner && { declined: [...(was.declined ?? []), decliner] };
+        tx.booking.put({ ...booking, ...declined, ...(isMeeting && { people: left }) });
+        tellOfEnd(tx, was, guests, 'uninvited');
+        if (decliner !== undefined) tellOfDecline(tx, was, decliner);
+        const leaving = isMeeting ? guests : people;
         for (const space of calendarsOf({ people: leaving })) tx.in(space).engagement.delete(a.id);
       },
       merge: (tx, a) => refuseGuests(tx, a, 'out') ?? changedSince(),
@@ -627,8 +646,9 @@ export const calendar = defineApp({
         const was = tx.booking.get(a.id);
         if (was !== undefined && !namesAll(was, a)) return false;
         if (refuseCancel(tx, [a.id], a)) return false;
-        // Booking it again would invite the people whom somebody else has removed.
-        if (a.seen && was && !namesAll(a, was)) return false;
+        // Booking it again would invite the people whom somebody else has removed. But a guest who
+        // declines must not keep the organiser from cancelling.
+        if (a.seen && was && !namesAll(a, { people: everAsked(was) })) return false;
         return a.unlessChanged !== true || otherHand(tx, [a.id]) === undefined;
       },
       apply: (tx, { id }) => {
@@ -718,6 +738,19 @@ export const calendar = defineApp({
         if (moved?.by === tx.user && moved.movedAt === movedAt) tx.moved.delete(id);
       },
     }),
+
+    /** Deletes news that the user has read in their personal calendar, unless it has changed. */
+    dismissNews: mutation({
+      args: DismissNewsArgs,
+      apply: (tx, { id, at }, { space }) => {
+        const isOwn = tx.user !== null && space === calendarOf(tx.user);
+        if (isOwn && tx.news.get(id)?.at === at) tx.news.delete(id);
+      },
+    }),
+
+    /** These two are called in the personal calendar, so that only its owner learns the secret. */
+    addFeed: mutation({ args: FeedRow, apply: (tx, feed) => tx.feed.put(feed) }),
+    removeFeed: mutation({ args: RemoveFeedArgs, apply: (tx, { id }) => tx.feed.delete(id) }),
   },
 });
 

@@ -3,3 +3,7 @@
  * on others.
  */
 export const newId = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');
+
+/** 128 random bits, as 32 hexadecimal digits. */
+export const newSecret = (): string => [...crypto.getRandomValues(new Uint8Array(16))]
+  .map((byte) => byte.toString(16).padStart(2, '0')).join('');

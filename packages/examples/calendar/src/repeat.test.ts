@@ -74,3 +74,16 @@ it('a date that was moved to another room or hour stays there if only the other 
   expect(like(berlin('2026-05-04T08:00', '2026-05-04T09:00')))
     .toEqual(berlin('2026-05-11T08:00', '2026-05-11T09:00', 'green'));
 });
+
+it('a monthly booking can keep its weekday, counted from the start or the end of the month', () => {
+  const days = (first: string, every: Repeat['every']) => dates(first, { every, times: '3' }).map((date) => date.slice(5));
+  expect(days('2026-03-02T08:00Z', 'nthWeekday')).toEqual(['03-02T08:00', '04-06T07:00', '05-04T07:00']);
+  expect(days('2026-04-24T07:00Z', 'nthWeekday')).toEqual(['04-24T07:00', '05-22T07:00', '06-26T07:00']);
+  expect(days('2026-04-24T07:00Z', 'lastWeekday')).toEqual(['04-24T07:00', '05-29T07:00', '06-26T07:00']);
+});
+
+it('an extended series keeps its rhythm, even if its last date was moved', () => {
+  const after = Date.parse('2026-04-08T15:00Z');
+  expect(dates('2026-03-23T08:00Z', { every: 'fortnight', times: '2', after }))
+    .toEqual(['2026-04-20T07:00', '2026-05-04T07:00']);
+});

@@ -1,20 +1,26 @@
 /**
  * Calculates the dates of a booking that repeats. They follow the local time, so nine o'clock stays
- * nine when the clocks change. A booking on the 31st skips the months that have no such day.
+ * nine when the clocks change. A booking on the 31st skips the months that have no such day, and
+ * so does one on the fifth Friday.
  */
-import type { Slot } from './shapes.js';
+import type { Every, Slot } from './shapes.js';
 import { asIfUtc, instantOf, spanAt, wallAt, wallOfUtc } from './zone.js';
 
-/** Says whether a booking that begins on the day `first` also takes place on `day`. */
-const RULES = {
-  day: () => true,
-  weekday: (day: Date) => day.getUTCDay() % 6 !== 0,
-  week: (day: Date, first: Date) => day.getUTCDay() === first.getUTCDay(),
-  fortnight: (day: Date, first: Date) => (day.getTime() - first.getTime()) % (14 * DAY_MS) === 0,
-  month: (day: Date, first: Date) => day.getUTCDate() === first.getUTCDate(),
-};
+/** 1 for the first Monday or any other first weekday of a month, 2 for the second, and so on. */
+export const weekOfMonth = (dayOfMonth: number): number => Math.ceil(dayOfMonth / 7);
 
-export type Every = keyof typeof RULES;
+/** Says whether a booking that begins on the day `first` also takes place on `day`. */
+const RULES: Readonly<Record<Every, (day: Date, first: Date) => boolean>> = {
+  day: () => true,
+  weekday: (day) => day.getUTCDay() % 6 !== 0,
+  week: (day, first) => day.getUTCDay() === first.getUTCDay(),
+  fortnight: (day, first) => (day.getTime() - first.getTime()) % (14 * DAY_MS) === 0,
+  month: (day, first) => day.getUTCDate() === first.getUTCDate(),
+  nthWeekday: (day, first) =>
+    RULES.week(day, first) && weekOfMonth(day.getUTCDate()) === weekOfMonth(first.getUTCDate()),
+  lastWeekday: (day, first) =>
+    RULES.week(day, first) && new Date(day.getTime() + 7 * DAY_MS).getUTCDate() <= 7,
+};
 
 /**
  * How a booking repeats, as the user has typed it. Either `times` or `until` says when the series
@@ -25,6 +31,8 @@ export interface Repeat {
   readonly times: string;
   /** The last possible day of the series, as YYYY-MM-DD. */
   readonly until: string;
+  /** When a series is extended: the start of its last date. Only later days count. */
+  readonly after?: number;
 }
 
 /** The greatest number of dates: enough for every day of a year. */
@@ -33,13 +41,17 @@ const DAY_MS = 86_400_000;
 const AHEAD_MS = 5 * DATES_MAX * DAY_MS;
 
 /** The time of each date, in order. Empty while neither `times` nor `until` has a valid value. */
-export function datesOf(slot: Slot, { every, times, until }: Repeat, zone: string): Slot[] {
+export function datesOf(slot: Slot, repeat: Repeat, zone: string): Slot[] {
+  const { every, times, until, after } = repeat;
   const count = Math.min(until === '' ? Number(times) : DATES_MAX, DATES_MAX);
   if (!(Number.isInteger(count) && count > 0)) return [];
   const first = asIfUtc(wallAt(slot.start, zone));
   const end = until === '' ? Infinity : Date.parse(until) + DAY_MS;
+  const dayOf = (shown: number): number => Math.floor(shown / DAY_MS);
+  const skipped = after === undefined ? 0 : dayOf(asIfUtc(wallAt(after, zone))) - dayOf(first) + 1;
+  const from = first + skipped * DAY_MS;
   const dates: Slot[] = [];
-  for (let shown = first; shown < Math.min(end, first + AHEAD_MS); shown += DAY_MS) {
+  for (let shown = from; shown < Math.min(end, from + AHEAD_MS); shown += DAY_MS) {
     if (dates.length === count) break;
     if (!RULES[every](new Date(shown), new Date(first))) continue;
     dates.push({ room: slot.room, ...spanAt(instantOf(wallOfUtc(shown), zone), slot, zone) });

@@ -55,6 +55,22 @@ export type Room = z.infer<typeof RoomRow>;
 export const PersonRow = z.object({ id: Id, name: Name, colour: Colour });
 export type Person = z.infer<typeof PersonRow>;
 
+const Role = z.enum(['admin', 'member', 'removed']);
+export type Role = z.infer<typeof Role>;
+
+/** Somebody who has signed in through the office's provider. Only the server adds these rows. */
+export const MemberRow = z.object({
+  id: Id,
+  /** The address that the provider had verified at the last sign-in. */
+  email: z.string(),
+  role: Role,
+  /** Set once the server's settings have made this member an administrator. */
+  wasAppointed: z.exactOptional(z.literal(true)),
+  /** When the member was last removed, by the server's clock. It stays if they are let back in. */
+  removedAt: z.exactOptional(Time),
+});
+export type Member = z.infer<typeof MemberRow>;
+
 const Pointing = z.object({
   /** The cursor in an agenda. */
   cursor: z.optional(z.string()),
@@ -109,6 +125,11 @@ const ChangedBy = z.object({
 /** Everybody who takes part in a meeting. The person who made the booking comes first. */
 const People = z.array(Id).min(2).max(PEOPLE_MAX);
 
+/** The ways in which a series can repeat (repeat.ts). */
+export const Every =
+  z.enum(['day', 'weekday', 'week', 'fortnight', 'month', 'nthWeekday', 'lastWeekday']);
+export type Every = z.infer<typeof Every>;
+
 export const BookingRow = z.object({
   id: Id,
   room: Id,
@@ -131,6 +152,8 @@ export const BookingRow = z.object({
   zone: z.exactOptional(Zone),
   /** All dates of a series have the same value. */
   seriesId: z.exactOptional(Id),
+  /** How the series repeats, so that it can be extended. An imported series doesn't have it. */
+  repeats: z.exactOptional(Every),
   /** Set if the booking was imported from a calendar file. */
   inFile: z.exactOptional(InFile),
   changedBy: z.exactOptional(ChangedBy),
@@ -141,6 +164,8 @@ export const BookingRow = z.object({
    * calendar of each of them (`EngagementRow`).
    */
   people: z.exactOptional(People),
+  /** The guests who have left the meeting by themselves. They are no longer in `people`. */
+  declined: z.exactOptional(z.array(Id)),
 });
 export type Booking = z.infer<typeof BookingRow>;
 
@@ -153,6 +178,35 @@ export const EngagementRow = BookingRow
   .pick({ id: true, start: true, end: true, by: true, title: true })
   .extend({ place: z.string(), invitedBy: z.exactOptional(Id) });
 export type Engagement = z.infer<typeof EngagementRow>;
+
+const NamedSlot = z.object({ room: Id, place: z.string(), start: Time, end: Time });
+
+/**
+ * What the user `by` has done to a meeting, in the personal calendar of somebody whom it concerns
+ * (news.ts). `slot` is the place of the meeting, and `from` is where it was before a move.
+ */
+export const NewsRow = z.object({
+  id: z.string(),
+  kind: z.enum(['moved', 'cancelled', 'uninvited', 'declined']),
+  bookingId: Id,
+  seriesId: z.exactOptional(Id),
+  title: Title,
+  slot: NamedSlot,
+  from: z.exactOptional(NamedSlot),
+  by: Id.nullable(),
+  at: Time,
+});
+export type News = z.infer<typeof NewsRow>;
+
+/**
+ * An address to which other calendars can subscribe. `id` is its secret part. Without `room`, the
+ * feed has the meetings of its owner.
+ */
+export const FeedRow = z.object({
+  id: z.string().regex(/^[0-9a-f]{32}$/),
+  room: z.exactOptional(Id),
+});
+export type Feed = z.infer<typeof FeedRow>;
 
 /** A booking that somebody else has cancelled. The row stays until the owner has read about it. */
 export const CancelledRow = BookingRow.extend({ cancelledBy: Id.nullable(), cancelledAt: Time });
@@ -322,8 +376,11 @@ const RoomPatch = z.object({
 export const EditRoomArgs = RoomPatch.extend({ id: Id, expected: z.exactOptional(RoomPatch) });
 export const RemoveRoomArgs = z.object({ id: Id, expected: z.exactOptional(RoomPatch) });
 export const AddPersonArgs = PersonRow;
+export const SetRoleArgs = MemberRow.pick({ id: true, role: true });
+export const RemoveFeedArgs = FeedRow.pick({ id: true });
 /** Fields of a booking that the mutations set by themselves. They are not among the arguments. */
-const kept = { createdAt: true, changedAt: true, changedBy: true, moveId: true } as const;
+const kept =
+  { createdAt: true, changedAt: true, changedBy: true, moveId: true, declined: true } as const;
 export const BookArgs = BookingRow.omit(kept)
   .extend(slot)
   .superRefine(checkTimes)
@@ -412,6 +469,7 @@ export const DismissInvitationArgs = z.object({ id: Id });
  * since.
  */
 export const DismissMovedArgs = z.object({ id: Id, movedAt: Time });
+export const DismissNewsArgs = NewsRow.pick({ id: true, at: true });
 
 /** The arguments of `bookSeries` that book cancelled bookings again. */
 export function seriesArgs(bookings: readonly Booking[]): z.infer<typeof BookSeriesArgs> {

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { datesOf, type Every } from '../repeat.js';
+import { datesOf } from '../repeat.js';
+import type { Every } from '../shapes.js';
 import type { Booking } from '../shapes.js';
 import { todoOf, type Todo } from './again.js';
 import { planBookings } from './plan.js';

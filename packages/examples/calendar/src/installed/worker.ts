@@ -37,7 +37,8 @@ const scope = self as unknown as WorkerScope;
 precacheAndRoute(KEPT_FILES);
 cleanupOutdatedCaches();
 // The pages of the demo are not kept. They need the server anyway, and offer no newer version.
-const denylist = [/^[^?]*\/demo(-device)?\.html(\?|$)/];
+// Sign-in, feeds and the health check are answered by the server.
+const denylist = [/^[^?]*\/demo(-device)?\.html(\?|$)/, /^\/(auth\/|feeds\/|healthz$)/];
 registerRoute(new NavigationRoute(createHandlerBoundToURL('index.html'), { denylist }));
 
 const isTakeOver = (data: unknown): boolean =>

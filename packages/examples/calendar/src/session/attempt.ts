@@ -5,7 +5,7 @@
 import { OxbowError } from '@oxbow/sdk';
 import type { Receipt, Replica } from '@oxbow/sdk';
 import type { Clock } from '../time/clock.js';
-import { noticeOf } from './notices.js';
+import { noticeOf, smallerRoomText } from './notices.js';
 import { namesOf, type Calendar, type Team } from './reading.js';
 import type { Decider, Outlook } from './session.js';
 import type { Store } from '../stores/store.js';
@@ -20,6 +20,7 @@ export interface Opened {
   readonly own: Team;
   readonly me: string;
   readonly decider: Decider;
+  readonly hasRoles: boolean;
   readonly clock: Store<Clock>;
   readonly steps: Steps;
 }
@@ -44,8 +45,11 @@ export function outlookOf(opened: Opened, { name, args, outcome }: Receipt): Out
   // Only updates from long ago have these outcomes. This one is new.
   const isPast = outcome.kind === 'unknown' || outcome.kind === 'rolled-back';
   if (isPast) return { kind: 'applied', reason: undefined };
-  const isRefused = outcome.kind === 'rejected';
+  const { kind } = outcome;
+  if (kind === 'applied' || kind === 'merged') return { kind, reason: undefined };
   const names = namesOf(opened, opened.clock.get());
-  const reason = isRefused ? noticeOf({ name, args, outcome }, names).text : undefined;
-  return { kind: outcome.kind, reason };
+  const { text, wanted, got } = noticeOf({ name, args, outcome }, names);
+  if (kind === 'rejected') return { kind, reason: text };
+  const caveat = wanted && got && smallerRoomText(wanted, got, names);
+  return { kind, reason: undefined, ...(caveat && { caveat }) };
 }

@@ -13,7 +13,8 @@ export interface Copies {
 }
 
 /** Errors: those of `peers.snapshot`. */
-export async function copiesOf({ replica, nearby, team, own }: Session): Promise<Copies> {
+export async function copiesOf(session: Session): Promise<Copies> {
+  const { replica, nearby, team, own, nameOf } = session;
   if (nearby === undefined) {
     // A meeting waits in both calendars, under one id.
     const ids = [...team.pending(), ...own.pending()].map(({ id }) => `${id.replica}/${id.seq}`);
@@ -21,5 +22,5 @@ export async function copiesOf({ replica, nearby, team, own }: Session): Promise
   }
   const { devices: [here, ...others] } = await replica.peers.snapshot();
   const users = new Set(others.flatMap(({ user }) => user ?? []));
-  return { onlyHere: here.onlyCount, asked: [...users].sort() };
+  return { onlyHere: here.onlyCount, asked: [...users].map(nameOf).sort() };
 }

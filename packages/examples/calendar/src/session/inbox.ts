@@ -1,7 +1,7 @@
 /**
  * What the user can do with a notice: dismiss it, accept the result, or try the same again. A
  * notice is about a conflict of the replica, about words in an agenda, about an invitation, or
- * about a booking that somebody else has cancelled or moved.
+ * about what somebody else has done to a booking or a meeting of the user.
  */
 import type { Conflict } from '@oxbow/sdk';
 import { quoted } from '../quote.js';
@@ -10,8 +10,8 @@ import { noticeOf, type MovedBooking } from './notices.js';
 import { attempt, type Opened } from './attempt.js';
 import { bookingOf, mishapsOf, type Mishap } from './passages.js';
 import {
-  cancelledId, cancelledOf, invitationsIn, invitedId, movedId, movedOf, namesOf, noticeId,
-  withPeople, withSeen,
+  cancelledId, cancelledOf, invitationsIn, invitedId, movedId, movedOf, namesOf, newsId, newsIn,
+  noticeId, withPeople, withSeen,
 } from './reading.js';
 import { outlookOfAll, type Outlook, type Repeated, type Session } from './session.js';
 
@@ -51,12 +51,16 @@ function toldOf(opened: Opened): readonly Told[] {
     id: invitedId(meeting),
     dismiss: () => void own.mutate.dismissInvitation({ id: meeting.id }),
   }));
+  const news = own.query(newsIn).map((each): Told => ({
+    id: newsId(each),
+    dismiss: () => void own.mutate.dismissNews({ id: each.id, at: each.at }),
+  }));
   const written = mishapsOf(team.conflicts).map((mishap): Told => ({
     id: mishap.id,
     dismiss: () => mishap.edits.forEach((edit) => edit.accept()),
     restoring: writeAgain(opened, mishap),
   }));
-  return [...cancelled, ...moved, ...invited, ...written];
+  return [...cancelled, ...moved, ...invited, ...news, ...written];
 }
 
 export function inboxOf(opened: Opened): Inbox {

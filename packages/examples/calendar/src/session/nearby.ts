@@ -39,7 +39,12 @@ export interface Nearby extends Exchange {
 export type HandOver = { readonly replica: string } & (
   /** This device is the new one. `offer`: the user has not decided yet. */
   | { readonly side: 'giving'; readonly stage: 'offer' | HandOverStage }
-  | { readonly side: 'taking'; readonly stage: 'asked' | 'forbidden' | 'taken'; readonly user: string }
+  | {
+    readonly side: 'taking';
+    readonly stage: 'asked' | 'forbidden' | 'taken';
+    readonly user: string;
+    readonly name: string;
+  }
 );
 
 export const REASONS: Readonly<Record<string, string>> = {
@@ -78,20 +83,22 @@ const WITHHELD: Readonly<Record<WhyWithheld, string | undefined>> = {
   'needs-server': 'Some bookings wait until the server is back.',
 };
 
-function problemOf({ whyAlone, list }: Peers): string | undefined {
+type NameOf = (user: string) => string;
+
+function problemOf({ whyAlone, list }: Peers, nameOf: NameOf): string | undefined {
   const { why, user } = list.find((peer) => peer.why && WITHHELD[peer.why]) ?? {};
-  if (why !== undefined) return `Connected with ${user ?? 'another device'}. ${WITHHELD[why] ?? ''}`;
+  const name = user ? nameOf(user) : 'another device';
+  if (why !== undefined) return `Connected with ${name}. ${WITHHELD[why] ?? ''}`;
   return whyAlone && PROBLEMS[whyAlone];
 }
 
 /** The newest connection comes last in the list. That is the one that the user has just made. */
-function handOverOf({ list, isCertified }: Peers): HandOver | undefined {
+function handOverOf({ list, isCertified }: Peers, nameOf: NameOf): HandOver | undefined {
   for (const { replica, asks, why, user, handOver } of list.toReversed()) {
     if (handOver !== undefined || !isCertified) return { replica, side: 'giving', stage: handOver ?? 'offer' };
-    if (asks !== undefined) {
-      return { replica, side: 'taking', stage: asks.isAllowed ? 'asked' : 'forbidden', user: asks.user };
-    }
-    if (why === 'not-certified' && user !== undefined) return { replica, side: 'taking', stage: 'taken', user };
+    const taking = (from: string) => ({ replica, side: 'taking', user: from, name: nameOf(from) }) as const;
+    if (asks !== undefined) return { ...taking(asks.user), stage: asks.isAllowed ? 'asked' : 'forbidden' };
+    if (why === 'not-certified' && user !== undefined) return { ...taking(user), stage: 'taken' };
   }
   return undefined;
 }
@@ -105,7 +112,7 @@ const reasonOf = (error: unknown): string =>
 type Peers = Replica<Calendar>['peers'];
 
 /** Undefined if this browser cannot connect with other devices. */
-export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
+export function nearbyOf(replica: Replica<Calendar>, nameOf: NameOf): Nearby | undefined {
   const peers = peersOf(replica);
   if (peers === undefined) return undefined;
   let isOn = false;
@@ -114,7 +121,8 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
     isOn = next;
     for (const fn of watching) fn();
   };
-  let last = { list: peers.list, names: namesIn(peers.list) };
+  const connected = () => ({ list: peers.list, names: usersIn(peers.list).map(nameOf).sort() });
+  let last = connected();
   let lastHandOver: HandOver | undefined;
   const turnOn = async (): Promise<string | undefined> => {
     try {
@@ -130,19 +138,19 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
   return {
     people: {
       get: () => {
-        if (last.list !== peers.list) last = { list: peers.list, names: namesIn(peers.list) };
+        if (last.list !== peers.list) last = connected();
         return last.names;
       },
       subscribe: (fn) => peers.subscribe(fn),
     },
     isAccepted: { get: () => peers.isCertified, subscribe: (fn) => peers.subscribe(fn) },
     problem: {
-      get: () => problemOf(peers),
+      get: () => problemOf(peers, nameOf),
       subscribe: (fn) => peers.subscribe(fn),
     },
     handOver: {
       get: () => {
-        const state = handOverOf(peers);
+        const state = handOverOf(peers, nameOf);
         if (JSON.stringify(state) !== JSON.stringify(lastHandOver)) lastHandOver = state;
         return lastHandOver;
       },
@@ -185,5 +193,5 @@ function peersOf(replica: Replica<Calendar>): Peers | undefined {
 }
 
 /** A device that only hands over its bookings sees none of ours, so it does not count. */
-const namesIn = (list: Peers['list']): readonly string[] =>
-  [...new Set(list.flatMap(({ user, why }) => (why === 'not-certified' ? [] : user ?? [])))].sort();
+const usersIn = (list: Peers['list']): readonly string[] =>
+  [...new Set(list.flatMap(({ user, why }) => (why === 'not-certified' ? [] : user ?? [])))];

@@ -3,8 +3,8 @@
  * an entry in the replica's list of conflicts, and also has what is needed for another try.
  */
 import type {
-  BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Engagement, Moved, Room,
-  Slot, StillBooked,
+  BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Engagement, Moved, News,
+  Room, Slot, StillBooked,
 } from '../shapes.js';
 import { guestsOf, PEOPLE_MAX } from '../shapes.js';
 import { quoted } from '../quote.js';
@@ -38,6 +38,8 @@ export interface ConflictFacts {
 
 export interface Notice {
   readonly kind: 'moved' | 'refused' | 'cancelled' | 'invited';
+  /** True if the user is only told, and has nothing to decide. */
+  readonly isNews?: true;
   readonly headline: string;
   /**
    * The headline without the new place. It is used when the notices of several dates are combined.
@@ -149,6 +151,8 @@ const REASONS: Readonly<Record<string, string>> = {
   'slot-refused': 'None of your choices was free.',
   'too-many-people': `At most ${PEOPLE_MAX} people can take part.`,
   'not-invited': 'Only the organiser and guests can edit this agenda.',
+  'not-organiser': 'Only its organiser or an administrator can change this booking.',
+  'admins-only': 'Only an administrator can do that.',
   forbidden: 'You aren’t allowed to do that in this calendar.',
   'mutation-unknown': 'The server is older than this page, and cannot do this yet.',
   'args-invalid': 'The server could not accept this change.',
@@ -174,6 +178,14 @@ export const stillBookedText = ({ count }: StillBooked): string =>
 /** "Harbour, Tue, 3 Mar, 10:00 – 11:00" */
 const placeText = (slot: Slot, names: Names): string =>
   `${roomName(slot.room, names)}, ${names.clock.slotText(slot, names.now)}`;
+
+/** A sentence to append if the booking has got a room with fewer seats than the wanted one. */
+export function smallerRoomText(wanted: Slot, got: Slot, { rooms }: Pick<Names, 'rooms'>): string {
+  const first = rooms.find(({ id }) => id === wanted.room);
+  const other = rooms.find(({ id }) => id === got.room);
+  if (first === undefined || other === undefined || other.capacity >= first.capacity) return '';
+  return ` ${other.name} is smaller: it has ${plural(other.capacity, 'seat')} instead of ${first.capacity}.`;
+}
 
 /** `"Retro" (Ada)`, or for a booking of the user: `your own "Retro"`. */
 const ownedText = ({ title, by }: Pick<Booking, 'title' | 'by'>, names: Names): string =>
@@ -384,7 +396,7 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
       headline: `${name} moved to ${placeText(got, names)}`,
       text: isRoomGone
         ? 'The room that you chose first no longer exists.'
-        : `Your first choice, ${placeText(wanted, names)}, ${why}.`,
+        : `Your first choice, ${placeText(wanted, names)}, ${why}.${smallerRoomText(wanted, got, names)}`,
     };
   }
   if (facts.changed !== undefined) {
@@ -412,8 +424,10 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
 }
 
 function refusedText(
-  facts: ConflictFacts, { people = [] }: AskedArgs, { name, names }: { name: string; names: Names },
+  facts: ConflictFacts, { id = '', people = [] }: AskedArgs,
+  { name, names }: { name: string; names: Names },
 ): string {
+  if (facts.name === 'setRole') return `The role of ${names.personName(id)} was not changed`;
   if (facts.name !== 'invite') return `${name} ${REFUSED[facts.name] ?? 'was refused'}`;
   return `${sentenceAbout(people, ['was', 'were'], names)} not invited to ${name}`;
 }
@@ -494,6 +508,26 @@ export function invitedNotice(meeting: Engagement, names: Names): Notice {
     bookingId: id, wanted: undefined, again: undefined, isUndone: false, got: slot, title,
     notes: '', seriesId: booking?.seriesId, slot,
   };
+}
+
+/** The notice for news in the user's personal calendar. The meeting may belong to another team. */
+export function newsNotice(news: News, names: Names): Notice {
+  const { kind, bookingId, seriesId, title, slot, from = slot } = news;
+  const who = whoText(news.by, names);
+  const where = (named: News['slot']): string =>
+    `${named.place}, ${names.clock.slotText(named, names.now)}`;
+  const common = {
+    isNews: true, bookingId, seriesId, title, slot, got: names.booking(bookingId),
+    wanted: undefined, again: undefined, isUndone: false, notes: '',
+  } as const;
+  if (kind === 'moved') {
+    const what = `${who} moved ${quoted(title)}`;
+    const headline = `${what} to ${where(slot)}`;
+    return { ...common, kind, what, headline, text: `It was in ${where(from)}.`, slot: from };
+  }
+  const did = { cancelled: 'has cancelled', uninvited: 'has removed you from', declined: 'has declined' };
+  const text = `It ${kind === 'cancelled' ? 'was' : 'is'} in ${where(slot)}.`;
+  return { ...common, kind: 'cancelled', headline: `${who} ${did[kind]} ${quoted(title)}`, text };
 }
 
 const whoText = (user: string | null, names: Names): string =>

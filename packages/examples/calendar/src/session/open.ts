@@ -7,7 +7,8 @@ import type { Receipt, Replica, Transport } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
-import { newId } from '../new-id.js';
+import { newId, newSecret } from '../new-id.js';
+import { mayChange } from '../rights.js';
 import { rememberOffline, worksOffline } from '../stores/remembered.js';
 import type { Booking, Person } from '../shapes.js';
 import { personOf } from '../starter.js';
@@ -16,6 +17,7 @@ import { attempt, outlookOf, type Opened } from './attempt.js';
 import { inboxOf } from './inbox.js';
 import { nearbyOf } from './nearby.js';
 import { needlessOf } from './needless.js';
+import { plainReason } from './notices.js';
 import { pointingStore } from './pointing.js';
 import {
   allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
@@ -29,6 +31,8 @@ import type { Store } from '../stores/store.js';
 export interface OpenSession {
   readonly space: string;
   readonly me: string;
+  /** Set with real sign-in. Without it, the page sends a development token. */
+  readonly token?: () => Promise<string>;
   /** The name and the colour that others see. Default: those of `me`. */
   readonly look?: Omit<Person, 'id'>;
   /** The name of the database in the browser. Default: one for each user. */
@@ -41,10 +45,12 @@ export interface OpenSession {
   readonly clock: Store<Clock>;
 }
 
+export const storeOf = (me: string): string => `calendar-${me}`;
+
 /** Errors: those of `openReplica`. */
 export async function openSession(options: OpenSession): Promise<Session> {
-  const { me, store = `calendar-${me}`, serverUrls, around } = options;
-  const transport = server(serverUrls, { token: `dev:${me}` });
+  const { me, store = storeOf(me), serverUrls, token, around } = options;
+  const transport = server(serverUrls, { token: token ?? `dev:${me}` });
   const replica = await openReplica({
     app: calendar,
     // Each user has a store of their own. Otherwise two people who share a browser would write
@@ -61,13 +67,16 @@ export async function openSession(options: OpenSession): Promise<Session> {
     user: me,
     offline: worksOffline(),
   });
-  return sessionOn(replica, 'server', options);
+  return sessionOn(replica, 'server', { ...options, hasRoles: token !== undefined });
 }
+
+type SessionOptions =
+  Pick<OpenSession, 'space' | 'me' | 'look' | 'clock'> & { readonly hasRoles?: boolean };
 
 /** Opens the calendars of a user in a replica, which the session closes in the end. */
 export async function sessionOn(
   replica: Replica<Calendar>, decider: Decider,
-  { space, me, look = personOf(me), clock }: Pick<OpenSession, 'space' | 'me' | 'look' | 'clock'>,
+  { space, me, look = personOf(me), clock, hasRoles = false }: SessionOptions,
 ): Promise<Session> {
   const team = await replica.open(space);
   // Keep the user's personal calendar on this device, too. So the form can say offline when the
@@ -75,12 +84,13 @@ export async function sessionOn(
   const own = await replica.open(calendarOf(me));
   forgetNeedless(team);
   const steps = stepsOf(team);
-  const session = sessionOf({ replica, team, own, me, decider, clock, steps });
-  const stopJoining = joinTeam(replica, team, { ...look, id: me });
+  const session = sessionOf({ replica, team, own, me, decider, hasRoles, clock, steps });
+  // With real sign-in, the server has added the user already.
+  const stopJoining = hasRoles ? undefined : joinTeam(replica, team, { ...look, id: me });
   return {
     ...session,
     close: () => {
-      stopJoining();
+      stopJoining?.();
       return replica.close();
     },
   };
@@ -168,8 +178,17 @@ function cancelAll(opened: Opened, ids: readonly string[]): Outlook {
 }
 
 function sessionOf(opened: Opened): Omit<Session, 'close'> {
-  const { replica, team, own, me, decider, steps } = opened;
+  const { replica, team, own, me, decider, hasRoles, steps } = opened;
   const { mutate } = team;
+  const nameOf = (user: string): string => team.query((tx) => tx.person.get(user)?.name) ?? user;
+  const isChangeable = (booking: Booking): boolean =>
+    !hasRoles || team.query((tx) => mayChange(tx, me, booking));
+  /** Only the server runs the rules, so a forbidden change would seem to work until it answers. */
+  const attemptOn = (id: string, change: () => Receipt): Outlook => {
+    const booking = team.query((tx) => tx.booking.get(id));
+    if (booking === undefined || isChangeable(booking)) return attempt(opened, change);
+    return { kind: 'rejected', reason: plainReason('not-organiser'), isUnwritten: true };
+  };
   const asSeen = <A extends { readonly id: string }>(args: A) =>
     withSeen(opened, withPeople(team, args));
   /** Uses `exactly`, unless the device shows some of the people as the change wants them. */
@@ -186,10 +205,11 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     space: team.id,
     me,
     decider,
+    hasRoles,
     team,
     own,
     replica,
-    nearby: nearbyOf(replica),
+    nearby: nearbyOf(replica, nameOf),
     pointing: pointingStore(),
     rooms: () => team.query(allRooms),
     people: () => team.query(allPeople),
@@ -209,17 +229,19 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
         .some(({ effects }) => effects.some(({ row }) => row?.['id'] === id));
       return { booking, committed: !isPending };
     },
+    mayChange: isChangeable,
+    nameOf,
     book: (booking) => attempt(opened, () => mutate.book(booking)),
     bookSeries: (series) => attempt(opened, () => mutate.bookSeries(series)),
-    move: (to) => attempt(opened, () =>
+    move: (to) => attemptOn(to.id, () =>
       mutate.move(asSeen(newIn(to, standing(team, to.id))))),
     beginMove: (ids) => {
       const moveId = newId();
       attempt(opened, () => mutate.beginMove({ moveId, ids: [...ids] }));
       return moveId;
     },
-    edit: (change) => attempt(opened, () => mutate.edit(asSeen(change))),
-    cancel: (id) => attempt(opened, () => mutate.cancel(asSeen({ id }))),
+    edit: (change) => attemptOn(change.id, () => mutate.edit(asSeen(change))),
+    cancel: (id) => attemptOn(id, () => mutate.cancel(asSeen({ id }))),
     invite: (id, people) => attempt(opened, () => mutate.invite(ofGuests(id, people, false))),
     uninvite: (id, people) => attempt(opened, () => mutate.uninvite(ofGuests(id, people, true))),
     series: (id, now) => team.query((tx) => seriesIn(tx, id, now)),
@@ -228,6 +250,10 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     editRoom: (change) => attempt(opened, () =>
       mutate.editRoom({ ...change, expected: expectedOf(change.id, change) })),
     removeRoom: (id) => attempt(opened, () => mutate.removeRoom({ id, expected: expectedOf(id) })),
+    setRole: (id, role) => attempt(opened, () => mutate.setRole({ id, role })),
+    addFeed: (room) =>
+      attempt(opened, () => own.mutate.addFeed({ id: newSecret(), ...(room && { room }) })),
+    removeFeed: (id) => attempt(opened, () => own.mutate.removeFeed({ id })),
     steps,
     undo: () => turningOf(opened, turn(team, steps, 'undo')),
     redo: () => turningOf(opened, turn(team, steps, 'redo')),

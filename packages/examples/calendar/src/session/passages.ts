@@ -7,7 +7,7 @@ import { openText, passagesOf, type Passage } from '@oxbow/sdk/text';
 import { rowOfAgenda } from '../agenda-id.js';
 import { quoted } from '../quote.js';
 import { takesPart } from '../shapes.js';
-import { listed, plainReason, type Names, type Notice } from './notices.js';
+import { datesText, listed, plainReason, type Names, type Notice } from './notices.js';
 import { noticeId, type Team } from './reading.js';
 
 type Edit = Team['conflicts'][number];
@@ -73,7 +73,8 @@ export function bookingOf(team: Team, agendaId: string) {
 export function mishapNotice(team: Team, mishap: Mishap, names: Names): Notice {
   const { kind, code, agendaId } = mishap;
   const { booking, title } = bookingOf(team, agendaId);
-  const agenda = title === undefined ? 'an agenda' : `the agenda of ${quoted(title)}`;
+  const day = booking?.seriesId === undefined ? '' : ` on ${datesText([booking.start], names)}`;
+  const agenda = title === undefined ? 'an agenda' : `the agenda of ${quoted(title)}${day}`;
   const words = wordsOf(team, mishap);
   const what = words === '' ? 'Your changes' : 'Your words';
   const isUnsure = code === 'unknown';

@@ -5,7 +5,7 @@ import { agendaIdOf } from '../agenda-id.js';
 import { marksOf } from '../seen.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
-import type { Booking, Cancelled, Engagement, Moved, Person, Room } from '../shapes.js';
+import type { Booking, Cancelled, Engagement, Moved, News, Person, Room } from '../shapes.js';
 import { inTheWay } from '../slots.js';
 import { isSameName } from '../starter.js';
 import type { Clock } from '../time/clock.js';
@@ -70,10 +70,10 @@ export function seriesIn(tx: Tx, id: string, now: number): readonly Booking[] {
 export const agendaOf = (tx: Tx, bookingId: string): string =>
   textOf(tx.agenda, agendaIdOf(bookingId)) ?? '';
 
-const byName = (a: Room, b: Room): number => a.name.localeCompare(b.name);
+const byName = (a: Room | Person, b: Room | Person): number => a.name.localeCompare(b.name);
 
 export const allRooms = (tx: Tx): readonly Room[] => tx.room.all().toSorted(byName);
-export const allPeople = (tx: Tx): readonly Person[] => tx.person.all();
+export const allPeople = (tx: Tx): readonly Person[] => tx.person.all().toSorted(byName);
 
 /**
  * If `me` is not among the people of this calendar, finds a name that differs from it only in
@@ -100,6 +100,9 @@ export const movedOf = (tx: Tx, person: string): readonly MovedBooking[] =>
 /** The meetings in a personal calendar whose invitation the user has not read, in order. */
 export const invitationsIn = (tx: Tx): readonly Engagement[] =>
   tx.engagement.index('byStart').all().filter(({ invitedBy }) => invitedBy !== undefined);
+
+/** The unread news in a personal calendar, newest first. */
+export const newsIn = (tx: Tx): readonly News[] => tx.news.all().toSorted((a, b) => b.at - a.at);
 
 /**
  * If the conflict is about a new series: the dates that could not be booked and are still not
@@ -165,6 +168,7 @@ export function withSeen<A extends { readonly id: string } | { readonly ids: rea
 
 export const noticeId = ({ id }: Conflict): string => `${id.replica}/${id.seq}`;
 export const invitedId = ({ id }: Engagement): string => `invited ${id}`;
+export const newsId = ({ id, at }: News): string => `news ${id} ${at}`;
 export const cancelledId = ({ id }: Pick<Cancelled, 'id'>): string => `cancelled ${id}`;
 /**
  * The id contains the time of the move, so that another move of the same booking gives a new

@@ -1,7 +1,7 @@
 /** What the screens need from a shared calendar. `open.ts` implements it with a replica. */
 import type { Replica } from '@oxbow/sdk';
 import type {
-  BookInput, Booking, BookSeriesInput, EditInput, EditRoomInput, Person, Relocation, Room,
+  BookInput, Booking, BookSeriesInput, EditInput, EditRoomInput, Person, Relocation, Role, Room,
 } from '../shapes.js';
 import type { Nearby } from './nearby.js';
 import type { PointingStore } from './pointing.js';
@@ -22,6 +22,8 @@ export interface Outlook {
   readonly kind: 'applied' | 'alternative' | 'merged' | 'rejected';
   /** One sentence that says why the change, or a part of it, is refused. */
   readonly reason: string | undefined;
+  /** A sentence to append if an alternative has fewer seats than the first choice. */
+  readonly caveat?: string;
   /** True if the change was not even saved, so the server will never see it. */
   readonly isUnwritten?: true;
 }
@@ -71,6 +73,8 @@ export interface Session {
   readonly space: string;
   readonly me: string;
   readonly decider: Decider;
+  /** True with real sign-in, where rights.ts applies. Otherwise everybody may do everything. */
+  readonly hasRoles: boolean;
   /** The data of the team's calendar. The screens read it through hooks.ts. */
   readonly team: Team;
   /** The personal calendar of the user, with the meetings of all teams. */
@@ -92,6 +96,10 @@ export interface Session {
    */
   obstaclesBetween(from: number, to: number): readonly Booking[];
   booking(id: string): { readonly booking: Booking; readonly committed: boolean } | undefined;
+
+  /** False if the server would not let the user move, edit or cancel the booking. */
+  mayChange(booking: Booking): boolean;
+  nameOf(user: string): string;
 
   book(booking: BookInput): Outlook;
   bookSeries(series: BookSeriesInput): Outlook;
@@ -119,6 +127,10 @@ export interface Session {
   addRoom(room: Room): Outlook;
   editRoom(change: EditRoomInput): Outlook;
   removeRoom(id: string): Outlook;
+  setRole(user: string, role: Role): Outlook;
+  /** Makes a secret address for the bookings of a room, or else for the user's meetings. */
+  addFeed(room: string | undefined): Outlook;
+  removeFeed(id: string): Outlook;
   /** Records what the user does as steps that can be undone. */
   readonly steps: Pick<Steps, 'group' | 'begin'>;
   /**

@@ -1,6 +1,6 @@
 /** The middle of the screen: the board, or a page that says why there is none. */
 import type { ReactNode } from 'react';
-import { useRooms, useSync } from './status/hooks.js';
+import { useManages, useRooms, useSync } from './status/hooks.js';
 import { filling } from '../sample/unused.js';
 import type { Act, Session } from '../session/session.js';
 import type { Booking, Slot } from '../shapes.js';
@@ -10,7 +10,7 @@ import { HOUR_MS } from '../time/clock.js';
 import { CalendarBoard } from './board/CalendarBoard.js';
 import { goToBooking } from './basics/focus.js';
 import { MonthBoard } from './board/MonthBoard.js';
-import { Fetching, NoneShown, NoRight, NoRooms } from './pages.js';
+import { AwaitingRooms, Fetching, NoMember, NoneShown, NoRight, NoRooms } from './pages.js';
 import { ignoreSecond } from './basics/second-click.js';
 import type { Board } from './board/useBoard.js';
 import { useBoardTime } from './board/useBoardTime.js';
@@ -36,10 +36,14 @@ export interface BoardAreaProps {
 function WithoutRooms({ session, onAddRoom }: BoardAreaProps) {
   const { upToDate, byChoice, link, arriving, refused } = useSync(session);
   const isLoading = useStore(filling) || !upToDate;
+  const manages = useManages(session);
+  if (refused === 'access-ended') return <NoMember />;
   if (refused !== undefined) return <NoRight space={session.space} code={refused} />;
   if (isLoading && !byChoice && link !== 'offline') return <Fetching arriving={arriving} />;
+  if (!manages) return <AwaitingRooms unsure={!upToDate} />;
   return (
     <NoRooms
+      hasRoles={session.hasRoles}
       unsure={!upToDate}
       onAddRoom={onAddRoom}
       onStarter={() => STARTER_ROOMS.forEach((room) => session.addRoom(room))}

@@ -5,7 +5,9 @@
 import { takePairingCode } from '@oxbow/sdk/pairing';
 import { useEffect, useState, type MouseEvent, type ReactNode } from 'react';
 import type { PageUpdate } from '../installed/update.js';
-import { useMeetings, useNearby, usePeople, useRooms, useSync } from './status/hooks.js';
+import {
+  useColleagues, useManages, useMeetings, useNearby, useRooms, useSync,
+} from './status/hooks.js';
 import type { Act, Session } from '../session/session.js';
 import type { Booking } from '../shapes.js';
 import { HOUR_MS } from '../time/clock.js';
@@ -55,8 +57,8 @@ export interface CalendarScreenProps {
   readonly topTime?: string;
   /** What a calendar without a server shows instead of the parts that are about the server. */
   readonly group?: { readonly section: ReactNode; readonly banner: ReactNode };
-  /** Signs the user in again under another name (useOneName.ts). */
-  onRename(name: string): void;
+  /** Signs the user in again under another name (useOneName.ts). Real sign-in has no such step. */
+  onRename?(name: string): void;
   onLeave(): void;
 }
 
@@ -88,8 +90,10 @@ function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: 
   return (
     <Sidebar
       rooms={useRooms(session)}
-      people={usePeople(session)}
+      people={useColleagues(session)}
       me={session.me}
+      hasRoles={session.hasRoles}
+      manages={useManages(session)}
       view={board.view}
       meetings={
         <MyMeetings
@@ -109,6 +113,8 @@ function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: 
       onNew={onNew}
       onAddRoom={() => open('room')}
       onEditRoom={(roomId) => open({ roomId })}
+      onMembers={() => open('members')}
+      onSubscribe={() => open('feeds')}
       onImport={() => open('import')}
       onExport={() => exportAll(session)}
       onCopyLink={() => void copyLink()}
@@ -149,15 +155,18 @@ interface KeyTargets extends Pick<PartProps, 'session' | 'board' | 'dialog' | 'o
 /** The keyboard shortcuts. KeysDialog lists them for the user. */
 function useKeys({ session, board, dialog, open, moves, said, inbox, offline }: KeyTargets): void {
   const search = (): void => open('search');
-  const onFocused = (action: (booking: Booking) => void) => (): void => {
-    const focused = session.booking(bookingOf(document.activeElement) ?? '');
-    if (focused !== undefined) action(focused.booking);
+  /** For somebody else's booking, the details say who may change it, and offer to decline. */
+  const onChangeable = (action: (booking: Booking) => void) => (): void => {
+    const focused = session.booking(bookingOf(document.activeElement) ?? '')?.booking;
+    if (focused === undefined) return;
+    if (session.mayChange(focused)) action(focused);
+    else open({ bookingId: focused.id });
   };
   useShortcuts({
     c: moves.add,
     n: moves.add,
-    e: onFocused(({ id }) => dialog.openExisting(id)),
-    delete: onFocused((booking) => {
+    e: onChangeable(({ id }) => dialog.openExisting(id)),
+    delete: onChangeable((booking) => {
       const { mustAsk, cancel } = cancellingOf(session, booking, said.act);
       if (mustAsk) open({ bookingId: booking.id, isCancelling: true });
       else cancel();

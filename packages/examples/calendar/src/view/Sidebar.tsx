@@ -11,6 +11,10 @@ export interface SidebarProps {
   readonly rooms: readonly Room[];
   readonly people: readonly Person[];
   readonly me: string;
+  /** True with real sign-in. */
+  readonly hasRoles: boolean;
+  /** True if the user may manage the rooms, and with real sign-in also the members. */
+  readonly manages: boolean;
   readonly view: BoardView;
   readonly hidden: ReadonlySet<string>;
   onToggleRoom(id: string): void;
@@ -18,6 +22,8 @@ export interface SidebarProps {
   onNew(): void;
   onAddRoom(): void;
   onEditRoom(id: string): void;
+  onMembers(): void;
+  onSubscribe(): void;
   onImport(): void;
   onExport(): void;
   onCopyLink(): void;
@@ -47,7 +53,7 @@ export function Avatar({ person }: { readonly person: Pick<Person, 'name' | 'col
   );
 }
 
-function RoomButtons({ room, onOnlyRoom, onEditRoom }: RoomButtonsProps) {
+function RoomButtons({ room, manages, onOnlyRoom, onEditRoom }: RoomButtonsProps) {
   return (
     <span className="room-buttons">
       <button
@@ -58,38 +64,43 @@ function RoomButtons({ room, onOnlyRoom, onEditRoom }: RoomButtonsProps) {
       >
         only
       </button>
-      <button
-        type="button"
-        className="only"
-        aria-label={`edit ${room.name}`}
-        onClick={() => onEditRoom(room.id)}
-        data-testid={`edit-${room.id}`}
-        data-closes-menu
-      >
-        edit
-      </button>
+      {manages && (
+        <button
+          type="button"
+          className="only"
+          aria-label={`edit ${room.name}`}
+          onClick={() => onEditRoom(room.id)}
+          data-testid={`edit-${room.id}`}
+          data-closes-menu
+        >
+          edit
+        </button>
+      )}
     </span>
   );
 }
 
-type RoomButtonsProps = Pick<SidebarProps, 'onOnlyRoom' | 'onEditRoom'> & { readonly room: Room };
+type RoomButtonsProps =
+  Pick<SidebarProps, 'manages' | 'onOnlyRoom' | 'onEditRoom'> & { readonly room: Room };
 
 function RoomList(props: SidebarProps) {
-  const { rooms, hidden, onToggleRoom, onOnlyRoom, onAddRoom, onEditRoom } = props;
+  const { rooms, hidden, manages, onToggleRoom, onOnlyRoom, onAddRoom, onEditRoom } = props;
   return (
     <section aria-labelledby="rooms-heading">
       <header className="side-head">
         <h2 id="rooms-heading">Rooms</h2>
-        <button
-          type="button"
-          className="quiet"
-          aria-label="Add a room"
-          onClick={onAddRoom}
-          data-testid="add-room"
-          data-closes-menu
-        >
-          <Icon name="plus" />
-        </button>
+        {manages && (
+          <button
+            type="button"
+            className="quiet"
+            aria-label="Add a room"
+            onClick={onAddRoom}
+            data-testid="add-room"
+            data-closes-menu
+          >
+            <Icon name="plus" />
+          </button>
+        )}
       </header>
       <ul className="rooms">
         {rooms.map((room) => (
@@ -108,7 +119,7 @@ function RoomList(props: SidebarProps) {
                 {room.capacity}
               </span>
             </label>
-            <RoomButtons {...{ room, onOnlyRoom, onEditRoom }} />
+            <RoomButtons {...{ room, manages, onOnlyRoom, onEditRoom }} />
           </li>
         ))}
       </ul>
@@ -116,11 +127,16 @@ function RoomList(props: SidebarProps) {
   );
 }
 
-function PeopleList({ people, me, onLeave }: SidebarProps) {
+function PeopleList({ people, me, hasRoles, manages, onMembers, onLeave }: SidebarProps) {
   return (
     <section aria-labelledby="people-heading">
       <header className="side-head">
         <h2 id="people-heading">People</h2>
+        {hasRoles && manages && (
+          <button type="button" className="only" onClick={onMembers} data-testid="members" data-closes-menu>
+            manage
+          </button>
+        )}
       </header>
       <ul className="people" data-testid="people">
         {people.map((person) => (
@@ -129,7 +145,7 @@ function PeopleList({ people, me, onLeave }: SidebarProps) {
             <span className="grow one-line" title={person.name}>
               {person.name}
             </span>
-            {person.id === me && (
+            {person.id === me && !hasRoles && (
               <button
                 type="button"
                 className="only"
@@ -193,6 +209,16 @@ export function Sidebar(props: SidebarProps) {
           Keyboard <kbd>?</kbd>
         </button>
         {props.inspector}
+        {props.hasRoles && (
+          <>
+            <button type="button" onClick={props.onSubscribe} data-testid="subscribe" data-closes-menu>
+              Subscribe
+            </button>
+            <button type="button" onClick={props.onLeave} data-testid="sign-out" data-closes-menu>
+              Sign out
+            </button>
+          </>
+        )}
       </div>
     </div>
   );

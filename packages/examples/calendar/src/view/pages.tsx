@@ -4,6 +4,7 @@
  */
 import { useState, type FormEvent, type ReactNode } from 'react';
 import { nameOfInput, STARTER_ROOMS } from '../starter.js';
+import { SignInButton } from './basics/SignInButton.js';
 import { useDecider } from './basics/useDecider.js';
 
 export const NAME_RULE = 'Use up to 40 letters, digits, spaces, dots, hyphens or apostrophes.';
@@ -177,14 +178,45 @@ export function NoRight({ space, code }: { readonly space: string; readonly code
   );
 }
 
+export function NoMember() {
+  return (
+    <div className="empty" data-testid="no-member">
+      <Mark />
+      <h2>You don’t have access to this calendar</h2>
+      <p>
+        It will open automatically if an administrator lets you back in. If you weren’t removed,
+        sign in again.
+      </p>
+      <SignInButton>Sign in again</SignInButton>
+    </div>
+  );
+}
+
+/** For a member who may not add rooms. */
+export function AwaitingRooms({ unsure }: Pick<NoRoomsProps, 'unsure'>) {
+  return (
+    <div className="empty" data-testid="no-rooms">
+      <Mark />
+      <h2>{unsure ? 'No rooms on this device yet' : 'No rooms yet'}</h2>
+      <p>
+        {unsure
+          ? 'They will appear as soon as this device reaches the server.'
+          : 'They will appear here as soon as an administrator adds them.'}
+      </p>
+    </div>
+  );
+}
+
 export interface NoRoomsProps {
+  /** True with real sign-in, which rules out a calendar without a server. */
+  readonly hasRoles: boolean;
   /** True if no server has said yet which rooms the team has. */
   readonly unsure: boolean;
   onStarter(): void;
   onAddRoom(): void;
 }
 
-export function NoRooms({ unsure, onStarter, onAddRoom }: NoRoomsProps) {
+export function NoRooms({ hasRoles, unsure, onStarter, onAddRoom }: NoRoomsProps) {
   const decider = useDecider();
   return (
     <div className="empty" data-testid="no-rooms">
@@ -204,7 +236,7 @@ export function NoRooms({ unsure, onStarter, onAddRoom }: NoRoomsProps) {
           Add a room
         </button>
       </div>
-      {unsure && decider === 'server' && <p className="hint"><WithoutServer /></p>}
+      {unsure && decider === 'server' && !hasRoles && <p className="hint"><WithoutServer /></p>}
     </div>
   );
 }

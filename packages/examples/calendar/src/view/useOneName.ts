@@ -13,12 +13,12 @@ import type { Session } from '../session/session.js';
  * for now, because the open form would be lost.
  */
 export function useOneName(
-  session: Session, isBusy: boolean, rename: (name: string) => void,
+  session: Session, isBusy: boolean, rename: ((name: string) => void) | undefined,
 ): void {
   const known = useKnownAs(session);
   const { upToDate, waiting } = useSync(session);
   const isSettled = upToDate && waiting.length === 0 && !isBusy;
   useEffect(() => {
-    if (known !== undefined && isSettled) rename(known);
+    if (known !== undefined && isSettled) rename?.(known);
   }, [known, isSettled]);
 }

@@ -14,6 +14,8 @@ export interface BoardBooking {
   /** The names of the people who are invited. */
   readonly guests: readonly string[];
   readonly mine: boolean;
+  /** Set if the user may not move the booking. */
+  readonly isFixed?: true;
   readonly stage: BookingStage;
   /**
    * The number of the alternative that the booking has for now, from 1. Undefined if it has the
@@ -28,6 +30,8 @@ export interface BoardInput {
   readonly rooms: readonly Room[];
   readonly people: readonly Person[];
   readonly me: string;
+  /** True if the user may also move the bookings of others. */
+  readonly manages: boolean;
   /** For each booking id: the number of the alternative that a waiting change would get. */
   readonly wishes: ReadonlyMap<string, number>;
 }
@@ -64,6 +68,7 @@ export function boardBookings(input: BoardInput): BoardBooking[] {
         byColour: colours.get(booking.by),
         guests: guestsOf(booking).map((id) => people.get(id) ?? id),
         mine: booking.by === input.me,
+        ...(booking.by !== input.me && !input.manages && { isFixed: true }),
         stage: same(booking, committed.get(booking.id)) ? 'committed' : 'tentative',
         wish: input.wishes.get(booking.id),
       },
@@ -81,6 +86,7 @@ function isDrawnAlike(a: BoardBooking, b: BoardBooking): boolean {
     a.byColour === b.byColour &&
     a.guests.join() === b.guests.join() &&
     a.mine === b.mine &&
+    a.isFixed === b.isFixed &&
     a.stage === b.stage &&
     a.wish === b.wish
   );

@@ -88,7 +88,7 @@ function markedCard(shown: BoardBooking, clock: Clock): HTMLElement {
 }
 
 export function eventOf(shown: BoardBooking, time: BoardTime): Calendar.EventInput {
-  const { booking, room, stage, mine } = shown;
+  const { booking, room, stage, mine, isFixed } = shown;
   const [start, end] = time.toBoard(booking);
   const allDay = fillsDay(booking, time.zone);
   return {
@@ -98,7 +98,8 @@ export function eventOf(shown: BoardBooking, time: BoardTime): Calendar.EventInp
     // has. So it ends on the day on which it starts.
     end: allDay ? start : end,
     allDay,
-    durationEditable: !allDay,
+    startEditable: !isFixed,
+    durationEditable: !allDay && !isFixed,
     resourceIds: [booking.room],
     title: booking.title,
     classNames: [`is-${stage}`, ...(mine ? ['is-mine'] : [])],

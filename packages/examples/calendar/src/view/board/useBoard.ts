@@ -1,7 +1,7 @@
 /** What the board shows: which days, which rooms, and the bookings in them. */
 import { useMemo, useState } from 'react';
 import { rememberedHidden, rememberHidden } from '../../stores/remembered.js';
-import { useBookings, usePeople, useRooms, useWishes } from '../status/hooks.js';
+import { useBookings, useManages, usePeople, useRooms, useWishes } from '../status/hooks.js';
 import type { Session } from '../../session/session.js';
 import type { Room, Slot } from '../../shapes.js';
 import type { Clock } from '../../time/clock.js';
@@ -94,6 +94,8 @@ export function useBoard(session: Session, narrow: boolean, now: number): Board 
   const rooms = useRooms(session);
   const people = usePeople(session);
   const wishes = useWishes(session);
+  const manages = useManages(session);
+  const { me } = session;
   const clock = useClock();
   const { place, stretch, choose, turn } = usePlace(narrow, now);
   const { view, date } = place;
@@ -104,9 +106,8 @@ export function useBoard(session: Session, narrow: boolean, now: number): Board 
   const tentative = useBookings(session, { ...read, view: 'tentative' });
   const committed = useBookings(session, { ...read, view: 'committed' });
   const bookings = useMemo(
-    () =>
-      boardBookings({ tentative, committed, rooms: shownRooms, people, me: session.me, wishes }),
-    [tentative, committed, shownRooms, people, session.me, wishes],
+    () => boardBookings({ tentative, committed, rooms: shownRooms, people, me, manages, wishes }),
+    [tentative, committed, shownRooms, people, me, manages, wishes],
   );
   const revealIn = (next: BoardView, { room, start }: Standing): void => {
     choose({ view: next, date: start });

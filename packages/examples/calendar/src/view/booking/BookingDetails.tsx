@@ -17,10 +17,11 @@ import { useClock } from '../basics/useClock.js';
 import { useModal } from '../basics/useModal.js';
 import { useNarrow } from '../basics/useNarrow.js';
 import { nameOfKey } from '../basics/useShortcuts.js';
-import { useAgenda, usePeople, useRooms } from '../status/hooks.js';
+import { useAgenda, useManages, usePeople, useRooms } from '../status/hooks.js';
 import { AgendaButton } from './AgendaButton.js';
 import { cancellingOf } from './cancelling.js';
 import { CancelQuestion } from './CancelQuestion.js';
+import { Declining } from './Declining.js';
 import { elsewhereText } from './provenance.js';
 
 export interface BookingDetailsProps {
@@ -32,6 +33,7 @@ export interface BookingDetailsProps {
   readonly act: Act;
   onEdit(bookingId: string): void;
   onAgenda(bookingId: string): void;
+  onExtend(bookingId: string): void;
   onShow(bookingId: string): void;
   onClose(): void;
 }
@@ -60,13 +62,14 @@ function useBeside(dialog: RefObject<HTMLElement | null>, bookingId: string): vo
   }, [dialog, bookingId]);
 }
 
-function Facts({ session, booking, now }: BookingDetailsProps) {
+function Facts({ session, booking, now, onExtend }: BookingDetailsProps) {
   const clock = useClock();
   const people = usePeople(session);
   const room = useRooms(session).find(({ id }) => id === booking.room);
   const nameOf = (id: string): string =>
     (id === session.me ? 'you' : people.find((person) => person.id === id)?.name ?? id);
   const guests = guestsOf(booking).map(nameOf);
+  const declined = (booking.declined ?? []).map(nameOf);
   const last = session.series(booking.id, booking.start).slice(1).at(-1);
   return (
     <ul className="facts">
@@ -74,6 +77,11 @@ function Facts({ session, booking, now }: BookingDetailsProps) {
         <Icon name="clock" />
         <span>{clock.slotText(booking, now)}{elsewhereText(booking, clock)}</span>
         {last && <span className="hint">Repeats until {clock.dayText(last.start, now)}</span>}
+        {booking.seriesId !== undefined && booking.by === session.me && (
+          <button type="button" className="link" onClick={() => onExtend(booking.id)} data-testid="extend-series">
+            Extend the series
+          </button>
+        )}
       </li>
       {room && (
         <li style={roomColour(room.colour)}>
@@ -85,6 +93,7 @@ function Facts({ session, booking, now }: BookingDetailsProps) {
         <Icon name="person" />
         <span>Booked by {nameOf(booking.by)}</span>
         {guests.length > 0 && <span className="hint">With {listed(guests)}</span>}
+        {declined.length > 0 && <span className="hint">Declined by {listed(declined)}</span>}
       </li>
       {booking.notes !== '' && <li><Icon name="notes" /><p dir="auto">{booking.notes}</p></li>}
       {session.booking(booking.id)?.committed === false && (
@@ -95,12 +104,13 @@ function Facts({ session, booking, now }: BookingDetailsProps) {
 }
 
 export function BookingDetails(props: BookingDetailsProps) {
-  const { session, booking, now, act, onEdit, onAgenda, onShow, onClose } = props;
+  const { session, booking, now, act, onEdit, onAgenda, onExtend, onShow, onClose } = props;
   const heading = useId();
   const dialog = useModal();
   const narrow = useNarrow();
   useBeside(dialog, booking.id);
   const agenda = useAgenda(session, booking.id);
+  const mayChange = useManages(session) || booking.by === session.me;
   const [isCancelling, setCancelling] = useState(props.isCancelling);
   /** Gives the focus to the booking first, so that whatever opens next returns it there. */
   const leaveFor = (next: (bookingId: string) => void): void => {
@@ -108,7 +118,8 @@ export function BookingDetails(props: BookingDetailsProps) {
     focusBooking(booking.id);
     next(booking.id);
   };
-  const cancelling = cancellingOf(session, booking, (...step) => leaveFor(() => act(...step)));
+  const closeAndAct: Act = (...step) => leaveFor(() => act(...step));
+  const cancelling = cancellingOf(session, booking, closeAndAct);
   const cancel = cancelling.mustAsk ? () => setCancelling(true) : cancelling.cancel;
   const edit = (): void => leaveFor(onEdit);
   const keep = (): void => {
@@ -117,7 +128,7 @@ export function BookingDetails(props: BookingDetailsProps) {
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const action = { e: edit, delete: cancel }[nameOfKey(event.nativeEvent)];
-    if (action === undefined || event.altKey) return;
+    if (action === undefined || event.altKey || !mayChange) return;
     event.preventDefault();
     action();
   };
@@ -141,7 +152,7 @@ export function BookingDetails(props: BookingDetailsProps) {
       aria-labelledby={heading}
       onCancel={onClose}
       // A double click on a booking opens this dialog, so it ends on the backdrop.
-      onDoubleClick={(event) => isOutside(event) && edit()}
+      onDoubleClick={(event) => isOutside(event) && mayChange && edit()}
       {...{ onClose, onClick, onKeyDown }}
       data-testid="booking-details"
     >
@@ -152,9 +163,16 @@ export function BookingDetails(props: BookingDetailsProps) {
             <Icon name="close" />
           </button>
         </header>
-        <Facts {...props} />
+        <Facts {...props} onExtend={() => leaveFor(onExtend)} />
         <AgendaButton agenda={agenda} onOpen={() => leaveFor(onAgenda)} />
-        {isCancelling ? <CancelQuestion {...{ cancelling, now }} onKeep={keep} /> : (
+        {!isCancelling && <Declining {...{ session, booking }} act={closeAndAct} />}
+        {!mayChange && (
+          <p className="hint" data-testid="not-yours">
+            Only {session.nameOf(booking.by)} or an administrator can change this booking.
+          </p>
+        )}
+        {mayChange && isCancelling && <CancelQuestion {...{ cancelling, now }} onKeep={keep} />}
+        {mayChange && !isCancelling && (
           <footer className="dialog-foot">
             <button type="button" className="danger" onClick={cancel} data-testid="cancel-booking">
               Cancel booking

@@ -1,33 +1,48 @@
-/** The fields that say how often a new booking repeats, and a summary of its dates. */
+/** The fields that say how often a booking repeats, and a summary of its dates. */
 import { useState } from 'react';
-import type { Slot } from '../../shapes.js';
-import { datesOf, DATES_MAX, type Every, type Repeat } from '../../repeat.js';
+import { Every, type Slot } from '../../shapes.js';
+import { datesOf, DATES_MAX, weekOfMonth, type Repeat } from '../../repeat.js';
 import { inTheWay } from '../../slots.js';
-import { plural } from '../../time/clock.js';
+import { plural, type Clock } from '../../time/clock.js';
 import type { Known } from './fields.js';
 import { datesText } from '../../session/notices.js';
 import { useClock } from '../basics/useClock.js';
 
-const CHOICES: Readonly<Record<Every, string>> = {
-  day: 'Every day',
-  weekday: 'Every weekday (Monday to Friday)',
-  week: 'Every week',
-  fortnight: 'Every second week',
-  month: 'Every month',
-};
-const TEN_TIMES = { times: '10', until: '' };
+const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth'];
+const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
+
+/** The monthly choices name the day of `start`, which is undefined while the form has no date. */
+function choicesFor(start: number | undefined, clock: Clock): Readonly<Record<Every, string>> {
+  const day = start === undefined ? undefined : new Date(clock.dateInput(start));
+  const weekday = (day && WEEKDAYS[day.getUTCDay()]) ?? 'weekday';
+  const ordinal = (day && ORDINALS[weekOfMonth(day.getUTCDate()) - 1]) ?? 'same';
+  return {
+    day: 'Every day',
+    weekday: 'Every weekday (Monday to Friday)',
+    week: 'Every week',
+    fortnight: 'Every second week',
+    month: `Every month on ${day === undefined ? 'the same day' : `day ${day.getUTCDate()}`}`,
+    nthWeekday: `Every month on the ${ordinal} ${weekday}`,
+    lastWeekday: `Every month on the last ${weekday}`,
+  };
+}
+
+export const TEN_TIMES = { times: '10', until: '' };
 
 export interface RepeatFieldsProps {
   readonly value: Repeat | undefined;
   readonly slot: Slot | undefined;
-  readonly known: Known;
+  readonly known: Pick<Known, 'now' | 'people' | 'bookingsBetween'>;
+  /** The text of the choice that stands for no rule. */
+  readonly none?: string;
   onChange(repeat: Repeat | undefined): void;
 }
 
-export function RepeatFields({ value, slot, known, onChange }: RepeatFieldsProps) {
+export function RepeatFields(props: RepeatFieldsProps) {
+  const { value, slot, known, none = 'Does not repeat', onChange } = props;
+  const choices = choicesFor(slot?.start, useClock());
   const choose = (every: string): void =>
-    // reason: the options below are the keys of CHOICES, and the empty one.
-    onChange(every === '' ? undefined : { ...TEN_TIMES, ...value, every: every as Every });
+    onChange(every === '' ? undefined : { ...TEN_TIMES, ...value, every: Every.parse(every) });
   return (
     <div className="slot-fields">
       <label className="field field-room">
@@ -37,8 +52,8 @@ export function RepeatFields({ value, slot, known, onChange }: RepeatFieldsProps
           data-testid="field-repeat"
           onChange={(e) => choose(e.target.value)}
         >
-          <option value="">Does not repeat</option>
-          {Object.entries(CHOICES).map(([every, text]) => (
+          <option value="">{none}</option>
+          {Object.entries(choices).map(([every, text]) => (
             <option key={every} value={every}>{text}</option>
           ))}
         </select>
@@ -114,7 +129,7 @@ function Dates({ slot, repeat, known }: DatesProps) {
   const dates = datesOf(slot, repeat, clock.zone);
   const [first, last] = [dates[0], dates.at(-1)];
   if (first === undefined || last === undefined) return null;
-  const bookings = known.bookingsBetween(slot.start, last.end);
+  const bookings = known.bookingsBetween(first.start, last.end);
   const { people } = known;
   const taken = dates.filter((date) => inTheWay(bookings, { ...date, people }) !== undefined);
   return (
@@ -130,5 +145,5 @@ function Dates({ slot, repeat, known }: DatesProps) {
 interface DatesProps {
   readonly slot: Slot;
   readonly repeat: Repeat;
-  readonly known: Known;
+  readonly known: RepeatFieldsProps['known'];
 }

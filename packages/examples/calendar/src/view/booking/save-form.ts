@@ -52,7 +52,8 @@ export function saveForm(calendar: Calendar, saving: Saving): Outlook | undefine
   if (settles !== undefined && again === 'move' && bookingId !== undefined)
     return change(calendar, bookingId, { ...made, settles });
   if (settles !== undefined) calendar.accept(settles);
-  if (submission.dates.length > 0) return bookDates(calendar, saving);
+  if (submission.dates.length > 0)
+    return bookDates(calendar, newSeries(calendar, saving), submission.invited);
   if (bookingId === undefined) return calendar.book(newBooking(calendar, saving));
   if (saving.together.length === 0) return change(calendar, bookingId, made);
   const { start, end } = open.draft.slot;
@@ -172,18 +173,20 @@ function newBooking({ me }: Calendar, { submission, newId, clock }: Saving): Boo
  * A series without guests is booked by one mutation. A meeting needs one for each date, because
  * somebody may be busy on one of the dates.
  */
-function bookDates(calendar: Calendar, saving: Saving): Outlook {
-  const series = newSeries(calendar, saving);
-  const people = participants(calendar.me, saving.submission.invited);
+export function bookDates(
+  calendar: Calendar, series: BookSeriesInput, invited: readonly string[],
+): Outlook {
+  const people = participants(calendar.me, invited);
   if (people === undefined) return calendar.bookSeries(series);
   const { notes, bookings } = series;
   return outlookOfAll(bookings.map((date) => calendar.book({ ...date, notes, people })));
 }
 
 /** The first date gets the id `newId`. After saving, the page shows the booking with this id. */
-function newSeries({ me }: Calendar, { submission, newId, clock }: Saving): BookSeriesInput {
+function newSeries({ me }: Calendar, { open, submission, newId, clock }: Saving): BookSeriesInput {
   const { title, notes, dates } = submission;
-  const common = { by: me, zone: clock.zone, title, seriesId: newId };
+  const repeats = open.form.repeat && { repeats: open.form.repeat.every };
+  const common = { by: me, zone: clock.zone, title, seriesId: newId, ...repeats };
   const bookings = dates.map((slot, index) =>
     ({ ...common, ...slot, id: index === 0 ? newId : `${newId}-${index + 1}` }));
   return { notes, bookings };

@@ -3,6 +3,7 @@
  * browser may discard a tab at any moment, and a new version of the page reloads it.
  */
 import * as z from 'zod';
+import { Every } from '../../shapes.js';
 import { isZone } from '../../zone.js';
 import type { OpenForm } from './open-form.js';
 import { withStorage } from '../../stores/browser-storage.js';
@@ -48,7 +49,7 @@ const Kept = z.object({
     anyRoom: z.exactOptional(z.boolean()),
     invited: z.exactOptional(z.array(z.string())),
     repeat: z.exactOptional(z.object({
-      every: z.enum(['day', 'weekday', 'week', 'fortnight', 'month']),
+      every: Every,
       times: z.string(),
       until: z.string(),
     })),

@@ -1,6 +1,6 @@
 /**
- * Warns a user who wants to switch to another name while changes are waiting for the server. Each
- * name has its own store in the browser. The waiting changes would stay in the old store and not be
+ * Warns a user who wants to sign out or switch names while changes are waiting for the server. Each
+ * user has its own store in the browser. The waiting changes would stay in the old store and not be
  * sent, and nobody would notice before the meeting. So would changes of others that only this
  * device carries.
  */
@@ -17,7 +17,8 @@ export interface LeaveDialogProps {
 }
 
 export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
-  const { me, decider } = session;
+  const { decider } = session;
+  const me = session.nameOf(session.me);
   const waiting = useSync(session).waiting.length;
   const copies = useCopies(session);
   const isSafe = isNothingLost(copies);

@@ -1,7 +1,7 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
 import { useEffect, useState } from 'react';
 import {
-  useAgenda, useAgendas, useAllBookings, useBooking, usePeople, useRooms, useSync,
+  useAgenda, useAgendas, useAllBookings, useBooking, useColleagues, usePeople, useRooms, useSync,
 } from '../status/hooks.js';
 import type { Act, Outlook, Session } from '../../session/session.js';
 import type { Room } from '../../shapes.js';
@@ -9,11 +9,14 @@ import { plural } from '../../time/clock.js';
 import { BookingDetails } from '../booking/BookingDetails.js';
 import { BookingDialog } from '../booking/BookingDialog.js';
 import { cancellingOf } from '../booking/cancelling.js';
+import { ExtendDialog } from '../booking/ExtendDialog.js';
 import { goToBooking } from '../basics/focus.js';
 import { participants, type Draft } from '../booking/form.js';
+import { FeedsDialog } from './FeedsDialog.js';
 import { ImportDialog } from './ImportDialog.js';
 import { KeysDialog } from './KeysDialog.js';
 import { LeaveDialog } from './LeaveDialog.js';
+import { MembersDialog } from './MembersDialog.js';
 import { NearbyDialog } from '../nearby/NearbyDialog.js';
 import { stillBookedText } from '../../session/notices.js';
 import { provenanceOf } from '../booking/provenance.js';
@@ -27,11 +30,12 @@ import { quoted } from '../../quote.js';
 
 /**
  * The open dialog. With `roomId` it is the dialog that changes this room. With `scanned` it is
- * `nearby`, and another device has opened this page.
+ * `nearby`, and another device has opened this page. `extendFrom` is a date of a series.
  */
 export type Panel =
-  | 'import' | 'room' | 'search' | 'keys' | 'leave' | 'nearby'
-  | { readonly roomId: string } | { readonly scanned: string } | DetailsPanel | undefined;
+  | 'import' | 'room' | 'search' | 'keys' | 'leave' | 'nearby' | 'members' | 'feeds'
+  | { readonly roomId: string } | { readonly scanned: string } | { readonly extendFrom: string }
+  | DetailsPanel | undefined;
 
 interface DetailsPanel {
   readonly bookingId: string;
@@ -56,6 +60,7 @@ export interface ScreenDialogsProps {
 function Booking({ session, dialog, board, now, act, offer, openAgenda }: ScreenDialogsProps) {
   const rooms = useRooms(session);
   const people = usePeople(session);
+  const colleagues = useColleagues(session);
   const clock = useClock();
   const agenda = useAgenda(session, dialog.open?.draft.bookingId);
   if (dialog.open === undefined) return null;
@@ -83,7 +88,9 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
         now,
         me: session.me,
         bookingsBetween: session.obstaclesBetween,
-        others: people.filter(({ id }) => id !== author),
+        // A guest who was removed from the team is still listed, so that they can be uninvited.
+        others: people.filter(({ id }) => id !== author
+          && (draft.invited?.includes(id) || colleagues.some((one) => one.id === id))),
         people: participants(author, form.invited),
         personName: (id) => people.find((p) => p.id === id)?.name ?? id,
       }}
@@ -132,10 +139,18 @@ function Details(props: ScreenDialogsProps & DetailsPanel) {
       {...{ session, booking, now, act, isCancelling }}
       onEdit={dialog.openExisting}
       onAgenda={openAgenda}
+      onExtend={(extendFrom) => open({ extendFrom })}
       onShow={(other) => open({ bookingId: other })}
       onClose={() => open(undefined)}
     />
   );
+}
+
+function Extend(props: ScreenDialogsProps & { readonly extendFrom: string }) {
+  const { session, now, act, open, extendFrom } = props;
+  const booking = useBooking(session, extendFrom);
+  const close = (): void => open(undefined);
+  return booking && <ExtendDialog {...{ session, booking, now, act }} onClose={close} />;
 }
 
 function Search({ session, board, now, open }: ScreenDialogsProps) {
@@ -232,6 +247,9 @@ export function ScreenDialogs(props: ScreenDialogsProps) {
     <>
       <Booking {...props} />
       {typeof panel === 'object' && 'bookingId' in panel && <Details {...props} {...panel} />}
+      {typeof panel === 'object' && 'extendFrom' in panel && <Extend {...props} {...panel} />}
+      {panel === 'members' && <MembersDialog session={session} onClose={() => open(undefined)} />}
+      {panel === 'feeds' && <FeedsDialog session={session} onClose={() => open(undefined)} />}
       {panel === 'search' && <Search {...props} />}
       {panel === 'import' && <Import {...props} />}
       {panel === 'room' && <NewRoom {...props} />}

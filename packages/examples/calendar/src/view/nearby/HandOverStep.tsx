@@ -53,19 +53,19 @@ export function HandOverStep({ nearby, handOver, onOther, onClose }: HandOverSte
 
 function actionOf(handOver: HandOver): string | undefined {
   if (handOver.side === 'giving') return handOver.stage === 'offer' ? 'Hand over my bookings' : undefined;
-  return handOver.stage === 'asked' ? `Yes, it belongs to ${handOver.user}` : undefined;
+  return handOver.stage === 'asked' ? `Yes, it belongs to ${handOver.name}` : undefined;
 }
 
 export function handOverInWords(handOver: HandOver): string {
   if (handOver.side === 'giving') return GIVING[handOver.stage];
-  const { stage, user } = handOver;
+  const { stage, name } = handOver;
   switch (stage) {
     case 'asked':
-      return `The other device has never reached the server, and wants to hand over its bookings. Does it belong to ${user}? If you confirm that, it can book in this name.`;
+      return `The other device has never reached the server, and wants to hand over its bookings. Does it belong to ${name}? If you confirm that, it can book in this name.`;
     case 'forbidden':
-      return `The other device says that it belongs to ${user}, but it has never reached the server. You are not allowed to confirm that. One of ${user}’s devices that has reached the server can take its bookings.`;
+      return `The other device says that it belongs to ${name}, but it has never reached the server. You are not allowed to confirm that. One of ${name}’s devices that has reached the server can take its bookings.`;
     case 'taken':
-      return `This device will deliver ${user}’s bookings to the server. They are not final until then.`;
+      return `This device will deliver ${name}’s bookings to the server. They are not final until then.`;
   }
 }
 

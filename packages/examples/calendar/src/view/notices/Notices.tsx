@@ -38,7 +38,7 @@ function NoticeButtons({
   isInAgenda = false,
   actions,
 }: NoticeButtonsProps) {
-  const moved = notice.kind === 'moved';
+  const moved = notice.kind === 'moved' && !notice.isNews;
   return (
     <div className="row">
       {notice.isUndone && notice.kind !== 'invited' && (
@@ -193,8 +193,8 @@ export function NoticePanel({
       </header>
       {notices.length === 0 && (
         <p className="hint">
-          Nothing new. You’ll be notified here when you are invited, or when one of your bookings
-          is moved, refused or cancelled.
+          Nothing new. You’ll be notified here when you are invited, when a guest declines, or when
+          one of your bookings or meetings is moved, refused or cancelled.
         </p>
       )}
       <ul>

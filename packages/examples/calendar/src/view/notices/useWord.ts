@@ -46,7 +46,7 @@ function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): 
       };
     case 'alternative':
       return {
-        text: 'Your first choice looks taken, so one of your alternatives was booked instead.',
+        text: `Your first choice looks taken, so one of your alternatives was booked instead.${outlook.caveat ?? ''}`,
         turn: 'undo',
       };
     case 'merged':

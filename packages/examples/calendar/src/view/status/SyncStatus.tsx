@@ -5,6 +5,7 @@
 import type { FocusEvent, KeyboardEvent, MouseEvent } from 'react';
 import { plural } from '../../time/clock.js';
 import { Icon } from '../basics/icons.js';
+import { SignInButton } from '../basics/SignInButton.js';
 import { listed } from '../basics/names.js';
 import { useDecider } from '../basics/useDecider.js';
 
@@ -20,6 +21,8 @@ export interface SyncState {
   readonly link: 'online' | 'connecting' | 'offline';
   /** True if the user has chosen to work offline. */
   readonly byChoice: boolean;
+  /** True if the user's session has expired. Nothing syncs until they sign in again. */
+  readonly mustSignIn: boolean;
   /**
    * True if this device has all changes that the server has announced. False until a server has
    * answered.
@@ -54,10 +57,11 @@ const OUTLOOK: Record<WaitingItem['outlook'], string> = {
   rejected: 'will probably be refused',
 };
 
-export function statusText({ link, byChoice, isStalled, waiting }: SyncState): string {
+export function statusText({ link, byChoice, mustSignIn, isStalled, waiting }: SyncState): string {
   const count = waiting.length;
   const queue = count === 0 ? '' : `, ${plural(count, 'change')} waiting`;
   if (byChoice) return `Offline${queue}`;
+  if (mustSignIn) return `Signed out${queue}`;
   if (link === 'online' && isStalled) return `Not syncing${queue}`;
   if (link === 'online') return count === 0 ? 'In sync' : `Sending ${plural(count, 'change')}`;
   return `${link === 'connecting' ? 'Connecting' : 'No connection'}${queue}`;
@@ -179,8 +183,20 @@ export interface BannerProps {
 
 /** Explains in a full sentence what the small label in the top bar says in one word. */
 export function Banner({ state, nearby }: BannerProps) {
-  const { byChoice, link, waiting, warning, waitingDays } = state;
+  const { byChoice, mustSignIn, isKept, link, waiting, warning, waitingDays } = state;
   const decider = useDecider();
+  // Signing in leaves the page, so the warning about changes that are not saved comes first.
+  if (mustSignIn && !byChoice && (isKept || waiting.length === 0)) {
+    return (
+      <aside className="banner is-update" aria-label="Connection" data-testid="sign-in-banner">
+        <span role="status">
+          <strong>Your sign-in has expired.</strong>{' '}
+          {keptText(waiting.length, waitingDays)} you sign in again.
+        </span>
+        <SignInButton>Sign in</SignInButton>
+      </aside>
+    );
+  }
   if (warning !== undefined) {
     return (
       <p className="banner is-warning" role="alert">

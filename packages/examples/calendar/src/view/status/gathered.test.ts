@@ -50,12 +50,13 @@ it('if somebody moves a series, the common notice counts the dates and names no 
   expect(told?.notice).toMatchObject({ headline: 'Bo moved “Sync” on 2 dates', isUndone: true });
 });
 
-it('a single date of a series has a normal notice, and cancelled and refused dates stay apart', () => {
+it('a single date of a series has a notice that names it, and cancelled and refused dates stay apart', () => {
   const list = [
     listed('a', 0, { seriesId: 's' }),
     listed('b', 1, { seriesId: 's', kind: 'cancelled', again: undefined }),
   ];
-  expect(gathered(list, today)).toEqual(list);
+  expect(gathered(list, today).map(({ id, notice }) => `${id} ${notice.headline}`.replace(',', '')))
+    .toEqual(['a “Sync” was not booked on Mon 4 May', 'b “Sync” was not booked on Tue 5 May']);
 });
 
 it('if somebody cancels a booking that the user has just moved, there is one notice about both', () => {

@@ -31,7 +31,7 @@ export function gathered(
   }
   return [...groups].flatMap(([id, group]) => {
     const [newest, ...others] = group;
-    if (newest === undefined || others.length === 0) return group;
+    if (newest === undefined || others.length === 0) return group.map((one) => dated(one, today));
     const ids = [...new Set(group.flatMap((each) => each.ids ?? each.id))];
     return [{ id, ids, ...seriesNotice(newest.notice, group, today) }];
   });
@@ -45,7 +45,7 @@ function withMoves(listed: readonly ListedNotice[]): readonly ListedNotice[] {
   const find = (isWanted: (notice: Notice) => boolean, { bookingId }: Notice) =>
     listed.find(({ notice }) => notice.bookingId === bookingId && isWanted(notice));
   const isMove = ({ again }: Notice): boolean => again === 'move';
-  const isCancelled = ({ kind }: Notice): boolean => kind === 'cancelled';
+  const isCancelled = ({ kind, isNews }: Notice): boolean => kind === 'cancelled' && !isNews;
   return listed.flatMap((each) => {
     const { id, notice } = each;
     if (isCancelled(notice) && find(isMove, notice) !== undefined) return [];
@@ -54,6 +54,15 @@ function withMoves(listed: readonly ListedNotice[]): readonly ListedNotice[] {
     const text = `${cancelled.notice.headline}.`;
     return [{ id, notice: { ...notice, text }, ids: [id, cancelled.id] }];
   });
+}
+
+/** Without its date, a notice about one date of a series reads as if it were about all of them. */
+function dated(listed: ListedNotice, today: Today): ListedNotice {
+  const { seriesId, slot, what, headline } = listed.notice;
+  // A headline with a new place has a date already.
+  if (seriesId === undefined || slot === undefined || what !== undefined) return listed;
+  const notice = { ...listed.notice, headline: `${headline} on ${datesText([slot.start], today)}` };
+  return { ...listed, notice };
 }
 
 const whatOf = ({ what, headline }: Notice): string => what ?? headline;

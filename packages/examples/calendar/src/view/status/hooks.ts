@@ -6,11 +6,13 @@ import type { PendingUpdate } from '@oxbow/sdk';
 import { useConflicts, useHealth, useLive, usePending } from '@oxbow/sdk/react';
 import { useMemo, useState } from 'react';
 import { rowOfAgenda } from '../../agenda-id.js';
+import { isAdmin } from '../../rights.js';
 import type { Booking, Engagement, Person, Room } from '../../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
 import { withLostWork } from './lost-work.js';
 import {
-  cancelledNotice, invitedNotice, missedNotice, movedNotice, noticeOf, type MissedDate, type Names,
+  cancelledNotice, invitedNotice, missedNotice, movedNotice, newsNotice, noticeOf, type MissedDate,
+  type Names,
 } from '../../session/notices.js';
 import { mishapNotice, mishapsOf } from '../../session/passages.js';
 import type { ListedMeeting } from './MyMeetings.js';
@@ -19,7 +21,8 @@ import { useClock } from '../basics/useClock.js';
 import { useStore } from '../basics/useStore.js';
 import {
   agendaOf, allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, invitationsIn, invitedId,
-  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, soloWithin, type Team,
+  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, newsId, newsIn, noticeId,
+  soloWithin, type Team,
 } from '../../session/reading.js';
 import type { Session, View } from '../../session/session.js';
 import type { Store } from '../../stores/store.js';
@@ -33,10 +36,16 @@ const NOBODY: readonly string[] = [];
 const NOWHERE: Store<readonly string[]> = { get: () => NOBODY, subscribe: () => () => undefined };
 
 /** The names of the people whose devices are connected with this one directly. */
-export function useNearby({ team, nearby }: Session): readonly string[] {
-  const users = useStore(nearby?.people ?? NOWHERE);
-  return useLive(team, (tx) => users.map((user) => tx.person.get(user)?.name ?? user), [users]);
-}
+export const useNearby = ({ nearby }: Session): readonly string[] =>
+  useStore(nearby?.people ?? NOWHERE);
+
+/** The people who can be invited, which leaves out those whom an administrator has removed. */
+export const useColleagues = ({ team }: Session): readonly Person[] => useLive(team, (tx) =>
+  allPeople(tx).filter(({ id }) => tx.member.get(id)?.role !== 'removed'), []);
+
+/** True if the user may manage rooms, and change the bookings of others. */
+export const useManages = ({ team, me, hasRoles }: Session): boolean =>
+  useLive(team, (tx) => !hasRoles || isAdmin(tx, me), [me, hasRoles]);
 
 export const useKnownAs = ({ team, me }: Session): string | undefined =>
   useLive(team, (tx) => knownAs(tx, me), [me]);
@@ -107,8 +116,12 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
   const cancelled = useLive(team, (tx) => cancelledOf(tx, me), [me]);
   const moved = useLive(team, (tx) => movedOf(tx, me), [me]);
   const invited = useLive(own, invitationsIn, []);
-  // An invitation may arrive before its booking, from which the notice takes the other guests.
-  const meetings = useLive(team, (tx) => invited.map(({ id }) => tx.booking.get(id)), [invited]);
+  const news = useLive(own, newsIn, []);
+  // These notices also use the booking, which may arrive later.
+  const meetings = useLive(team, (tx) => [
+    ...invited.map(({ id }) => tx.booking.get(id)),
+    ...news.map(({ bookingId }) => tx.booking.get(bookingId)),
+  ], [invited, news]);
   const mishaps = useMemo(() => mishapsOf(conflicts), [conflicts]);
   // Refused words can be written again as soon as their booking is back.
   const written = useLive(team, (tx) =>
@@ -117,6 +130,7 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
   return useMemo(() => {
     const names = namesOf({ team, me, decider }, clock);
     const all = [
+      ...news.map((each) => ({ id: newsId(each), notice: newsNotice(each, names) })),
       ...invited.map((each) => ({ id: invitedId(each), notice: invitedNotice(each, names) })),
       ...cancelled.map((was) => ({ id: cancelledId(was), notice: cancelledNotice(was, names) })),
       ...moved.map((each) => ({ id: movedId(each.was), notice: movedNotice(each, names) })),
@@ -125,7 +139,9 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
     ];
     const lostIds = conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back').map(noticeId);
     return gathered(withLostWork(all, lostIds), names);
-  }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, written, clock]);
+  }, [
+    team, me, decider, conflicts, missed, cancelled, moved, invited, news, meetings, written, clock,
+  ]);
 }
 
 /**
@@ -161,6 +177,7 @@ export function useSync({ team, replica }: Session): SyncState {
     isStalled: now.stalled !== undefined,
     isKept: now.storage.status === 'ok',
     byChoice: replica.offline,
+    mustSignIn: now.loginRequired,
   }));
   const link = useSteadyLink(health);
   return useMemo(

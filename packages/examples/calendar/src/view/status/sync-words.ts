@@ -27,7 +27,7 @@ interface Stalled {
 }
 
 /** The error codes of a server that knows the user, but does not let them into this space. */
-const REFUSALS = new Set(['forbidden']);
+const REFUSALS = new Set(['forbidden', 'access-ended']);
 
 /** The error code if the server refuses this user, either completely or in this space. */
 export function refusalOf(
@@ -59,6 +59,7 @@ export function warningOf(
   if (storage.status === 'failing') {
     return `Your new changes are not saved on this device (${storage.code ?? 'unknown'}). Keep this page open.`;
   }
+  if (stalled?.code === 'access-ended') return 'You are no longer a member of this calendar.';
   if (stalled !== undefined && REFUSALS.has(stalled.code)) {
     return `You aren’t allowed to change this calendar (${stalled.code}). Your changes haven’t been sent.`;
   }
@@ -105,6 +106,8 @@ export function waitingText(
       return 'Remove a room';
     case 'addPerson':
       return `Add ${quoted(String(args.name))} to the team`;
+    case 'setRole':
+      return 'Change the role of a member';
     case 'bookSeries':
       return `Book ${plural(countOf(args.bookings), 'date')} of a series`;
     case 'cancelSeries':

@@ -1,0 +1,35 @@
+/**
+ * The tables of the calendar. Every space has all of them, but the team's calendar fills only the
+ * first kind, and a personal calendar (calendar-of.ts) only the second.
+ */
+import { table } from '@oxbow/sdk';
+import { textTable } from '@oxbow/sdk/text';
+import {
+  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, MemberRow, MovedRow, NewsRow,
+  PersonRow, RoomRow,
+} from './shapes.js';
+
+export const tables = {
+  // In the team's calendar:
+  room: table({ schema: RoomRow, key: 'id' }),
+  person: table({ schema: PersonRow, key: 'id' }),
+  member: table({ schema: MemberRow, key: 'id' }),
+  booking: table({
+    schema: BookingRow,
+    key: 'id',
+    indexes: { byRoomStart: ['room', 'start'], byStart: ['start'], byPerson: ['by', 'start'] },
+  }),
+  cancelled: table({
+    schema: CancelledRow,
+    key: 'id',
+    indexes: { byPerson: ['by', 'cancelledAt'] },
+  }),
+  moved: table({ schema: MovedRow, key: 'id', indexes: { byPerson: ['by', 'movedAt'] } }),
+  agenda: textTable(),
+  formerAgenda: table({ schema: FormerAgendaRow, key: 'id', indexes: { byAge: ['cancelledAt'] } }),
+
+  // In a personal calendar:
+  engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),
+  news: table({ schema: NewsRow, key: 'id' }),
+  feed: table({ schema: FeedRow, key: 'id' }),
+};
