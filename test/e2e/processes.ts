@@ -35,8 +35,8 @@ export function printed(child: ChildProcess, pattern: RegExp): Promise<RegExpExe
 const children = new Set<ChildProcess>();
 process.once('exit', () => children.forEach((child) => child.kill('SIGKILL')));
 
-function node(args: readonly string[]): ChildProcess {
-  const child = spawn(process.execPath, [WITH_PINNED_DATE, ...args], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
+function node(args: readonly string[], cwd = root): ChildProcess {
+  const child = spawn(process.execPath, [WITH_PINNED_DATE, ...args], { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
   children.add(child);
   child.once('exit', () => children.delete(child));
   return child;
@@ -145,23 +145,43 @@ export class PageServer {
   }
 }
 
+/** Runs production.mjs in `folder`, which has its file .env. Needs `npm run build`. */
+export class ProductionServer {
+  readonly #folder: string;
+  #child: ChildProcess | undefined;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  async start(): Promise<void> {
+    this.#child = node([`${root}packages/examples/calendar/production.mjs`], this.#folder);
+    await printed(this.#child, /The calendar listens/);
+  }
+
+  async kill(): Promise<void> {
+    if (this.#child !== undefined) await ended(this.#child, 'SIGKILL');
+  }
+}
+
 /** The program that keeps a calendar in sync in the office while the server is down. */
 export class Office {
   readonly #args: readonly string[];
   #child: ChildProcess | undefined;
 
-  constructor(options: { readonly server: string; readonly port: number; readonly data: string }) {
-    const { server, port, data } = options;
+  constructor(options: { readonly server: string; readonly port: number; readonly data: string; readonly tokenFile?: string }) {
+    const { server, port, data, tokenFile } = options;
     this.#args = [
       '--conditions=oxbow-source', '--import', 'tsx', 'packages/examples/calendar/office.mjs',
       '--app', 'packages/examples/calendar/src/app.ts', '--server', server, '--data', data,
-      '--port', String(port), '--host', '127.0.0.1',
+      '--port', String(port), '--host', '127.0.0.1', ...(tokenFile ? ['--token-file', tokenFile] : []),
     ];
   }
 
-  async start(): Promise<void> {
+  /** Waits until the program has printed `expected`. */
+  async start(expected = /Ready/): Promise<void> {
     this.#child = node(this.#args);
-    await printed(this.#child, /Ready/);
+    await printed(this.#child, expected);
   }
 
   /** Kills the process with SIGKILL, so that it cannot close its connections. */

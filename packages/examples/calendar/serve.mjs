@@ -62,21 +62,22 @@ const hashOf = (page) => createHash('sha256').update(page).digest('base64');
 
 /**
  * The contents of the page or of its service worker, for the given sync servers. The page gets
- * their URLs in a `<meta>` tag, which changes the hash of the page. The service worker stores the
- * page only if the hash is the expected one, so the new hash is written into the worker.
+ * their URLs and the office's name in `<meta>` tags, which change its hash. The service worker
+ * stores the page only if the hash is the expected one, so the new hash is written into the worker.
  */
-async function pageFor(file, servers) {
+async function pageFor(file, { servers, office }) {
   const text = await readFile(file, 'utf8');
   if (file.endsWith(sep + WORKER)) {
     const page = join(dirname(file), 'index.html');
-    const served = hashOf(await pageFor(page, servers));
+    const served = hashOf(await pageFor(page, { servers, office }));
     return Buffer.from(text.replaceAll(hashOf(await readFile(page)), served));
   }
-  const meta = `<meta name="sync-servers" content="${escaped(servers.join(','))}" />`;
-  return Buffer.from(text.replace(/<head[^>]*>/i, (head) => `${head}\n    ${meta}`));
+  const tag = (name, content) => `\n    <meta name="${name}" content="${escaped(content)}" />`;
+  const tags = tag('sync-servers', servers.join(',')) + (office ? tag('office', office) : '');
+  return Buffer.from(text.replace(/<head[^>]*>/i, (head) => head + tags));
 }
 
-async function serve({ root, servers }, request, response) {
+async function serve({ root, servers, office }, request, response) {
   if (request.method !== 'GET' && request.method !== 'HEAD')
     return answer(response, 405, 'Only GET and HEAD.');
   const file = fileOf(root, request.url ?? '/');
@@ -84,7 +85,7 @@ async function serve({ root, servers }, request, response) {
   if (file === undefined || found === undefined || !found.isFile())
     return answer(response, 404, 'Not found.');
   const isPage = servers.length > 0 && (extname(file) === '.html' || file.endsWith(sep + WORKER));
-  const page = isPage ? await pageFor(file, servers) : undefined;
+  const page = isPage ? await pageFor(file, { servers, office }) : undefined;
   response.writeHead(200, {
     ...HEADERS,
     'content-type': TYPES[extname(file)] ?? 'application/octet-stream',
@@ -102,12 +103,14 @@ async function serve({ root, servers }, request, response) {
 
 /**
  * Resolves with the server when it listens. With `port` 0 it listens on any free port. `servers`
- * are the URLs of the sync servers that the page connects to. `sync`: one to mount here.
+ * are the URLs of the sync servers that the page connects to. `sync`: one to mount here. With
+ * `office`, which is the name of the calendar, the page uses real sign-in.
  */
-export function servePage({ root, port, host, servers = [], sync }) {
+export function servePage({ root, port, host, servers = [], office, sync }) {
   const server = createServer((request, response) => {
     if (sync?.handleRequest(request, response)) return;
-    serve({ root, servers }, request, response).catch(() => answer(response, 500, 'Failed.'));
+    serve({ root, servers, office }, request, response)
+      .catch(() => answer(response, 500, 'Failed.'));
   });
   server.on('upgrade', (request, socket, head) => {
     if (!sync?.handleUpgrade(request, socket, head)) socket.destroy();

@@ -1,0 +1,93 @@
+/**
+ * Reads the settings of the production server from environment variables, which README.md explains.
+ * It reports all that are missing or wrong at once, each with its cure.
+ */
+import { CALLBACK_PATH } from '../addresses.js';
+
+export interface Settings {
+  readonly name: string;
+  readonly origin: URL;
+  readonly issuer: URL;
+  readonly clientId: string;
+  readonly clientSecret: string;
+  /** Addresses, and domains in the form `@example.com`. */
+  readonly allowed: readonly string[];
+  readonly admins: readonly string[];
+  readonly data: string;
+  readonly host: string;
+  readonly port: number;
+  readonly adminToken: string | undefined;
+}
+
+/** Only ASCII letters change, because `toLowerCase` would turn a Kelvin sign into a plain `k`. */
+export const normalAddress = (address: string): string =>
+  address.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+
+const ADDRESS = /^[^@\s]+@[^@\s]+$/;
+const ENTRY = /^[^@\s*<>"']*@[^@\s*<>"']+$/;
+
+export function mayEnter({ allowed, admins }: Settings, address: string): boolean {
+  if (!ADDRESS.test(address)) return false;
+  const domain = address.slice(address.indexOf('@'));
+  return admins.includes(address) || allowed.includes(address) || allowed.includes(domain);
+}
+
+const isLoopback = ({ hostname }: URL): boolean =>
+  ['localhost', '127.0.0.1', '[::1]'].includes(hostname);
+
+/** Without TLS, anybody on the way could read the tokens. */
+function safeUrl(text: string): URL | undefined {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  return url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url))
+    ? url : undefined;
+}
+
+function originIn(text: string): URL | undefined {
+  const url = safeUrl(text);
+  return url !== undefined && url.href === `${url.origin}/` ? url : undefined;
+}
+
+function listIn(text: string, isValid: (entry: string) => boolean): string[] | undefined {
+  const entries = text.split(/[\s,;]+/).filter((entry) => entry !== '').map(normalAddress);
+  return entries.length > 0 && entries.every(isValid) ? entries : undefined;
+}
+
+const portIn = (text: string): number | undefined =>
+  (/^\d{1,5}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
+
+/** Throws an error that lists every problem. */
+export function settingsOf(env: Readonly<Record<string, string | undefined>>): Settings {
+  const problems: string[] = [];
+  const given = (name: string): string | undefined => env[name]?.trim() || undefined;
+  function read<T>(name: string, parse: (text: string) => T | undefined, cure: string) {
+    const text = given(name);
+    const value = text === undefined ? undefined : parse(text);
+    const fault = text === undefined ? 'is not set' : `cannot be "${text}"`;
+    if (value === undefined) problems.push(`${name} ${fault}. ${cure}`);
+    return value;
+  }
+
+  const origin = read('ORIGIN', originIn,
+    'Set it to the https address at which people open the calendar, without a path, such as https://rooms.example.com.');
+  const issuer = read('OIDC_ISSUER', safeUrl,
+    'Set it to the https issuer URL of your OpenID Connect provider.');
+  const clientId = read('OIDC_CLIENT_ID', String,
+    `Register a web application at your provider, with the redirect URI ${origin?.origin ?? 'ORIGIN'}${CALLBACK_PATH}, and set it to the client ID.`);
+  const clientSecret = read('OIDC_CLIENT_SECRET', String,
+    'Set it to the client secret that your provider gave you with the client ID.');
+  const allowed = read('ALLOWED', (text) => listIn(text, (entry) => ENTRY.test(entry)),
+    'List the domains and addresses that may enter, such as @example.com,guest@example.org.');
+  const admins = read('ADMINS', (text) => listIn(text, (one) => ENTRY.test(one) && ADDRESS.test(one)),
+    'List the addresses of the first administrators, such as ann@example.com.');
+  const port = given('PORT') === undefined ? 3000 : read('PORT', portIn, 'Set it to a number up to 65535.');
+
+  if (!origin || !issuer || !clientId || !clientSecret || !allowed || !admins || port === undefined)
+    throw new Error(`Correct these settings in .env or in the environment:\n  ${problems.join('\n  ')}`);
+  return {
+    name: given('CALENDAR_NAME') ?? origin.hostname,
+    origin, issuer, clientId, clientSecret, allowed, admins, port,
+    data: given('DATA') ?? '.data',
+    host: given('HOST') ?? 'localhost',
+    adminToken: given('ADMIN_TOKEN'),
+  };
+}

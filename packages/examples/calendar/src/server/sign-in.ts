@@ -1,0 +1,154 @@
+/**
+ * The routes with which a browser signs in and gets its tokens for the sync server. A session is a
+ * signed cookie, so the server stores nothing about it. It only says who somebody is, and the rows
+ * of the team decide what they may do (rights.ts).
+ */
+import { randomUUID } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { Authorized } from '@oxbow/server';
+import { errors, jwtVerify, SignJWT, type JWTPayload } from 'jose';
+import {
+  COOKIE_SECONDS_MAX, cookieText, readCookie, USER_COOKIE, type Refusal,
+} from '../addresses.js';
+import { TOKEN_RIGHTS } from '../rights.js';
+import { admit, type Backend } from './members.js';
+import { identify, loginPage, newAttempt, type Attempt } from './provider.js';
+import { mayEnter, type Settings } from './settings.js';
+
+const ATTEMPT_COOKIE = 'calendar-attempt';
+const SESSION_COOKIE = 'calendar-session';
+
+const ATTEMPT_S = 30 * 60;
+/** Somebody whom the provider no longer knows can stay this long, unless they are removed here. */
+const SESSION_S = 7 * 86_400;
+const TOKEN_S = 15 * 60;
+
+/** What the server signs. The name is the audience, so that none passes for another. */
+interface Signed {
+  /** `search` is the query of the page to which the browser returns. */
+  readonly attempt: Attempt & { readonly search: string };
+  /** `userCookie` is the value that USER_COOKIE must have. */
+  readonly session: { readonly sub: string; readonly email: string; readonly userCookie: string };
+  readonly sync: { readonly sub: string };
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
+  readonly body?: string;
+}
+
+interface Parts {
+  readonly settings: Settings;
+  readonly key: Uint8Array;
+  warn(message: string, error: unknown): void;
+}
+
+export class SignIn {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Sends the browser to the provider. */
+  async begin({ searchParams }: URL): Promise<Answer> {
+    const { settings, warn } = this.#parts;
+    const attempt = { ...newAttempt(), search: (searchParams.get('back') ?? '').slice(0, 1_000) };
+    try {
+      const page = await loginPage(settings, attempt, searchParams.has('fresh'));
+      const signed = await this.#sign('attempt', attempt, ATTEMPT_S);
+      const cookie = this.#hiddenCookie(ATTEMPT_COOKIE, signed, ATTEMPT_S);
+      return { status: 303, headers: { location: page.href, 'set-cookie': cookie } };
+    } catch (error) {
+      warn('Nobody can sign in. Check OIDC_ISSUER, and whether the provider is running', error);
+      return this.#backToPage(attempt.search, { refused: 'provider' });
+    }
+  }
+
+  /** Takes the provider's answer, and starts a session if the person may enter. */
+  async finish(backend: Backend, request: IncomingMessage, callback: URL): Promise<Answer> {
+    const { settings, warn } = this.#parts;
+    const attempt = await this.#verify('attempt', this.#cookie(request, ATTEMPT_COOKIE));
+    if (attempt?.state !== callback.searchParams.get('state'))
+      return this.#backToPage('', { refused: 'interrupted' });
+
+    let identity;
+    try {
+      identity = await identify(settings, attempt, callback);
+    } catch (error) {
+      warn('A sign-in has failed. Check OIDC_CLIENT_ID and OIDC_CLIENT_SECRET', error);
+      return this.#backToPage(attempt.search, { refused: 'provider' });
+    }
+    if (identity === undefined) return this.#backToPage(attempt.search, { refused: 'interrupted' });
+    const refused = await admit(backend, settings, identity);
+    if (refused !== undefined) return this.#backToPage(attempt.search, { refused });
+
+    const { user, email = '' } = identity;
+    const userCookie = `${user}.${randomUUID()}`;
+    const session = await this.#sign('session', { sub: user, email, userCookie }, SESSION_S);
+    return this.#backToPage(attempt.search, {
+      cookies: [
+        this.#hiddenCookie(ATTEMPT_COOKIE, '', 0),
+        this.#hiddenCookie(SESSION_COOKIE, session, SESSION_S),
+        cookieText(settings.origin, USER_COOKIE, userCookie, COOKIE_SECONDS_MAX),
+      ],
+    });
+  }
+
+  /**
+   * A removed member gets a token too. It opens nothing, but it lets their device learn of the
+   * removal and delete its copy of the calendar.
+   */
+  async token(request: IncomingMessage): Promise<Answer> {
+    const session = await this.#verify('session', this.#cookie(request, SESSION_COOKIE));
+    const isValid = session !== undefined
+      && session.userCookie === this.#cookie(request, USER_COOKIE)
+      && mayEnter(this.#parts.settings, session.email);
+    if (!isValid) return { status: 401, body: 'Sign in first.' };
+    return { status: 200, body: await this.#sign('sync', { sub: session.sub }, TOKEN_S) };
+  }
+
+  /** Checks a token for the sync server. */
+  async authorize(token: string | undefined): Promise<Authorized | undefined> {
+    const claims = await this.#verify('sync', token);
+    return claims && { user: claims.sub, spaces: TOKEN_RIGHTS, expiresAtMs: claims.exp * 1000 };
+  }
+
+  /** Only the query comes from the browser, so the redirect can't leave the calendar. */
+  #backToPage(
+    search: string, { refused, cookies = [] }: { refused?: Refusal; cookies?: string[] },
+  ): Answer {
+    const page = new URL(this.#parts.settings.origin);
+    page.search = search;
+    if (refused !== undefined) page.searchParams.set('refused', refused);
+    return { status: 303, headers: { location: page.href, 'set-cookie': cookies } };
+  }
+
+  #cookie({ headers }: IncomingMessage, name: string): string | undefined {
+    return readCookie(this.#parts.settings.origin, headers.cookie ?? '', name);
+  }
+
+  #hiddenCookie(name: string, value: string, seconds: number): string {
+    return `${cookieText(this.#parts.settings.origin, name, value, seconds)}; HttpOnly`;
+  }
+
+  #sign<K extends keyof Signed>(kind: K, claims: Signed[K], seconds: number): Promise<string> {
+    return new SignJWT({ ...claims } satisfies JWTPayload)
+      .setProtectedHeader({ alg: 'HS256' })
+      .setAudience(kind)
+      .setExpirationTime(`${seconds}s`)
+      .sign(this.#parts.key);
+  }
+
+  /** Returns undefined if the text is missing, forged or expired. */
+  async #verify<K extends keyof Signed>(kind: K, text = '') {
+    try {
+      const options = { audience: kind, algorithms: ['HS256'] };
+      return (await jwtVerify<Signed[K] & { exp: number }>(text, this.#parts.key, options)).payload;
+    } catch (error) {
+      if (error instanceof errors.JOSEError) return undefined;
+      throw error;
+    }
+  }
+}
