@@ -1,4 +1,5 @@
 /** Who gets into the calendar's production server, with a real OpenID Connect provider. */
+import { decodeJwt } from 'jose';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TEAM } from '../../packages/examples/calendar/src/rights.js';
 import { mayEnter, settingsOf } from '../../packages/examples/calendar/src/server/settings.js';
@@ -101,6 +102,16 @@ describe('a session', () => {
     expect((await ann.visitor.askForToken()).status).toBe(401);
     await office.restart({ ALLOWED: 'cleo@example.com' });
     expect((await ben.visitor.askForToken()).status).toBe(401);
+  });
+
+  it('cannot be resumed from what a sign-out leaves in the browser', async () => {
+    const office = await startOffice();
+    const { visitor } = await office.arrive('ann');
+    const left = Object.values(decodeJwt(visitor.cookies.get('calendar-session') ?? ''));
+    for (const value of left) {
+      visitor.cookies.set('calendar-user', String(value));
+      expect((await visitor.askForToken()).status).toBe(401);
+    }
   });
 
   it('expires after a week, and the unsent work is committed after the next sign-in', async () => {

@@ -3,7 +3,7 @@
  * signed cookie, so the server stores nothing about it. It only says who somebody is, and the rows
  * of the team decide what they may do (rights.ts).
  */
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Authorized } from '@oxbow/server';
 import { errors, jwtVerify, SignJWT, type JWTPayload } from 'jose';
@@ -27,10 +27,17 @@ const TOKEN_S = 15 * 60;
 interface Signed {
   /** `search` is the query of the page to which the browser returns. */
   readonly attempt: Attempt & { readonly search: string };
-  /** `userCookie` is the value that USER_COOKIE must have. */
-  readonly session: { readonly sub: string; readonly email: string; readonly userCookie: string };
+  /** `userHash` is the hash of the value that USER_COOKIE must have. */
+  readonly session: { readonly sub: string; readonly email: string; readonly userHash: string };
   readonly sync: { readonly sub: string };
 }
+
+/**
+ * The session's cookie outlives a sign-out, and the next person at that computer can read it. If it
+ * had the value of USER_COOKIE, they could put that back.
+ */
+const hashOf = (userCookie = ''): string =>
+  createHash('sha256').update(userCookie).digest('base64url');
 
 export interface Answer {
   readonly status: number;
@@ -86,7 +93,8 @@ export class SignIn {
 
     const { user, email = '' } = identity;
     const userCookie = `${user}.${randomUUID()}`;
-    const session = await this.#sign('session', { sub: user, email, userCookie }, SESSION_S);
+    const claims = { sub: user, email, userHash: hashOf(userCookie) };
+    const session = await this.#sign('session', claims, SESSION_S);
     return this.#backToPage(attempt.search, {
       cookies: [
         this.#hiddenCookie(ATTEMPT_COOKIE, '', 0),
@@ -103,7 +111,7 @@ export class SignIn {
   async token(request: IncomingMessage): Promise<Answer> {
     const session = await this.#verify('session', this.#cookie(request, SESSION_COOKIE));
     const isValid = session !== undefined
-      && session.userCookie === this.#cookie(request, USER_COOKIE)
+      && session.userHash === hashOf(this.#cookie(request, USER_COOKIE))
       && mayEnter(this.#parts.settings, session.email);
     if (!isValid) return { status: 401, body: 'Sign in first.' };
     return { status: 200, body: await this.#sign('sync', { sub: session.sub }, TOKEN_S) };
