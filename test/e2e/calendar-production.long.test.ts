@@ -107,7 +107,8 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     await eve.page.getByText('This account isn’t allowed').waitFor();
     await fitsPhone(eve, 'refused');
     expect((await eve.page.request.post(`${origin}/auth/token`)).status()).toBe(401);
-    expect((await eve.page.request.get(`${origin}/demo.html`)).status()).toBe(404);
+    for (const path of ['/demo.html', '/%64emo-device.html'])
+      expect((await eve.page.request.get(origin + path)).status()).toBe(404);
     await eve.page.context().close();
 
     ben = await signIn(await visit('ben', `?server=ws://127.0.0.1:${await freePort()}/sync&space=other&group`));

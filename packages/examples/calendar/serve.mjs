@@ -84,6 +84,9 @@ async function serve({ root, servers, office }, request, response) {
   const found = file === undefined ? undefined : await stat(file).catch(() => undefined);
   if (file === undefined || found === undefined || !found.isFile())
     return answer(response, 404, 'Not found.');
+  // The pages of the demo connect to any server that their address names.
+  if (office && extname(file) === '.html' && file !== join(root, 'index.html'))
+    return answer(response, 404, 'Not found.');
   const isPage = servers.length > 0 && (extname(file) === '.html' || file.endsWith(sep + WORKER));
   const page = isPage ? await pageFor(file, { servers, office }) : undefined;
   response.writeHead(200, {
