@@ -1,6 +1,6 @@
 /**
  * Serves the calendar for an office: the page, sign-in, sync and feeds on one port. The settings
- * come from the environment and from the file .env in the current folder (README.md).
+ * come from the environment and from the file .env in the current folder (production.md).
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,10 +10,14 @@ import { servePage } from './serve.mjs';
 /** A proxy reuses idle connections for ten minutes, and would fail on one that we are closing. */
 const KEEP_ALIVE_MS = 620_000;
 
+const CURES = {
+  EADDRINUSE: '. Stop the other program, or set another PORT.',
+  'port-in-use': ' The setting is ADMIN_PORT.',
+};
+
 /** @param {Error} error */
 function fail(error) {
-  const cure = error.code === 'EADDRINUSE' ? '. Stop the other program, or set another PORT.' : '';
-  console.error(`The calendar stops. ${error.message}${cure}`);
+  console.error(`The calendar stops. ${error.message}${CURES[error.code] ?? ''}`);
   process.exit(1);
 }
 

@@ -1,5 +1,5 @@
 /**
- * The app definition of the calendar: the mutations of its tables, which browsers and the server
+ * The app definition of the calendar, with all its mutations, which every browser and the server
  * load. It follows the meeting room example of Terry et al., SOSP'95 §2. Its promise: in the
  * committed view no room is ever booked twice. With a booking the user may name alternatives in
  * order, such as other times or rooms. If none of them fits, the booking is refused, and the answer

@@ -1,6 +1,6 @@
 /**
- * Reads the settings of the production server from environment variables, which README.md explains.
- * It reports all that are missing or wrong at once, each with its cure.
+ * Reads the settings of the production server from environment variables (production.md). It
+ * reports all that are missing or wrong at once, each with its cure.
  */
 import { CALLBACK_PATH } from '../addresses.js';
 
@@ -17,6 +17,7 @@ export interface Settings {
   readonly host: string;
   readonly port: number;
   readonly adminToken: string | undefined;
+  readonly adminPort: number;
 }
 
 /** Only ASCII letters change, because `toLowerCase` would turn a Kelvin sign into a plain `k`. */
@@ -53,7 +54,7 @@ function listIn(text: string, isValid: (entry: string) => boolean): string[] | u
 }
 
 const portIn = (text: string): number | undefined =>
-  (/^\d{1,5}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
+  (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
 
 /** Throws an error that lists every problem. */
 export function settingsOf(env: Readonly<Record<string, string | undefined>>): Settings {
@@ -79,13 +80,17 @@ export function settingsOf(env: Readonly<Record<string, string | undefined>>): S
     'List the domains and addresses that may enter, such as @example.com,guest@example.org.');
   const admins = read('ADMINS', (text) => listIn(text, (one) => ENTRY.test(one) && ADDRESS.test(one)),
     'List the addresses of the first administrators, such as ann@example.com.');
-  const port = given('PORT') === undefined ? 3000 : read('PORT', portIn, 'Set it to a number up to 65535.');
+  const readPort = (name: string, usual: number): number | undefined =>
+    (given(name) === undefined ? usual : read(name, portIn, 'Set it to a number from 1 to 65535.'));
+  const port = readPort('PORT', 3000);
+  const adminPort = readPort('ADMIN_PORT', 8787);
 
-  if (!origin || !issuer || !clientId || !clientSecret || !allowed || !admins || port === undefined)
+  const hasProvider = issuer && clientId && clientSecret;
+  if (!origin || !hasProvider || !allowed || !admins || !port || !adminPort)
     throw new Error(`Correct these settings in .env or in the environment:\n  ${problems.join('\n  ')}`);
   return {
     name: given('CALENDAR_NAME') ?? origin.hostname,
-    origin, issuer, clientId, clientSecret, allowed, admins, port,
+    origin, issuer, clientId, clientSecret, allowed, admins, port, adminPort,
     data: given('DATA') ?? '.data',
     host: given('HOST') ?? 'localhost',
     adminToken: given('ADMIN_TOKEN'),

@@ -29,7 +29,6 @@ export interface Surroundings {
   onFailure(error: Error): void;
 }
 
-const OPERATOR_PORT = 8787;
 const NOT_FOUND: Answer = { status: 404, body: 'Not found.' };
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
@@ -62,12 +61,12 @@ export async function startCalendar(
     (timingSafeEqual(digest(token), digest(folder.officeToken))
       ? { user: 'office', spaces: { [TEAM]: 'r' } } : signIn.authorize(token));
 
-  const { adminToken } = settings;
+  const { adminToken, adminPort } = settings;
   const backendToken = randomUUID();
   const sync = createServer({
     app: guardedCalendar,
     data: folder.sync,
-    ...(adminToken === undefined ? { port: 0 } : { port: OPERATOR_PORT, adminToken }),
+    ...(adminToken === undefined ? { port: 0 } : { port: adminPort, adminToken }),
     auth: { authorize },
     backendToken,
     peers: { file: folder.peersFile },
@@ -116,8 +115,6 @@ export async function startCalendar(
     if (path === SIGN_IN_PATH) return signIn.begin(address);
     if (path === CALLBACK_PATH) return signIn.finish(backend, request, address);
     if (path === '/healthz') return health();
-    // The demo needs development tokens.
-    if (path.startsWith('/demo')) return NOT_FOUND;
     const [, owner, secret] = FEED_PATH.exec(path) ?? [];
     return owner === undefined || secret === undefined ? undefined : feed(owner, secret);
   }
