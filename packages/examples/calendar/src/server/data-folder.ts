@@ -4,7 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync, mkdirSync, readFileSync, renameSync, unlinkSync, writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { Member } from '../shapes.js';
@@ -37,7 +39,7 @@ function secretIn(path: string): string {
 function makePeersFile(path: string): void {
   const server = dirname(createRequire(import.meta.url).resolve('@oxbow/server/package.json'));
   const draft = `${path}.new`;
-  rmSync(draft, { force: true });
+  if (existsSync(draft)) unlinkSync(draft);
   execFileSync(process.execPath, [join(server, 'bin/oxbow.js'), 'peers-key', draft], { stdio: 'pipe' });
   renameSync(draft, path);
 }
