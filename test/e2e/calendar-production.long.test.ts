@@ -223,7 +223,7 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
 
     await cleo.at('no-member').waitFor();
     await fitsPhone(cleo, 'removed');
-    expect(await cleo.page.content()).not.toMatch(/Secret|Lunch|Harbour/);
+    expect(await cleo.page.content()).not.toMatch(/Secret|Lunch|Orchard/);
     expect((await fetch(feed)).status).toBe(404);
     await expect.poll(() => ann.at('nearby').getAttribute('data-people'), PATIENCE).not.toContain('Cleo');
     await cleo.at('sign-in').click();
