@@ -39,7 +39,7 @@ const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>
   '@oxbow/sdk/queries': ['Query spaces that are not open on the device', 'queries.md'],
   '@oxbow/sdk/queries/react': ['Run a named query in a React component', 'queries.md'],
   '@oxbow/sdk/offline': ['Keep spaces available offline without opening them', 'many-documents.md'],
-  '@oxbow/sdk/undo': ['Add an undo stack with redo', 'conflicts.md'],
+  '@oxbow/sdk/undo': ['Add an undo stack with redo', 'undo.md'],
   '@oxbow/sdk/pages': ['Open server-rendered pages offline', 'offline-pages.md'],
   '@oxbow/sdk/text': ['Let several people edit the same text', 'text.md'],
   '@oxbow/sdk/text/react': ['Open a shared text in a React component', 'text.md'],

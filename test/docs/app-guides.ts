@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 const PAGES = [
-  'app', 'examples/several-files', 'live-queries', 'reference/client', 'lists', 'conflicts', 'rights', 'replica', 'sign-in', 'providers',
+  'app', 'examples/several-files', 'live-queries', 'reference/client', 'lists', 'conflicts',
+  'rights', 'replica', 'sign-in', 'providers',
   ...['offline-reload', 'web-worker', 'crud', 'audit-log', 'encrypted-fields'].map((name) => `examples/${name}`),
 ];
 

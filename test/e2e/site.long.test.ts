@@ -34,7 +34,7 @@ const QUESTIONS = [
   ['unique constraint', 'app'],
   ['optimistic update', 'conflicts'],
   ['last write wins', 'conflicts'],
-  ['undo', 'conflicts'],
+  ['undo', 'undo'],
   ['drag and drop', 'lists'],
   ['upload a photo', 'files'],
   ['invite a user', 'workspaces'],
