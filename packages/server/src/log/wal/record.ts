@@ -171,6 +171,17 @@ export function readLink({ bytes, view }: Bytes, offset: number): ChainLink | un
 }
 
 /**
+ * The first offset from `from` on at which a link may begin, or one at which no link fits any more.
+ * It has a tight loop of its own, because the unused end of a file has millions of offsets.
+ */
+export function nextPossibleLink({ view }: Bytes, from: number): number {
+  const last = view.byteLength - HEADER_BYTES;
+  let offset = from;
+  while (offset <= last && view.getUint32(offset, true) !== MAGIC) offset += 8;
+  return offset;
+}
+
+/**
  * Reads the content of a mark: the index of the first record that was still needed when the mark
  * was written.
  */

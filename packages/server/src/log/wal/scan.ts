@@ -5,7 +5,7 @@
  * The log is a chain of links. A link is a record or a mark, and contains the checksum of the link
  * before it (record.ts).
  */
-import { CHAIN_START, bytesOf, continues, readLink } from './record.js';
+import { CHAIN_START, bytesOf, continues, nextPossibleLink, readLink } from './record.js';
 import type { Bytes, ChainLink, ChainPlace } from './record.js';
 
 export interface SegmentScan {
@@ -61,7 +61,7 @@ function proves(segment: Bytes, offset: number, last: ChainPlace | undefined): b
   for (let at = offset; at < segment.bytes.length; ) {
     const link = readLink(segment, at);
     if (link !== undefined && (last === undefined || link.durable >= missing)) return true;
-    at = link?.end ?? at + 8;
+    at = link?.end ?? nextPossibleLink(segment, at + 8);
   }
   return false;
 }
