@@ -109,9 +109,9 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // Without this, each project transforms all sources again.
     experimental: { fsModuleCache: true },
-    // The dev loop bundles a test's backend with the whole SDK. On a busy machine, Vitest would
-    // need longer to transform that bundle than the dev loop waits for it.
-    server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u] } },
+    // These are bundles with the whole SDK, which Vitest would need seconds to transform. On a busy
+    // machine, that is longer than the dev loop waits for a test's backend.
+    server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u, /\/test\/released\/\w+\/client\.mjs$/u] } },
     setupFiles: ['test/setup.ts'],
     globalSetup: ['scripts/build-for-tests.mjs', 'test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },

@@ -106,7 +106,6 @@ export async function bundleForPage(entry: URL): Promise<string> {
     format: 'esm',
     platform: 'browser',
     target: 'es2022',
-    sourcemap: 'inline',
     conditions: ['oxbow-source'],
     logLevel: 'error',
   });
