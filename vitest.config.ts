@@ -5,7 +5,7 @@ import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
 import { filesOf, FUZZERS, isOfGate, SHARING } from './test/sets.js';
-import { OPTIMIZING_LATE } from './test/v8-flags.js';
+import { COLLECTING_LATE, OPTIMIZING_LATE } from './test/v8-flags.js';
 
 /** scripts/test.mjs names the set. */
 const set = process.env.OXBOW_SET ?? 'all';
@@ -98,7 +98,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
     pool: 'forks',
-    execArgv: [OPTIMIZING_LATE],
+    execArgv: [OPTIMIZING_LATE, ...COLLECTING_LATE],
     // test/released/builds.ts reads this.
     env: { OXBOW_OLD_PROGRAMS: isOfGate(set) ? 'few' : 'all' },
     silent: 'passed-only',

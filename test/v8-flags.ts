@@ -5,5 +5,12 @@
 export const OPTIMIZING_LATE = Number.parseInt(process.versions.node, 10) < 22
   ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=30000';
 
+/**
+ * A server that starts reads its log into a buffer of 32 MiB. Without this flag, V8 collects all
+ * garbage after every second buffer, which takes long in the large heap of a test's process. Older
+ * versions of Node refuse the flag.
+ */
+export const COLLECTING_LATE = process.versions.node.startsWith('24.') ? ['--external-memory-accounted-in-global-limit'] : [];
+
 /** For the servers and commands that a test starts. It is empty in a benchmark. */
 export const INHERITED_FLAGS = process.execArgv.filter((flag) => flag === OPTIMIZING_LATE);
