@@ -40,7 +40,7 @@ function SignInPage({ heading, problem, isWrongAccount = false, onBack }: SignIn
       <p>Sign in with your work account. Then you can book rooms even without a connection.</p>
       <p role="alert" className="problem" data-testid="sign-in-problem">{problem}</p>
       <SignInButton isFresh={isWrongAccount}>
-        {isWrongAccount ? 'Sign in with another account' : 'Sign in'}
+        {isWrongAccount ? 'Use another account' : 'Sign in'}
       </SignInButton>
       {onBack && <button type="button" onClick={onBack}>Back to the calendar</button>}
     </Page>

@@ -26,9 +26,9 @@ function FeedItem({ name, address, waitsFor, onRevoke }: FeedItemProps) {
   return (
     <li data-testid="feed" data-name={name}>
       <strong className="grow" dir="auto">{name}</strong>
-      {waitsFor !== undefined && <p className="hint is-taken question">{WAITING[waitsFor]}</p>}
+      {waitsFor !== undefined && <p className="hint is-taken address">{WAITING[waitsFor]}</p>}
       {waitsFor === undefined && (
-        <div className="row question">
+        <div className="row address">
           <input
             readOnly
             value={address}
@@ -36,12 +36,13 @@ function FeedItem({ name, address, waitsFor, onRevoke }: FeedItemProps) {
             onFocus={({ target }) => target.select()}
             data-testid="feed-address"
           />
-          <a href={address.replace(/^https?:/, 'webcal:')}>Open in calendar app</a>
-          <span className="grow hint" role="status">{said}</span>
+          <a href={address.replace(/^https?:/, 'webcal:')}>Open in app</a>
+          <span className="grow" />
           <button type="button" onClick={copy} aria-label={`Copy: ${name}`}>Copy</button>
           <button type="button" className="danger" onClick={onRevoke} aria-label={`Revoke: ${name}`} data-testid="revoke-feed">
             Revoke
           </button>
+          <span className="hint address" role="status">{said}</span>
         </div>
       )}
     </li>
