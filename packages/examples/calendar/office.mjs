@@ -77,7 +77,7 @@ async function start() {
   console.log(`Ready on UDP port ${port}. Calendars: ${values.space.join(', ')}`);
 
   const printStatus = printing(() => statusOf(replica, spaces));
-  for (const { health } of [replica, ...spaces]) health.subscribe(printStatus);
+  const subscriptions = [replica, ...spaces].map(({ health }) => health.subscribe(printStatus));
   const nameOf = (user) => spaces[0].query((tx) => tx.person.get(user)?.name) ?? user;
   replica.peers.subscribe(printing(() => {
     const names = replica.peers.list.flatMap(({ user }) => (user ? nameOf(user) : []));
@@ -86,6 +86,8 @@ async function start() {
 
   for (const signal of ['SIGINT', 'SIGTERM']) {
     process.once(signal, async () => {
+      // Closing the connection is no outage, and must not be printed as one.
+      for (const unsubscribe of subscriptions) unsubscribe();
       await replica.close();
       process.exit();
     });
