@@ -62,6 +62,20 @@ describe.concurrent('a release', () => {
   });
 });
 
+test.concurrent("a `row` that reads the clock keeps the team's edits until a device changes a field that it reads", async (context) => {
+  const stamping = writing({ row: ({ product, amount }) => ({ product, amount, note: new Date() }) });
+  const { sql, start, edit, sees, has } = await copied(context, stamping);
+  const starred = (stars: number) => ['a', 'b'].map((id) => ({ ...order(id), stars }));
+  await sql(TEAM);
+  await edit([...starred(1), order('d')]);
+  await start(stamping);
+  await sees('d1');
+  await edit([...starred(2), order('e')]);
+  await sees('d1 e1');
+  await edit([order('a', 2), order('b', 2)]);
+  await has('amount', 'a2 b2 c1 d1 e1');
+});
+
 describe.concurrent('after the server has trimmed commits, the mirror', () => {
   test.for([['id'], ['id', 'space']].map((key) => ({ key })))('keeps a missing row with the key $key until that is confirmed', async ({ key }, context) => {
     const { stage, sql, start, edit, sees, fails } = await copied(context, writing({ key }));

@@ -4,6 +4,7 @@ import type { Row } from '../../../../protocol/index.js';
 import type { AnyWrite } from '../../../backend/feed/change.js';
 import { causeOf, cureOfTable, isAboutTable, isReference } from '../../base/database.js';
 import { columnsOf, type WriteTable } from '../../base/options.js';
+import { watchReads } from './inputs.js';
 
 export const REFUSED = 'mirror-row-refused';
 /**
@@ -24,6 +25,8 @@ export interface Entry {
   readonly binary: readonly string[];
   /** The row in Oxbow, or null for a deletion. */
   readonly source: Row | null;
+  /** The fields that `row` has read, if they are known. */
+  readonly fields?: readonly string[] | undefined;
 }
 
 /** One table in one space. */
@@ -109,19 +112,26 @@ export function workOf(place: Place, writes: readonly AnyWrite[]): Work {
         throw new Error('its key is not a JSON array with a value for each column of `key`');
       }
       const keyed = Object.fromEntries(keyColumns.map((column, at) => [column, parts[at]]));
-      const values = Object.entries({ ...(row && rowOf(row)), ...keyed, [spaceColumn]: space })
-        .map(([column, value]) => [column, value ?? null] as const);
-      const columns = values.map(([column]) => column);
-      const binary = values.filter(([, value]) => [value].flat(Infinity).some(isBinary))
-        .map(([column]) => column);
-      const json = JSON.stringify(Object.fromEntries(values), toJson)
-        .replace(HALF_OR_BACKSLASH, (escape) => (escape.length > 2 ? '\uFFFD' : escape));
-      (row === null ? deleted : kept).push({ key, parts, json, columns, binary, source: row });
+      const fixed = { ...keyed, [spaceColumn]: space };
+      if (row === null) deleted.push({ key, parts, source: row, ...encoded(fixed) });
+      else {
+        const { result, fields } = watchReads(row, (one) => encoded({ ...rowOf(one), ...fixed }));
+        kept.push({ key, parts, source: row, fields, ...result });
+      }
     } catch (cause) {
       unfit.push({ key, refusal: new Refusal(place, key, cause) });
     }
   }
   return { ...place, kept, deleted, unfit };
+}
+
+function encoded(given: object): Pick<Entry, 'json' | 'columns' | 'binary'> {
+  const values = Object.entries(given).map(([column, value]) => [column, value ?? null] as const);
+  const binary = values.filter(([, value]) => [value].flat(Infinity).some(isBinary))
+    .map(([column]) => column);
+  const json = JSON.stringify(Object.fromEntries(values), toJson)
+    .replace(HALF_OR_BACKSLASH, (escape) => (escape.length > 2 ? '\uFFFD' : escape));
+  return { json, columns: values.map(([column]) => column), binary };
 }
 
 export const only = (work: Work, isWanted: (entry: Entry) => boolean): Work => (

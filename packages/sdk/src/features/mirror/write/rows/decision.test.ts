@@ -31,6 +31,26 @@ describe('a row that its space has', () => {
     expect(decide({ kind: 'present', evidence, before, now: { ...before, ...now } })).toEqual(decision);
   });
 
+  describe('and whose column b comes from the clock', () => {
+    const inputs = { fields: ['a'], hash: 'same' };
+    const other = { ...inputs, hash: 'other' };
+    const columns = { a: '1', b: '3' };
+    test.each<[string, PresentRow['evidence'], Partial<RowRecord>, object]>([
+      ['is unchanged', 'none', {}, skip],
+      ['was edited in a field that is not read', 'edit', { source }, { action: 'touch' }],
+      ['was edited in a field that only b depends on', 'edit', { source, inputs: other }, write('edit', 'ab')],
+      ['was edited, and all its fields are read', 'edit', { source, inputs: undefined }, write('edit', 'ab')],
+      ['has seen a release', 'none', { version }, write('release', '', { offered: 'b' })],
+    ])('%s', (_, evidence, changes, decision) => {
+      const now = { ...before, inputs, columns, ...changes };
+      expect(decide({ kind: 'present', evidence, before: { ...before, inputs }, now })).toEqual(decision);
+    });
+
+    test('gets its inputs recorded if an older mirror has left them out', () => {
+      expect(decide({ kind: 'present', evidence: 'none', before, now: { ...before, inputs, columns } })).toEqual({ action: 'touch' });
+    });
+  });
+
   test.each([['is new', undefined], ['is requested', { ...before, source: undefined }]])('is written whole if it %s', (_, recorded) => {
     expect(decide({ kind: 'present', evidence: 'none', before: recorded, now: before })).toEqual(write('edit', 'ab'));
   });

@@ -33,6 +33,8 @@ export interface RowRecord {
   readonly stored?: Hashes | undefined;
   /** The last values of the columns that `row` no longer returns. */
   readonly former?: Hashes | undefined;
+  /** The fields that `row` has read, and the hash of their values (inputs.ts). */
+  readonly inputs?: { readonly fields: readonly string[]; readonly hash: string } | undefined;
   readonly filled?: Filled | undefined;
 }
 
@@ -76,8 +78,8 @@ export interface Write {
   readonly doubted: readonly string[];
 }
 
-/** `record` updates only the record, and `skip` not even that. */
-export type PresentDecision = Write | { readonly action: 'skip' | 'record' };
+/** `record` updates only the record, `touch` only its source and inputs, and `skip` nothing. */
+export type PresentDecision = Write | { readonly action: 'skip' | 'touch' | 'record' };
 
 /** `await` deletes the row unless it turns out to have moved. `keep` leaves that to an operator. */
 export interface AbsentDecision {
@@ -104,8 +106,12 @@ export function decide(row: PresentRow | AbsentRow): PresentDecision | AbsentDec
   const isSameRow = before.source === now.source;
   const isSameVersion = before.version === now.version;
   const hasSameColumns = lost.length === 0 && all.length === Object.keys(before.columns).length;
-  // Between releases, other values can only come from outside the row, such as from today's date.
-  if (isSameRow && isSameVersion && hasSameColumns) return { action: 'skip' };
+  const hasSameInputs = isSameRow || (!!now.inputs && now.inputs.hash === before.inputs?.hash);
+  // Between releases, other values can only come from outside the row, such as from the clock.
+  if (hasSameInputs && isSameVersion && hasSameColumns) {
+    if (!isSameRow) return { action: changed.length === 0 ? 'record' : 'touch' };
+    return { action: now.inputs && !before.inputs ? 'touch' : 'skip' };
+  }
   if (isSameRow || evidence === 'migration') {
     if (changed.length === 0) return { action: 'record' };
     return { action: 'write', cause: 'release', set: [], offered: changed, reset: [], doubted: [] };

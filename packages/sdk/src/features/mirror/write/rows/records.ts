@@ -53,13 +53,18 @@ export const versionOf = ({ app }: Run, { table }: Place): string =>
   hashOf([app.version, String(table.row), table.key, table.spaceColumn]);
 
 /** A change asks for the hashes of an entry several times. */
-const hashed = new WeakMap<Entry, Pick<RowRecord, 'source' | 'columns'>>();
+const hashed = new WeakMap<Entry, Pick<RowRecord, 'source' | 'columns' | 'inputs'>>();
 
 export function recordOf(entry: Entry, version: string): RowRecord {
-  const hashes = hashed.get(entry) ?? { source: hashOf(entry.source), columns: hashesOf(entry) };
+  const hashes = hashed.get(entry)
+    ?? { source: hashOf(entry.source), columns: hashesOf(entry), inputs: inputsOf(entry) };
   hashed.set(entry, hashes);
   return { key: keyText(entry.key), version, ...hashes };
 }
+
+const inputsOf = ({ source, fields }: Entry): RowRecord['inputs'] => fields && {
+  fields, hash: hashOf(Object.fromEntries(fields.map((name) => [name, source?.[name]]))),
+};
 
 const hashesOf = ({ json }: Entry): Hashes => Object.fromEntries(
   // reason: an entry's JSON is an object.

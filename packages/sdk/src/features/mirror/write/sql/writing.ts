@@ -149,6 +149,10 @@ export class Writing {
         const decision = evidence.decide(work, entry, before, version);
         if (decision.action === 'write') due.set(entry, { ...decision, before });
         if (decision.action === 'record') alike.push(await this.recordAsItIs(work, entry, before));
+        if (decision.action === 'touch' && before) {
+          const { source, inputs } = recordOf(entry, version);
+          alike.push({ ...before, source, inputs });
+        }
       }
       const isUnclear = [...due.values()].some(({ cause, reset }) => cause === 'unknown' || reset.length > 0);
       if (isUnclear && !isReviewed) throw new NeedsReview();
