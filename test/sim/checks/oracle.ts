@@ -3,8 +3,8 @@
  * every pending update on the copy, in order. The replica itself does this in a faster way, and
  * must show the same rows.
  */
-import { execute, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
-import { updateKey, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
+import { execute, keyText, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
+import { updateKey, type Effect, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { OVER_SPACES, type app } from '../clients/app.js';
 import { canonical, checkEqualRows, Violation, type RowsByTable, type Truth } from './checkers.js';
@@ -18,6 +18,14 @@ export function committedRows(space: SpaceReplica<typeof app>): RowsByTable {
 
 export function tentativeRows(space: SpaceReplica<typeof app>): RowsByTable {
   return space.query((tx: SimTx) => rowsOf(tx), { view: 'tentative' });
+}
+
+/** Leaves out the rows that these effects write. */
+export function withoutRows(rows: RowsByTable, effects: readonly Effect[]): RowsByTable {
+  const isWritten = (table: string, key: string): boolean =>
+    effects.some((effect) => effect.table === table && effect.key === keyText(key));
+  return Object.fromEntries(Object.entries(rows)
+    .map(([table, all]) => [table, all.filter(([key]) => !isWritten(table, key))]));
 }
 
 function rowsOf(tx: SimTx): RowsByTable {

@@ -16,7 +16,7 @@ import {
   checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';
 import { checkDropped } from '../checks/dropped.js';
-import { committedRows, tentativeRows } from '../checks/oracle.js';
+import { committedRows, tentativeRows, withoutRows } from '../checks/oracle.js';
 import { OwnCommits } from '../checks/own-commits.js';
 import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
@@ -638,11 +638,11 @@ export class SimProgram implements Viewer, Customer {
     const shown = shownBy(this, rows);
     checkEqualRows(committedRows(replica), shown, `all replicas converge (${this.name}, committed)`);
     // Another author's update may still wait, here or in another space from which it writes here.
-    const hasWaitingPart = replica.insides.state.layers.log.all
-      .some((entry) => entry instanceof PartEntry && !entry.whole.removed);
-    if (replica.pending().length === 0 && !hasWaitingPart) {
-      checkEqualRows(tentativeRows(replica), shown, `all replicas converge (${this.name}, tentative)`);
-    }
+    const waiting = replica.insides.state.layers.log.all
+      .filter((entry) => !(entry instanceof PartEntry ? entry.whole : entry).removed)
+      .flatMap(({ execution }) => execution.effects);
+    checkEqualRows(withoutRows(tentativeRows(replica), waiting), withoutRows(shown, waiting),
+      `all replicas converge (${this.name}, tentative)`);
     const told = this.#toldOfRestores(replica);
     checkRolledBack(truthOf(this.#parts.setting, space), this.savedIn(space), told);
     this.#ownCommits.check(space, this.savedIn(space), told.keys);
