@@ -8,7 +8,7 @@ import { transformSync } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = ['examples/spaces', 'backends', 'examples/queries'].map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
+const page = ['examples/spaces', 'examples/backends', 'examples/queries'].map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
 /** A file, and what it prints if the page shows that. */
 const EXAMPLE = /```ts\n\/\/ (\w+)\.ts\n([\s\S]*?)```\n(?:\n```\n([\s\S]*?)```)?/g;
 
