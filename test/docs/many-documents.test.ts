@@ -1,4 +1,4 @@
-/** Runs the wiki of docs/many-documents.md as it is printed there, against a real server. */
+/** Runs the wiki of docs/examples/wiki.md as it is printed there, against a real server. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = new Map([...readFileSync(join(root, 'docs/many-documents.md'), 'utf8')
+const files = new Map([...readFileSync(join(root, 'docs/examples/wiki.md'), 'utf8')
   .matchAll(/```ts\n(\/\/ (\w+\.ts)\n[\s\S]*?)```/g)].map(([, code = '', name = '']) => [name, code]));
 let folder: string;
 
