@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- fast-changes`: the cost of reconnecting after many drags, and what the recipes
- * of docs/fast-changes.md save. It measures processor time, heap and bytes.
+ * of docs/examples/fast-changes.md save. It measures processor time, heap and bytes.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const VIRTUAL_PAGE = `import { addEventListener, clearTimeout, document, removeE
   from '${new URL('fast-changes/virtual-page.ts', import.meta.url).href}';\n`;
 
 export async function measureFastChanges({ isQuick }: { readonly isQuick: boolean }): Promise<Figures> {
-  const folder = writeExamples(exampleFilesOf('fast-changes').map((file) =>
+  const folder = writeExamples(exampleFilesOf('examples/fast-changes').map((file) =>
     (file.name === 'paced.ts' ? { ...file, code: VIRTUAL_PAGE + file.code } : file)));
   const urlOf = (name: string): URL => pathToFileURL(join(folder, `${name}.ts`));
   const [moves, tokens] = isQuick ? [30, 100] : [600, 4_000];

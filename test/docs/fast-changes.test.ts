@@ -10,7 +10,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { exampleFilesOf, writeExamples } from './app-guides.js';
 
-const folder = writeExamples(['fast-changes', 'presence'].flatMap(exampleFilesOf));
+const folder = writeExamples(exampleFilesOf('examples/fast-changes'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const [chat, { stream }, grid, selection] = await Promise.all(['chat', 'stream', 'grid', 'selection']
   .map((name) => import(join(folder, `${name}.ts`))));

@@ -1,4 +1,4 @@
-/** Moves the slider of docs/fast-changes.md with a real mouse in Chromium. */
+/** Moves the slider of docs/examples/fast-changes.md with a real mouse in Chromium. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -34,7 +34,7 @@ describe.runIf(chromium !== undefined)('the slider of the guide', () => {
   let browser: Browser;
   let pages: PageServer;
   beforeAll(async () => {
-    folder = writeExamples([...exampleFilesOf('fast-changes'), { name: 'page.js', code: PAGE, output: '' }]);
+    folder = writeExamples([...exampleFilesOf('examples/fast-changes'), { name: 'page.js', code: PAGE, output: '' }]);
     pages = await servePage(await bundleForPage(pathToFileURL(join(folder, 'page.js'))));
     browser = await launchBrowser(chromium ?? '');
   });
