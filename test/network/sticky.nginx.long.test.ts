@@ -56,7 +56,10 @@ describe.each([['without', []], ['with', ['--partitions']]])('a cluster %s parti
       onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
       await bundledApp(folder, '../spaces/cards-server');
       const port = await freePort();
-      const url = `ws://127.0.0.1:${port}/sync`;
+      // Followers send devices to `--client-url`, so it must lead through this network too.
+      const network = await WebProxy.to(port);
+      onTestFinished(() => network.close());
+      const { url } = network;
       const nodes = await Nodes.start({ folder, app: join(folder, 'cards-server.mjs'), flags: [...flags, '--client-url', url] });
       onTestFinished(() => nodes.stop());
       const balancer = spawn(programPath(program), configure(folder, port, nodes), {
@@ -68,18 +71,18 @@ describe.each([['without', []], ['with', ['--partitions']]])('a cluster %s parti
         await exited;
       });
       await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}/sync`)).status, PATIENT).toBe(426);
-      const school = await WebProxy.to(port);
-      onTestFinished(() => school.close());
 
-      const write = async (address: string, id: string): Promise<string | undefined> => {
-        const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(address, { token: 'dev:ann' })] });
+      const write = async (id: string): Promise<string | undefined> => {
+        const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(url, { token: 'dev:ann' })] });
         onTestFinished(() => replica.close());
         await (await replica.open('team')).mutate.put({ id, title: id }).until('committed');
         return replica.health.links[0]?.via;
       };
       const ids = Array.from({ length: DEVICES }, (_, at) => `${at}`);
-      expect(await Promise.all(ids.map((id) => write(url, `home ${id}`)))).toEqual(ids.map(() => 'websocket'));
-      expect(await Promise.all(ids.map((id) => write(school.url, `school ${id}`)))).toEqual(ids.map(() => 'http'));
+      network.sockets = 'passed';
+      expect(await Promise.all(ids.map((id) => write(`home ${id}`)))).toEqual(ids.map(() => 'websocket'));
+      network.sockets = 'removed';
+      expect(await Promise.all(ids.map((id) => write(`school ${id}`)))).toEqual(ids.map(() => 'http'));
       expect(nodes.logs.join()).not.toContain('sticky-routing-missing');
     }, 400_000);
   }
