@@ -29,7 +29,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'client-connected': 'A client was let in. The line names its user and address.',
   'calls-empty': 'The server runs with `--calls`, but no mutation or query has a `description`, so nothing is offered.',
   'upgrade-removed': 'A proxy has removed the upgrade to WebSocket, so a client [falls back to HTTP](networks.md). Repeats are logged only after five minutes without one.',
-  'fallback-not-mounted': 'A client without a WebSocket was refused, because the server is [mounted in your own](server.md#share-a-port-with-express-fastify-or-hono) without `mountFallback: true`. Repeats are logged only after five minutes without one.',
+  'fallback-not-mounted': 'A client without a WebSocket was refused, because the server is [mounted in your own](embedding.md#share-a-port-with-express-fastify-or-hono) without `mountFallback: true`. Repeats are logged only after five minutes without one.',
   'http-links-full': 'The memory for [clients without WebSockets](networks.md#the-fallback-to-http) is full, so some of them wait. Repeats are logged only after five minutes without one.',
   'sticky-routing-missing': 'The requests of a client without WebSockets reach different nodes, so it cannot sync. Turn on [sticky routing](networks.md#sticky-routing).',
   'link-ended': 'The connection of a client has ended, with this `code`.',

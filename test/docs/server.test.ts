@@ -1,6 +1,6 @@
 /**
- * Runs the examples of docs/server.md as they are printed there: one makes a token, and one starts
- * a server inside a program.
+ * Runs the examples of docs/embedding.md and other guides as they are printed there: one makes a
+ * token, and one starts a server inside a program.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ beforeAll(() => {
   // The secret ends with a newline, as in the output of `openssl rand -base64 48`.
   writeFileSync(join(folder, 'jwt-secret'), `${Buffer.alloc(48, 7).toString('base64')}\n`);
   writeFileSync(join(folder, 'sessions.js'), "export const sessions = new Map([['s1', 'ann']]);");
-  for (const page of ['app', 'rights', 'several-spaces', 'server', 'sign-in']) {
+  for (const page of ['app', 'rights', 'several-spaces', 'embedding', 'sign-in']) {
     const guide = readFileSync(join(root, `docs/${page}.md`), 'utf8');
     for (const [, code = ''] of guide.matchAll(/```ts\n([\s\S]*?)```/g)) {
       const name = /^\/\/ ([\w-]+)\.ts/.exec(code)?.[1] ?? '';

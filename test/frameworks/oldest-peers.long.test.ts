@@ -7,7 +7,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { fetchedPackages } from '../install/fetched-packages.js';
 
 const folder = resolve('.tmp/oldest-peers');
-const oldest = Object.fromEntries([...readFileSync('docs/installing.md', 'utf8').matchAll(/`(@?[\w/-]+)@([\d.]+)`/g)]
+const oldest = Object.fromEntries([...readFileSync('docs/reference/platforms.md', 'utf8').matchAll(/`(@?[\w/-]+)@([\d.]+)`/g)]
   .map(([, name = '', version = '']) => [name, version]));
 
 beforeAll(() => void fetchedPackages(folder, oldest, ['--include=optional', '--legacy-peer-deps']), 900_000);

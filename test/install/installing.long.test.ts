@@ -37,7 +37,8 @@ console.log(named.length > 0, named.filter((doc) => !existsSync(folder + '/' + d
 
 const bench = new Workbench();
 const clone = join(bench.folder, 'clone');
-const guide = readFileSync(join(root, 'docs/installing.md'), 'utf8')
+const guide = ['docs/installing.md', 'docs/reference/platforms.md']
+  .map((page) => readFileSync(join(root, page), 'utf8')).join('')
   .replaceAll('/path/to/clone', clone).replaceAll('\\\n', '');
 const FILES = {
   'package.json': '{ "name": "notes", "type": "module" }', 'app.js': APP, 'main.js': MAIN,

@@ -159,7 +159,7 @@ const NOT_MOUNTED: Problem = {
   code: 'websocket-only',
   message: 'A client without a WebSocket was refused, because `handleRequest` serves the fallback ' +
     'to HTTP only if you pass `mountFallback: true` to createServer. If your `upgrade` listener ' +
-    'checks who may connect, first put the same check before `handleRequest` (docs/server.md). ' +
+    'checks who may connect, first put the same check before `handleRequest` (docs/embedding.md). ' +
     'To go on refusing these clients without this warning, pass `websocketOnly: true`.',
 };
 
