@@ -1,4 +1,4 @@
-# One server. See docs/deploy.md.
+# One server. See deploy/compose/README.md.
 name: oxbow
 
 services:

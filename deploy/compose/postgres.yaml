@@ -1,4 +1,4 @@
-# Two nodes on PostgreSQL. See docs/deploy.md.
+# Two nodes on PostgreSQL. See deploy/compose/README.md.
 name: oxbow-postgres
 
 x-engine: &engine

@@ -1,4 +1,4 @@
-# A cluster of three nodes. See docs/deploy.md.
+# A cluster of three nodes. See deploy/compose/README.md.
 name: oxbow-cluster
 
 x-cluster: &cluster

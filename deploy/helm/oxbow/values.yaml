@@ -1,8 +1,8 @@
-# docs/deploy.md has examples.
+# deploy/helm/README.md has examples.
 
 # embedded: a StatefulSet with a volume for each node. postgres: a Deployment without volumes.
 engine: embedded
-# On the embedded engine, read docs/deploy.md before you change this for a running cluster.
+# On the embedded engine, read deploy/helm/README.md before you change this for a running cluster.
 replicas: 3
 
 image:
