@@ -2,9 +2,9 @@
  * Compiles apps with `declaration: true` in a pnpm monorepo, against the packed SDK. There, a
  * declaration can only name the types that the SDK's entries export.
  */
-import { readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { buildMonorepo, installMonorepo, tsc } from '../bench/type-checking/installed.js';
 import { packageOf, type Files, type Versions } from '../bench/type-checking/monorepo.js';
 import { exampleFilesOf } from '../docs/app-guides.js';
@@ -113,4 +113,31 @@ test.each(COMPILERS)('%s explains an unknown field in an index, an async apply, 
   expect(output).toContain(`Did you mean '"title"'?`);
   expect(output).toContain('A mutation cannot be async.');
   expect(output).toContain('To test for a row, use has().');
+}, INSTALL_MS);
+
+test('a web app and a phone app that pin two versions of React compile with the overrides of docs/large-apps.md', async () => {
+  const [, overrides = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(root, 'docs/large-apps.md'), 'utf8')) ?? [];
+  const other = new Workbench();
+  onTestFinished(() => other.close());
+  const mixed = await installMonorepo(other, (versions) => {
+    const files = guide(versions);
+    const shared = { '@oxbow/sdk': versions.sdk, '@bookings/app': 'workspace:*' };
+    const source = files['packages/user/src/index.ts'] ?? '';
+    return {
+      ...files,
+      ...packageOf('site', { ...shared, react: '19.3.1', 'react-dom': '19.3.1', uqr: '*' }, ['../guide']),
+      'packages/site/src/index.ts': source,
+      ...packageOf('phone', { ...shared, react: '19.1.0' }, ['../guide']),
+      'packages/phone/src/index.ts': source,
+    };
+  });
+  const build = () => tsc(other, mixed, 'typescript-7', '--build', '--force', 'packages/site', 'packages/phone');
+  await expect(build()).rejects.toThrow('#private');
+
+  appendFileSync(join(mixed, 'pnpm-workspace.yaml'), overrides);
+  await other.run(mixed, 'pnpm', 'install');
+  await build();
+  for (const name of ['site', 'phone']) {
+    expect(await other.run(mixed, process.execPath, `packages/${name}/dist/index.js`)).toBe('applied\nrejected\n');
+  }
 }, INSTALL_MS);
