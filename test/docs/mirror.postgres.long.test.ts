@@ -18,8 +18,10 @@ import { PostgresServer, query } from '../../packages/server/src/engine/postgres
 import { Nodes } from '../cluster/nodes.js';
 import { newFolder, oxbow, tokenFor } from '../mirror/site.js';
 
-/** The page, with each shell command on one line. */
-const page = readFileSync(new URL('../../docs/mirror.md', import.meta.url), 'utf8').replaceAll(/\\\n +/g, '');
+/** The guide and its reference, with each shell command on one line. */
+const page = ['mirror', 'reference/mirror']
+  .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8')).join('')
+  .replaceAll(/\\\n +/g, '');
 const START = 'Sync an existing table to devices';
 const sectionOf = (title: string): string => page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
 const filesIn = (text: string): Record<string, string> => Object.fromEntries(
@@ -126,7 +128,7 @@ test.concurrent('the shop takes an order offline, books it, and has a price chan
   const pool = new pg.Pool({ connectionString: url });
   const status = await mirrorStatus(pool, 'erp').finally(() => pool.end());
   expect(status.failures).toEqual([]);
-  for (const field of Object.keys(status)) expect(sectionOf('Run the mirror in production')).toContain(`\`${field}\``);
+  for (const field of Object.keys(status)) expect(sectionOf('The status of the mirror')).toContain(`\`${field}\``);
   backend.kill('SIGKILL');
   await query(url, /^drop schema .*/m.exec(page)?.[0] ?? '');
   expect(await query(url, 'select from pg_trigger where not tgisinternal')).toEqual([]);
@@ -170,7 +172,7 @@ test.concurrent('a release of the shop’s feed keeps the team’s values, and c
   await expect.poll(copies, { timeout: 60_000 }).toMatchObject([
     { state: 'checked', cents: 1, received }, { state: 'open', received }, { state: 'refused', received },
   ]);
-  await query(url, filesIn(sectionOf('From the devices to the database'))['backfill.sql'] ?? '');
+  await query(url, filesIn(sectionOf('Copy another field with the feed'))['backfill.sql'] ?? '');
   expect(await copies()).toMatchObject([{ cents: 1 }, { cents: 950 }, { cents: 950 }]);
 });
 
@@ -209,7 +211,7 @@ test.concurrent('init keeps odd names, changes nothing, and its schemas accept t
 test.concurrent('init follows the foreign keys, so that each store gets its rentals and payments', async (context) => {
   const { expect } = context;
   const url = await postgres.createDatabase();
-  const section = sectionOf('From the database to the devices');
+  const section = sectionOf('Take the space from a parent');
   await query(url, `${filesIn(section)['rentals.sql']}
     insert into store values (1, 'North'), (2, 'South'); insert into inventory values (7, 1);
     insert into rental values (8, 7); insert into payment values (9, 8, 2.50)`);

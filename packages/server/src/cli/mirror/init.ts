@@ -1,6 +1,6 @@
 /**
  * `oxbow mirror init` writes the three files that a mirror needs. The schemas describe the values
- * as `@oxbow/sdk/mirror` converts them (docs/mirror.md, "Values").
+ * as `@oxbow/sdk/mirror` converts them (docs/reference/mirror.md, "Values").
  */
 import { mirrorSql, type ReadTable } from '@oxbow/sdk/mirror';
 import { isReserved, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
