@@ -131,7 +131,7 @@ async function compiledForSvelte(): Promise<Mount> {
       entryPoints: [join(folder, 'main.svelte.ts')], outfile, bundle: true, format: 'esm',
       conditions: ['oxbow-source', 'production'], plugins: [sveltePlugin, withoutCore],
       // An alias is looked up in the working folder, which may have an older Svelte.
-      alias: { svelte: 'svelte' }, absWorkingDir: process.env['OXBOW_OLDEST_PEERS'] ?? folder,
+      alias: { svelte: 'svelte' }, absWorkingDir: process.env['OXBOW_LIBRARIES'] ?? folder,
     });
     const { hooks, mountWith } = await import(/* @vite-ignore */ outfile);
     return mountWith(withGetters(hooks, 'current'));

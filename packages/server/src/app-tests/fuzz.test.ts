@@ -1,6 +1,6 @@
 import { defineApp, mutation, reject, table, unchecked, withServerRules, type ReadTx, type Tx } from '@oxbow/sdk';
 import { textMutation, textOf, textTable } from '@oxbow/sdk/text';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isAtLength, runs as briefly, SEED as seed } from '../../../../test/chance.js';
 import { fuzz, textEdits, type CommittedUpdate } from './index.js';

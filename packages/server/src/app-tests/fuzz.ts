@@ -91,15 +91,26 @@ export async function fuzz<A extends AppDefinition>(options: FuzzOptions<A>): Pr
   await play(scenario, []);
 
   let shortest: Played | undefined;
+  // Version 5 of fast-check has no `check`, and `assert` tells these two only as text.
+  let numRuns = 0;
+  let thrown: { readonly error: unknown } | undefined;
   const property = fc.asyncProperty(histories(fc, options, users.length), async (steps) => {
-    const played = await playTwice(scenario, steps);
+    if (shortest === undefined && thrown === undefined) numRuns += 1;
+    const played = await playTwice(scenario, steps).catch((error: unknown) => {
+      thrown = { error };
+      throw error;
+    });
     if (played.fault === undefined) return true;
     if (played.lines.length <= (shortest?.lines.length ?? Infinity)) shortest = played;
     return false;
   });
-  const { failed, numRuns, errorInstance } = await fc.check(property, { seed, numRuns: runs });
-  if (!failed) return;
-  if (shortest?.fault === undefined) throw errorInstance;
+  await fc.assert(property, { seed, numRuns: runs }).catch((error: unknown) => {
+    thrown ??= { error };
+  });
+  if (shortest?.fault === undefined) {
+    if (thrown !== undefined) throw thrown.error;
+    return;
+  }
   const { lines, fault: { message, cause } } = shortest;
   const history = lines.map((line, index) => `  ${index + 1}. ${line}`).join('\n');
   throw new OxbowError(

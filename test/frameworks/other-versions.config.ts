@@ -1,14 +1,14 @@
-/** Makes tests import the libraries in the folder OXBOW_OLDEST_PEERS instead of our own. */
+/** Makes tests import the libraries in the folder OXBOW_LIBRARIES instead of our own. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 
-const manifest = join(process.env['OXBOW_OLDEST_PEERS'] ?? '', 'package.json');
+const manifest = join(process.env['OXBOW_LIBRARIES'] ?? '', 'package.json');
 const names = Object.keys(JSON.parse(readFileSync(manifest, 'utf8')).dependencies);
 
 export default defineConfig({
   plugins: [{
-    name: 'oldest-peers',
+    name: 'other-versions',
     enforce: 'pre',
     resolveId(id) {
       return names.some((name) => `${id}/`.startsWith(`${name}/`)) ? this.resolve(id, manifest) : null;
