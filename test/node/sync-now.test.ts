@@ -1,6 +1,6 @@
 /** `replica.sync`, with a real server. */
 import { files } from '@oxbow/sdk/files';
-import { file, memory, openReplica, tabs } from '@oxbow/sdk/node';
+import { file, memory, openReplica, server, tabs, type Transport } from '@oxbow/sdk/node';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { Stage } from '../stage/stage.js';
@@ -67,6 +67,26 @@ describe('sync', () => {
     await expect(ann.sync()).rejects.toMatchObject(incomplete('not-connected'));
     await stage.restart();
     expect(await synced).toEqual({ rejected: [] });
+  });
+
+  test('waits for a server that asks it to come back later', async () => {
+    const stage = await Stage.start(app);
+    const plain = server(stage.url, { token: 'ann' });
+    let refusals = 0;
+    const busyOnce: Transport = {
+      ...plain,
+      connect: (events, address) => plain.connect({
+        ...events,
+        received: (frame) => events.received(
+          refusals++ > 0 ? frame : JSON.stringify({ kind: 'fail', code: 'busy', message: 'Later.', retryMs: 50 })),
+      }, address),
+    };
+    const ann = await openReplica({ app, storage: memory(), sync: [busyOnce], offline: true });
+    onTestFinished(() => ann.close());
+    await addTasks(ann, 'home', 'milk');
+    ann.goOnline();
+    expect(await ann.sync()).toEqual({ rejected: [] });
+    expect(refusals).toBeGreaterThan(1);
   });
 
   test('names a refused token, and succeeds as soon as the server accepts it', async () => {

@@ -14,9 +14,8 @@ const LASTING: ReadonlySet<string> = new Set([
   ...REFUSALS, 'access-ended', 'history-ahead', 'store-full', 'store-failed',
 ]);
 
-/** A pause that a server has asked for doesn't count. Its reason begins with an error code. */
-const isPausing = ({ state, reason = '' }: LinkHealth): boolean =>
-  state === 'waiting' && !/^[a-z]+(-[a-z]+)*: /.test(reason);
+/** A pause that a server has asked for is no failure, and must not be cut short. */
+const isPausing = ({ state, requested }: LinkHealth): boolean => state === 'waiting' && !requested;
 
 const NO_SERVER: Stall = {
   code: 'not-connected', message: 'This replica has no server. Add server(url) to its sync option.',

@@ -31,6 +31,7 @@ type State =
       /** How early the next attempt may come if something waits to be sent. */
       readonly soonestMs: number;
       readonly reason: string;
+      readonly requested?: true;
     }
   | {
       readonly kind: 'asking';
@@ -78,6 +79,8 @@ export interface LinkHealth {
   readonly via?: 'websocket' | 'http';
   /** Why the connection is not live, if that is known. */
   readonly reason?: string;
+  /** Set if the state is `waiting` because a server has asked for a pause. */
+  readonly requested?: true;
   /** The error code, if the server refused the connection. */
   readonly code?: string;
   /**
@@ -298,7 +301,9 @@ export class Session {
       }
       case 'waiting':
         if (this.#isResuming) return { transport, state: 'resuming' };
-        return { transport, state: 'waiting', reason: state.reason };
+        return {
+          transport, state: 'waiting', reason: state.reason, ...(state.requested && { requested: true }),
+        };
       case 'refused':
       case 'asking':
       case 'connecting':
@@ -724,6 +729,7 @@ export class Session {
       const { retryMs: pauseMs } = fail;
       if (isOfOneNode(code)) this.#lost(`${code}: ${message}`, now, { pauseMs });
       else this.#pause(`${code}: ${message}`, now, pauseMs);
+      if (this.#state.kind === 'waiting') this.#state = { ...this.#state, requested: true };
     } else {
       this.#drop(code);
       this.#refusal = { code, reason: message };
