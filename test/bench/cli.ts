@@ -10,6 +10,7 @@ import { measureCalls } from './calls.js';
 import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
+import { measureCommand } from './command.js';
 import { measureCore } from './core.js';
 import { measureEndToEnd } from './end-to-end.js';
 import { measureEngines } from './engines.js';
@@ -78,6 +79,7 @@ const benches: Readonly<Record<string, Bench>> = {
   queries: documented('queries', measureQueries),
   access: documented('access', measureAccess),
   calls: documented('calls', measureCalls),
+  command: (flags) => documented('command', (options) => measureCommand({ ...flags, ...options }))(flags),
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
   storm: (flags) => documented('storm', (options) => measureStorm({ ...flags, ...options }))(flags),
@@ -123,7 +125,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, command, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:
@@ -139,7 +141,7 @@ text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:
   --runs 3
-checkouts and phone also take:
+checkouts, command and phone also take:
   --before PATH    another checkout of this repository, which is built
 client also takes:
   --peers a,b      --metrics x,y

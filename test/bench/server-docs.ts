@@ -177,6 +177,10 @@ export const TABLES = {
     ['one row that grows with each token', 'tokens', 'row.kb'],
     ['the recipe', 'tokens', 'stream.kb'],
   ]],
+  command: [[
+    ['', 'Oxbow', 'bare Node', 'PouchDB', 'ratio to PouchDB'],
+    ['processor time, ms', 'oxbow.cpu_ms', 'node.cpu_ms', 'pouchdb.cpu_ms', ['oxbow.cpu_ms', 'pouchdb.cpu_ms']],
+  ]],
   queue: [[
     ['processor time of the device for a commit', '5,000 pending, µs', '200,000 pending, µs', 'ratio'],
     ...([['an ordinary app', 'plain'], ['an app with mutations over several spaces', 'joint']] as const)
