@@ -10,6 +10,7 @@ COPY --chown=node:node . .
 # The client for S3 is optional in the package. The image has it, in the version of the lock file.
 RUN npm ci --ignore-scripts \
  && node node_modules/typescript-7/bin/tsc --build --noCheck packages/server \
+ && node scripts/bundle-sdk.mjs \
  && node scripts/bundle-command.mjs \
  && npm pkg delete devDependencies --workspace packages/server \
  && npm pkg set 'dependencies.@aws-sdk/client-s3=*' --workspace packages/server \

@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { bundleCommand } from './bundle-command.mjs';
+import { bundleSdk } from './bundle-sdk.mjs';
 import { isInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -23,6 +24,7 @@ export async function buildPackage(folder) {
   }
   console.error('Compiling …');
   run(process.execPath, ['node_modules/typescript-7/bin/tsc', '--build', '--noCheck', folder], false);
+  bundleSdk();
   if (basename(folder) === 'server') bundleCommand();
   const [docs, copy] = [join(root, 'docs'), join(folder, 'docs')];
   // Leave a good copy alone: another process may be packing it.

@@ -2,34 +2,49 @@
 // server's hundreds of modules one by one than the server needs to start. Packages stay outside, so
 // that the command shares the SDK with the app, and an update of a library reaches it.
 import {
-  existsSync, mkdirSync, readdirSync, readFileSync, unlinkSync, writeFileSync,
+  existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const server = fileURLToPath(new URL('../packages/server', import.meta.url));
 
 export function bundleCommand() {
-  // Not an import: on a fresh clone, this file is loaded before the packages are installed.
-  const { buildSync } = createRequire(join(server, 'package.json'))('esbuild');
   // As deep in the package as src/host, because the server finds its package from there.
-  const outdir = join(server, 'dist/command');
-  const { outputFiles } = buildSync({
-    absWorkingDir: server,
+  writeBundle(server, 'dist/command', {
     // The command starts the other two, and looks for them beside itself.
     entryPoints: ['src/cli/main.ts', 'src/cli/processes/process.ts', 'src/store/lmdb/state-worker.ts'],
-    entryNames: '[name]', outdir, write: false,
+    entryNames: '[name]',
+  });
+}
+
+/**
+ * Bundles a package for Node into one of its folders, and deletes all other files there.
+ * @param {string} root @param {string} folder @param {import('esbuild').BuildOptions} options
+ */
+export function writeBundle(root, folder, options) {
+  // Not an import: on a fresh clone, this file is loaded before the packages are installed.
+  const { buildSync } = createRequire(join(server, 'package.json'))('esbuild');
+  const outdir = join(root, folder);
+  const { outputFiles } = buildSync({
+    ...options, absWorkingDir: root, outdir, write: false,
     bundle: true, splitting: true, packages: 'external', platform: 'node', format: 'esm', target: 'node20',
   });
-  mkdirSync(outdir, { recursive: true });
-  // Leave a good file alone: another process may be loading it.
-  for (const { path, text } of outputFiles) {
-    if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
+  for (const { path, text } of outputFiles) writeIfChanged(path, text);
+  for (const name of readdirSync(outdir, { recursive: true, encoding: 'utf8' })) {
+    const file = join(outdir, name);
+    if (statSync(file).isFile() && !outputFiles.some(({ path }) => path === file)) unlinkSync(file);
   }
-  for (const name of readdirSync(outdir)) {
-    if (!outputFiles.some(({ path }) => path === join(outdir, name))) unlinkSync(join(outdir, name));
-  }
+}
+
+/**
+ * Leaves a good file alone: another process may be loading it.
+ * @param {string} path @param {string} text
+ */
+export function writeIfChanged(path, text) {
+  mkdirSync(dirname(path), { recursive: true });
+  if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) bundleCommand();

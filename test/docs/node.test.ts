@@ -1,6 +1,10 @@
 /** Runs the programs of docs/node.md as real processes. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { followGuide } from './node-guide.js';
+import { root } from './examples.js';
+import { followGuide, page } from './node-guide.js';
 
 const QUIET = { code: 0, stdout: '', stderr: '' };
 
@@ -29,6 +33,19 @@ describe('the guide for Node programs has', () => {
     await stage.restart();
     expect(await run('tasks.js', 'sync')).toEqual(QUIET);
     expect(await titlesOnServer()).toEqual(['a', 'b', 'c']);
+  });
+
+  test.runIf(process.platform !== 'win32').each([['esm', 'mjs'], ['cjs', 'cjs']])('a tool that works as a bundle in the format %s', async (format, extension) => {
+    const { cwd, stage, run, titlesOnServer } = await followGuide();
+    const [, command = ''] = /^node_modules\/.bin\/esbuild (.*)$/m.exec(page) ?? [];
+    const args = command.replace('=esm', `=${format}`).replace('.mjs', `.${extension}`).split(' ');
+    const { stderr } = await promisify(execFile)(join(root, 'node_modules/.bin/esbuild'), args, { cwd });
+    expect(stderr).not.toMatch(/warning/i);
+    // Otherwise HTTP would stand in for a WebSocket that doesn't load.
+    await stage.restart({ websocketOnly: true });
+    expect(await run(`dist/tasks.${extension}`, 'add', 'a')).toMatchObject({ code: 0, stdout: 'Added: a\n' });
+    expect(await run(`dist/tasks.${extension}`, 'sync')).toEqual(QUIET);
+    expect(await titlesOnServer()).toEqual(['a']);
   });
 
   test('a service that follows the rows, and ends when it is told to', async () => {

@@ -1,21 +1,17 @@
 /** Everything that index.ts exports, and the drivers that only Node has. */
 import { mkdirSync } from 'node:fs';
-import http from 'node:http';
-import https from 'node:https';
 import { join } from 'node:path';
-import { WebSocket } from 'ws';
-import { keysFile } from './features/peers/drivers/keys-file.js';
-import { NodeWebRtc } from './features/peers/drivers/node-webrtc.js';
-import { ReplicaKeys } from './features/peers/drivers/replica-keys.js';
 import { zlibReader } from './drivers/transport/inflate-node.js';
 import { httpLinks } from './drivers/transport/transport-http.js';
-import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
+import {
+  socketTransport, type OpenSocket, type ServerOptions,
+} from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
-import { openPeers } from './features/peers/open-peers.js';
+import { keysFile } from './features/peers/drivers/keys-file.js';
 import type { Peers } from './features/peers/peers.js';
+import { loaded } from './host/on-demand.js';
 import type { IceServer } from './peers.js';
-import { OxbowError } from './protocol/index.js';
-import * as limits from './protocol/data/limits.js';
+import { errorMessage, OxbowError } from './protocol/index.js';
 
 export * from './index.js';
 export { file } from './drivers/storage/storage-file.js';
@@ -35,22 +31,37 @@ export function server(
   urls: string | readonly string[], options: ServerOptions = {},
 ): Transport {
   const withHttp = { ...options, loadHttp: async () => httpLinks };
-  return socketTransport(urls, withHttp, openSocket, zlibReader);
+  const transport = socketTransport(urls, withHttp, (...to) => openSocket(...to), zlibReader);
+  return {
+    ...transport,
+    connect(events, address) {
+      if (hasSockets) return transport.connect(events, address);
+      let isAbandoned = false;
+      let abandon: (() => void) | undefined;
+      void loadSockets().then(() => {
+        if (!isAbandoned) abandon = transport.connect(events, address);
+      });
+      return () => {
+        isAbandoned = true;
+        abandon?.();
+      };
+    },
+  };
 }
 
-/** On a dead connection, `ws` would keep the process alive for 30 s after the replica's `close`. */
-const SOCKET_CLOSE_MS = 500;
+let openSocket: OpenSocket;
+let hasSockets = false;
 
-function openSocket(url: string, protocol: string): WebSocket {
-  const options = {
-    maxPayload: limits.frameBytesMax,
-    perMessageDeflate: false,
-    handshakeTimeout: limits.connectTimeoutMs,
-    closeTimeout: SOCKET_CLOSE_MS,
-    // Without an agent, `ws` connects directly. These two follow `NODE_USE_ENV_PROXY`.
-    agent: /^wss:/i.test(url) ? https.globalAgent : http.globalAgent,
-  };
-  return new WebSocket(url, protocol, options);
+/** If `ws` is missing, each socket fails with that reason, and the replica falls back to HTTP. */
+async function loadSockets(): Promise<void> {
+  try {
+    ({ openSocket } = await import('./drivers/transport/socket-node.js'));
+  } catch (cause) {
+    openSocket = () => {
+      throw new Error(`the package ws does not load (${errorMessage(cause)})`);
+    };
+  }
+  hasSockets = true;
 }
 
 /** The options of {@link nodePeers}. */
@@ -88,19 +99,22 @@ export function nodePeers(folder: string, options: NodePeersOptions = {}): Peers
   const { port, host, addresses, iceServers = [] } = options;
   return {
     kind: 'peers',
-    open: (_storage, report, entropy) => openPeers(async () => {
-      const webRtc = await NodeWebRtc.load({ host, iceServers });
-      try {
-        mkdirSync(folder, { recursive: true, mode: 0o700 });
-      } catch (cause) {
-        throw new OxbowError('keys-unavailable', `Cannot make the folder '${folder}' for the keys. Check its path and its rights.`, { cause });
-      }
-      const keys = await ReplicaKeys.open(keysFile(join(folder, 'keys.json')), report);
-      const certificate = join(folder, 'certificate.pem');
-      return {
-        keys, sharedName: undefined, newConnection: () => webRtc.connection(),
-        port: port === undefined ? undefined : webRtc.fixedPort({ port, certificate, addresses }),
-      };
-    }, report, entropy),
+    async open(_storage, report, entropy) {
+      const part = await loaded('peers', import('./parts/node-peers.js'));
+      return part.openPeers(async () => {
+        const webRtc = await part.NodeWebRtc.load({ host, iceServers });
+        try {
+          mkdirSync(folder, { recursive: true, mode: 0o700 });
+        } catch (cause) {
+          throw new OxbowError('keys-unavailable', `Cannot make the folder '${folder}' for the keys. Check its path and its rights.`, { cause });
+        }
+        const keys = await part.ReplicaKeys.open(keysFile(join(folder, 'keys.json')), report);
+        const certificate = join(folder, 'certificate.pem');
+        return {
+          keys, sharedName: undefined, newConnection: () => webRtc.connection(),
+          port: port === undefined ? undefined : webRtc.fixedPort({ port, certificate, addresses }),
+        };
+      }, report, entropy);
+    },
   };
 }
