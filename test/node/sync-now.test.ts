@@ -89,6 +89,26 @@ describe('sync', () => {
     expect(refusals).toBeGreaterThan(1);
   });
 
+  test('waits for a server that closes a connection because it is still starting', async () => {
+    const stage = await Stage.start(app);
+    const plain = server(stage.url, { token: 'ann' });
+    let attempts = 0;
+    const startingOnce: Transport = {
+      ...plain,
+      connect(events, address) {
+        if (attempts++ > 0) return plain.connect(events, address);
+        const timer = setTimeout(() => events.closed('code 4000: server-starting'), 300);
+        return () => clearTimeout(timer);
+      },
+    };
+    const ann = await openReplica({ app, storage: memory(), sync: [startingOnce], offline: true });
+    onTestFinished(() => ann.close());
+    await addTasks(ann, 'home', 'milk');
+    ann.goOnline();
+    expect(await ann.sync()).toEqual({ rejected: [] });
+    expect(attempts).toBeGreaterThan(1);
+  });
+
   test('names a refused token, and succeeds as soon as the server accepts it', async () => {
     let isKnown = false;
     const authorize = (user = '') => (isKnown ? { user, spaces: ['home'] } : undefined);

@@ -14,8 +14,12 @@ const LASTING: ReadonlySet<string> = new Set([
   ...REFUSALS, 'access-ended', 'history-ahead', 'store-full', 'store-failed',
 ]);
 
-/** A pause that a server has asked for is no failure, and must not be cut short. */
-const isPausing = ({ state, requested }: LinkHealth): boolean => state === 'waiting' && !requested;
+/** How a server closes the connections that arrive before it is ready. */
+const STARTING = 'code 4000: server-starting';
+
+/** A pause that a server has asked for is no failure, and neither is its start. */
+const isPausing = ({ state, requested, reason }: LinkHealth): boolean =>
+  state === 'waiting' && !requested && reason !== STARTING;
 
 const NO_SERVER: Stall = {
   code: 'not-connected', message: 'This replica has no server. Add server(url) to its sync option.',
