@@ -58,7 +58,7 @@ export async function measureCommand(
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-command-'));
   async function run([name, { code, cwd }]: [string, Program], rows: number): Promise<number> {
     const args = ['--input-type=module', '-e', PRELUDE + code, join(folder, name), String(rows)];
-    // Without variables, because Node reads the certificates of `NODE_EXTRA_CA_CERTS` at each start.
+    // No variables, because Node reads the certificates of `NODE_EXTRA_CA_CERTS` at each start.
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd, env: {} });
     const { user, system } = JSON.parse(stdout) as NodeJS.CpuUsage;
     return (user + system) / 1_000;
