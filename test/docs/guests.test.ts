@@ -15,7 +15,7 @@ const pagesOf = (tx: object): string[] => Object(tx).page.all().map(({ text }: {
 async function start() {
   const project = newProject();
   const guide = Object({});
-  for (const code of examplesOf(readFileSync(join(root, 'docs/guests.md'), 'utf8'))) {
+  for (const code of examplesOf(readFileSync(join(root, 'docs/examples/guests.md'), 'utf8'))) {
     const name = /^\/\/ (\S+)\n/.exec(code)?.[1];
     if (name === undefined) continue;
     project.save(name, code);
