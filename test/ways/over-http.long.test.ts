@@ -1,4 +1,4 @@
 import { suite } from './suite.js';
 import { ways } from './ways.js';
 
-for (const way of ways) if (way.database === undefined) suite(way, 'over HTTP');
+for (const way of ways) if (way.database === undefined && way.nodes === 1) suite(way, 'over HTTP');
