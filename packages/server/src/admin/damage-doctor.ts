@@ -30,7 +30,8 @@ export function diagnoseDamage(
     if (setBack !== undefined) {
       const message = `Devices have commits of ${setBack} that '${node}' lacks, so the server seems to run on older or empty data, ` +
         'as after a disk snapshot or with a missing volume. These devices keep their rows and wait. Either bring back the right data, ' +
-        `or accept the present data with \`oxbow accept --recover ${isOnDatabase ? '--engine URL' : '--data FOLDER'}\`. See docs/recovery.md.`;
+        `or accept the present data with \`oxbow accept --recover ${isOnDatabase ? '--engine URL' : '--data FOLDER'}\`. ` +
+        'See docs/backup.md, "The server has gone back".';
       findings.push({ level: 'error', code: 'data-set-back', message });
     }
     for (const [code, problem] of Object.entries(RELEASE_PROBLEMS)) {
