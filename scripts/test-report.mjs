@@ -27,8 +27,10 @@ export default class TestReport {
     this.#running.add(module.relativeModuleId);
   }
 
-  onTestCaseResult() {
+  /** @param {import('vitest/node').TestCase} test */
+  onTestCaseResult(test) {
     this.#signOfLife?.refresh();
+    if (test.result().state === 'failed') printEarly(failureOf(test));
   }
 
   /** @param {import('vitest/node').TestModule} module */
@@ -38,17 +40,15 @@ export default class TestReport {
     const tests = (state) => [...module.children.allTests(state)];
     const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
     const failedSuites = [module, ...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
+    const ofSuites = failedSuites.map((suite) => described(suite === module ? file : `${file} > ${suite.fullName}`, suite.errors()));
+    ofSuites.forEach(printEarly);
     write({
       file,
       project: module.project.name,
       ms: Math.round(prepareDuration + setupDuration + collectDuration + duration),
       processorMs: module.meta().processorMs,
       passed: tests('passed').length,
-      failures: [
-        ...failedSuites.map((suite) => described(suite === module ? file : `${file} > ${suite.fullName}`, suite.errors())),
-        ...tests('failed').map((test) =>
-          described(`${file} > ${test.fullName} (${Math.round(test.diagnostic()?.duration ?? 0)} ms)`, test.result().errors)),
-      ],
+      failures: [...ofSuites, ...tests('failed').map(failureOf)],
       // Vitest skips the tests of a suite whose `beforeAll` has failed.
       skipped: failedSuites.length > 0 ? [] : tests('skipped').map((test) => `${file} > ${test.fullName}`),
     });
@@ -65,10 +65,20 @@ export default class TestReport {
 }
 
 /** @param {FileReport} report */
-function write(report) {
-  appendFileSync(process.env.OXBOW_REPORT, `${JSON.stringify(report)}\n`);
-  // Vitest explains failures only at its end, which in a long run can be an hour later.
-  if (process.env.OXBOW_TESTS === 'all') for (const failure of report.failures) console.log(failure);
+const write = (report) => appendFileSync(process.env.OXBOW_REPORT, `${JSON.stringify(report)}\n`);
+
+/**
+ * Vitest explains failures only at its end, which in a long run can be an hour later.
+ * @param {string} failure
+ */
+function printEarly(failure) {
+  if (process.env.OXBOW_TESTS === 'all') console.log(failure);
+}
+
+/** @param {import('vitest/node').TestCase} test */
+function failureOf(test) {
+  const ms = Math.round(test.diagnostic()?.duration ?? 0);
+  return described(`${test.module.relativeModuleId} > ${test.fullName} (${ms} ms)`, test.result().errors);
 }
 
 /**
