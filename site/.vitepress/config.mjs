@@ -42,7 +42,7 @@ export default defineConfig({
     },
   },
   transformPageData: ({ relativePath, frontmatter }) => {
-    if (/^api\/.*\//.test(relativePath)) frontmatter.pageClass = 'api';
+    if (/^api\/(?!README)/.test(relativePath)) Object.assign(frontmatter, { pageClass: 'api', outline: 2 });
   },
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {

@@ -31,8 +31,8 @@ function processTerm(word) {
 function boostDocument(id, term, { title, titles }) {
   const isPageTitle = titles.length === 0;
   if (term.startsWith('#')) {
-    // The name of an export leads to its page, and a code, flag or metric to the page that lists it.
-    if (isPageTitle && term === `#${title.replace('()', '').toLowerCase()}`) return 20;
+    // The name of an export leads to its section, and a code, flag or metric to the page that lists it.
+    if (id.includes('/api/') && term === `#${title.replace(/^\w+ |\(\)$/g, '').toLowerCase()}`) return 20;
     if (/[-_]/.test(term) && /\/(errors|server-errors|flags|metrics)\.html/.test(id)) return 10;
   }
   const isForContributors = /\/(source|internals|decisions)\//.test(id);

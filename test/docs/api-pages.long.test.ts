@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { anchorsIn } from './anchors.js';
 import type { Gaps } from './api-gaps.js';
 import { pagesIn, writeApiPages } from './api-pages.js';
 import { EXAMPLE_COLUMNS } from './examples.js';
@@ -32,7 +33,17 @@ test('every interface that the API mentions has a page, except for the listed on
 
 test('the examples of the API reference fit the column of the site', () => {
   const examples = pagesIn(written).flatMap((page) =>
-    [...read(written, page).matchAll(/^#+ Examples?\n\n```\w+\n([\s\S]*?)^```/gm)].map(([, code = '']) => code));
+    [...read(written, page).matchAll(/^\*\*Examples?\*\*\n\n```\w+\n([\s\S]*?)^```/gm)].map(([, code = '']) => code));
   expect(examples.length).toBeGreaterThan(50);
   expect(examples.flatMap((code) => code.split('\n')).filter((line) => line.length > EXAMPLE_COLUMNS)).toEqual([]);
+});
+
+test('no two headings of a page have the same anchor, and each link leads to one', () => {
+  const anchors = new Map(pagesIn(written).map((page) => [page, anchorsIn(read(written, page))]));
+  for (const [page, own] of anchors) {
+    expect(own.filter((anchor, index) => own.indexOf(anchor) !== index), page).toEqual([]);
+    const broken = [...read(written, page).matchAll(/\]\(([\w-]+\.md)?#([^)]+)\)/g)]
+      .filter(([, target = page, anchor = '']) => !anchors.get(target)?.includes(anchor));
+    expect(broken.map(([link]) => link), page).toEqual([]);
+  }
 });

@@ -7,6 +7,7 @@ import {
   ReflectionKind, TSConfigReader, type TypeDocOptions, UnknownType,
 } from 'typedoc';
 import type { PluginOptions } from 'typedoc-plugin-markdown';
+import { joinedExports } from './api-entry-page.js';
 import { type Gaps, gapsIn } from './api-gaps.js';
 import { linked, linkToPage } from './api-links.js';
 import { tableOf } from './table.js';
@@ -21,7 +22,7 @@ const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk', 
 /** What each entry is for, and the page of the manual that teaches it. */
 const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>> = {
   '@oxbow/sdk': ['Define an app, open a replica, and read and write its spaces', 'app.md'],
-  '@oxbow/sdk/node': ['Everything in the main entry, plus storage, sockets and peers for Node', 'replica.md'],
+  '@oxbow/sdk/node': ['Everything in the main entry, plus storage, sockets and peers for Node', 'node.md'],
   '@oxbow/sdk/sqlite': ['Store a replica in SQLite, for native apps', 'phones.md'],
   '@oxbow/sdk/storage': ['Write a storage driver of your own', 'reference/platforms.md'],
   '@oxbow/sdk/peers': ['Sync directly between browsers', 'peers.md'],
@@ -66,7 +67,6 @@ const SHORT_TYPES = new Map([
 ]);
 
 const LAYOUT: Partial<PluginOptions> = {
-  pageTitleTemplates: { member: ({ name }) => name.replace(/\\<.*/, '') }, indexFormat: 'table',
   hidePageHeader: true, hideBreadcrumbs: true, useCodeBlocks: true,
   parametersFormat: 'table', interfacePropertiesFormat: 'table', classPropertiesFormat: 'table',
   typeAliasPropertiesFormat: 'table', propertyMembersFormat: 'table', typeDeclarationFormat: 'table',
@@ -84,7 +84,7 @@ const pageOf = (entry: string): string => entry.replace('@oxbow/', '').replaceAl
 export const pagesIn = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.md')).sort();
 
-/** Replaces the folder with a page for each export, and returns what the reference is missing. */
+/** Replaces the folder with a page for each entry, and returns what the reference is missing. */
 export async function writeApiPages(out: string): Promise<Gaps> {
   const entries = ['sdk', 'server'].flatMap(entriesOf).filter(({ name }) => !FOR_THE_SERVER.includes(name));
   const options: TypeDocOptions = {
@@ -109,10 +109,10 @@ export async function writeApiPages(out: string): Promise<Gaps> {
   await typedoc.generateOutputs(project);
   for (const { name } of entries) {
     const folder = join(out, pageOf(name));
-    for (const file of pagesIn(folder)) {
-      const path = join(folder, file);
-      writeFileSync(path, finished(readFileSync(path, 'utf8'), name, file === 'README.md'));
-    }
+    const exports = pagesIn(folder).filter((file) => file !== 'README.md')
+      .map((file) => [`${pageOf(name)}/${file}`, readFileSync(join(folder, file), 'utf8')] as const);
+    writeFileSync(`${folder}.md`, entryPage(name, exports));
+    rmSync(folder, { recursive: true });
   }
   writeFileSync(join(out, 'README.md'), overview());
   return gaps;
@@ -159,14 +159,16 @@ function topicOf(entry: string): readonly [purpose: string, guide: string] {
   return topic;
 }
 
-/** Gives a page of TypeDoc its links to the manual, and drops the parts that say nothing. */
-function finished(page: string, entry: string, isIndex: boolean): string {
+/** Joins TypeDoc's pages without the parts that say nothing, and links them to the manual. */
+function entryPage(entry: string, exports: readonly (readonly [path: string, page: string])[]): string {
   const [purpose, guide] = topicOf(entry);
-  const toDocs = isIndex ? '../../' : '../../../';
-  const text = linked(page.replace(REPEATED, '').replace(TYPE_PARAMETERS, ''), toDocs);
-  return text.replace(/^# .*/, (title) => (isIndex
-    ? `# \`${entry}\`\n\n${purpose}. For a guide, see ${linkToPage(guide, toDocs)}.`
-    : `${title}\n\nExported by [\`${entry}\`](../README.md).`));
+  const shortened = exports.map(([path, page]) =>
+    [path, page.replace(REPEATED, '').replace(TYPE_PARAMETERS, '')] as const);
+  return `# \`${entry}\`
+
+${purpose}. For a guide, see ${linkToPage(guide, '../')}.
+
+${linked(joinedExports(new Map(shortened)), '../')}`;
 }
 
 function entriesOf(folder: string): { name: string; file: string }[] {
@@ -180,7 +182,7 @@ function entriesOf(folder: string): { name: string; file: string }[] {
 
 function overview(): string {
   const rows = Object.entries(TOPICS).map(([name, [purpose, guide]]) =>
-    [`[\`${name}\`](${pageOf(name)}/README.md)`, purpose, linkToPage(guide, '../')]);
+    [`[\`${name}\`](${pageOf(name)}.md)`, purpose, linkToPage(guide, '../')]);
   const forTheServer = FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ');
   return `# API
 

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { anchorsIn } from './anchors.js';
 import { errorCodes } from './error-codes.js';
 import { generatedPages } from './generated-pages.js';
 
@@ -13,7 +14,7 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: root })
   .toString().split('\n').filter((file) => file !== '' && existsSync(join(root, file)));
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
-/** TypeDoc decides the layout and the anchors of docs/api. */
+/** TypeDoc decides the layout of docs/api, and api-pages.long.test.ts checks its links. */
 const pages = tracked.filter((file) => file.endsWith('.md') && !file.startsWith('docs/api/'));
 const sources = tracked.filter((file) =>
   /^packages\/[^/]+\/src\/.*\.tsx?$/.test(file) && !/\.test(-d)?\.ts|\/testing\//.test(file));
@@ -39,13 +40,7 @@ test('no table in the docs has a long text in a cell', () => {
   expect(wordy).toEqual([]);
 });
 
-/**
- * Returns the anchors that GitHub gives to the headings of a page, so that links can point to them.
- */
-function anchorsOf(page: string): string[] {
-  return prose(page).filter((line) => /^#+ /.test(line)).map((line) => line
-    .replace(/^#+ /, '').toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-'));
-}
+const anchorsOf = (page: string): string[] => anchorsIn(read(page));
 
 test('every link in the docs to a section leads to a heading', () => {
   const broken = pages.flatMap((page) =>

@@ -17,7 +17,7 @@ const chromium = findChromium();
 /** Single words, each with the page that must be the first hit. */
 const WORDS = [
   ['backup', 'backup'], ['permissions', 'rights'], ['migration', 'upgrades'], ['conflict', 'conflicts'],
-  ['openReplica', 'api/sdk/functions/openReplica'], ['MutationOptions', 'api/sdk/interfaces/MutationOptions'],
+  ['openReplica', 'api/sdk'], ['MutationOptions', 'api/sdk'],
 ] as const;
 
 /** What a new user might type, each with the page that must be among the first three hits. */
