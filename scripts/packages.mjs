@@ -14,6 +14,7 @@ try {
   const packed = readdirSync(folder);
   if (packed.length !== 2) throw new Error(`packed: ${packed.join(', ')}`);
   for (const file of packed) {
+    mustHaveNoTests(file);
     node(['node_modules/publint/src/cli.js', 'run', join(folder, file), '--strict']);
     // The packages contain ES modules only. Neither `require` nor old TypeScript versions that
     // ignore `exports` can load them.
@@ -28,6 +29,14 @@ function pack(name) {
   // On Windows npm is a script, and Node can start a script only through a shell.
   const env = { ...process.env, npm_config_pack_destination: folder };
   mustEnd(spawnSync('npm pack --silent', { cwd: join(root, 'packages', name), env, encoding: 'utf8', shell: true }), ['pack']);
+}
+
+function mustHaveNoTests(file) {
+  const listed = spawnSync('tar', ['-tzf', file], { cwd: folder, encoding: 'utf8' });
+  mustEnd(listed, ['tar']);
+  const ofTests = listed.stdout.split(/\r?\n/)
+    .filter((path) => /\.test[.-]|\/testing\//.test(path) || (path.startsWith('package/src/') && !/\.tsx?$/.test(path)));
+  if (ofTests.length > 0) throw new Error(`${file} has tests or their data: ${ofTests.join(', ')}`);
 }
 
 function node(args) {
