@@ -9,7 +9,8 @@ const read = (page) => readFileSync(new URL(`../pages/${page}.md`, import.meta.u
 
 /** The parts of the manual that a newcomer doesn't need yet. */
 const COLLAPSED = [
-  'Connect your backend', 'Reference', 'Run a server', 'Scale and repair', 'Reference for operators', 'Contribute',
+  'Choose your framework', 'Connect your backend', 'Run a server', 'Previews', 'Examples', 'Reference',
+  'Reference for operators', 'Contribute',
 ];
 
 /** The sidebar is made from the page with the contents. */

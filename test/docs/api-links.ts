@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { errorCodes } from './error-codes.js';
 
 const contents = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8');
-const titles = new Map([...contents.matchAll(/^\| \[(.*?)\]\((.*?)\) \|/gm)].map(([, title, page]) => [page, title]));
+const titles = new Map([...contents.matchAll(/^- \[(.*?)\]\((.*?)\)$/gm)].map(([, title, page]) => [page, title]));
 
 const REJECTIONS = 'errors.md#rejection-codes';
 

@@ -20,8 +20,8 @@ export function llmsPage(): string {
   const contents = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8');
   const lines = contents.split('\n').flatMap((line) => {
     if (line.startsWith('## ')) return ['', line, ''];
-    const [, title, page, topic] = /^\| \[(.*?)\]\((.*?)\) \| (.*) \|$/.exec(line) ?? [];
-    return page === undefined ? [] : [`- [${title}](${posix.join('docs', page)}): ${topic}`];
+    const [, title, page] = /^- \[(.*?)\]\((.*?)\)$/.exec(line) ?? [];
+    return page === undefined ? [] : [`- [${title}](${posix.join('docs', page)})`];
   });
   return `# Oxbow\n\n> ${[summary, ...more, RULES].join('\n\n')}\n${lines.join('\n')}\n`;
 }
