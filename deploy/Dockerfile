@@ -1,4 +1,4 @@
-# The server without an app. docs/deploy.md says how to add yours. In the root of the repository:
+# The server without an app. docs/operate/deploy.md says how to add yours. In the root of the repository:
 #
 #   docker build -f deploy/Dockerfile -t oxbow .
 

@@ -1,7 +1,7 @@
 // Servers log JSON for machines, but a person is reading the terminal of a demo.
 import { readFileSync } from 'node:fs';
 
-const manual = readFileSync(new URL('../docs/log-events.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../docs/reference/log-events.md', import.meta.url), 'utf8');
 /** What each event means, without the links of the manual. Not every event has a message. */
 const MEANINGS = new Map([...manual.matchAll(/^\| `([\w-]+)` \|[^|]*\| (.*) \|\r?$/gm)].map(([, event, meaning]) =>
   [event, meaning.replace(/ \[How to fix it\].*/, '').replace(/\[([^\]]*)\]\([^)]*\)/g, '$1')]));

@@ -50,7 +50,7 @@ export function withVersion(folder, version) {
     raise(lock.packages[place]);
   }
   texts.set('package-lock.json', json(lock));
-  for (const file of ['deploy/helm/oxbow/Chart.yaml', 'docs/installing.md']) {
+  for (const file of ['deploy/helm/oxbow/Chart.yaml', 'docs/start/installing.md']) {
     texts.set(file, read(file).replaceAll(former, version));
   }
   return texts;

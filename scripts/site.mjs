@@ -14,12 +14,14 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const site = join(root, 'site');
 const pages = join(site, 'pages');
 const args = process.argv.slice(2);
+const HOME = 'site/index.md';
 const IMAGE = /\.(png|svg)$/;
 /** Code is matched first, so that nothing in it counts as a link. */
 const CODE_OR_LINK = /^```[\s\S]*?^```|\[((?:[^\][]|\[[^\]]*\])*)\]\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/gm;
 
 /** Where a file of the repository is in the site. */
 function placeOf(file) {
+  if (file === HOME) return 'index.md';
   if (file.startsWith('docs/')) return file.slice('docs/'.length);
   return `source/${file}${file.endsWith('.md') || IMAGE.test(file) ? '' : '.txt'}`;
 }
@@ -27,7 +29,7 @@ function placeOf(file) {
 async function copyPages() {
   await rm(pages, { recursive: true, force: true });
   const files = new Set(readdirSync(join(root, 'docs'), { recursive: true })
-    .map((file) => `docs/${file.replaceAll('\\', '/')}`).filter((file) => statSync(join(root, file)).isFile()));
+    .map((file) => `docs/${file.replaceAll('\\', '/')}`).filter((file) => statSync(join(root, file)).isFile())).add(HOME);
   for (const file of files) {
     const place = placeOf(file);
     if (!file.endsWith('.md')) {
@@ -37,7 +39,7 @@ async function copyPages() {
     const text = readFileSync(join(root, file), 'utf8').replace(CODE_OR_LINK, (all, label, path, anchor = '') => {
       if (path === undefined) return all;
       const named = posix.join(posix.dirname(file), path);
-      const target = named === 'README.md' ? 'docs/index.md' : named;
+      const target = named === 'README.md' ? HOME : named;
       if (statSync(join(root, target)).isDirectory()) return label;
       files.add(target);
       return `[${label}](./${posix.relative(posix.dirname(place), placeOf(target))}${anchor})`;

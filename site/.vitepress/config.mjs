@@ -48,8 +48,8 @@ export default defineConfig({
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {
     nav: [
-      { text: 'Quick start', link: '/quick-start' },
-      { text: 'Tutorial', link: '/tutorial' },
+      { text: 'Quick start', link: '/start/quick-start' },
+      { text: 'Tutorial', link: '/start/tutorial' },
       { text: 'Manual', link: '/README' },
       { text: 'API', link: '/api/README', activeMatch: '^/api/' },
     ],

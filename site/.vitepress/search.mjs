@@ -38,7 +38,7 @@ function boostDocument(id, term, { title, titles }) {
   const isForContributors = /\/(source|internals|decisions)\//.test(id);
   const isListOfLinks = /^(API reference|Next steps)$/.test(title);
   if (id.includes('/api/') || isForContributors || isListOfLinks) return 0.2;
-  if (/\/(README|benchmarks(\/\w+)?|examples\/\w+|errors|server-errors|flags|glossary|log-events|metrics)\.html/.test(id)) return isPageTitle ? 0.6 : 0.2;
+  if (/\/(README|errors|(examples|reference)\/[\w/-]+)\.html/.test(id)) return isPageTitle ? 0.6 : 0.2;
   return isPageTitle ? 1.5 : 1;
 }
 

@@ -146,7 +146,7 @@ checkouts, command and phone also take:
 client also takes:
   --peers a,b      --metrics x,y
   --quiet 60       seconds to wait for a quiet machine before each figure
-  --write-docs     write docs/benchmarks.md and its chart from this run`);
+  --write-docs     write docs/reference/benchmarks.md and its chart from this run`);
   process.exit(values.help ? 0 : 2);
 }
 const metrics = await bench(values);

@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- client` compares Oxbow in a browser with Replicache, RxDB, PouchDB, Dexie,
  * TinyBase, Yjs, and IndexedDB itself. `--peers` chooses the libraries, `--metrics` what is
- * measured, and `--runs` how often. `--write-docs` writes docs/benchmarks.md and its chart from the
- * results.
+ * measured, and `--runs` how often. `--write-docs` writes docs/reference/benchmarks.md and its
+ * chart from the results.
  *
  * The libraries and the stores for cold opens stay in .tmp/bench. `--runs 0` only prepares them,
  * which takes minutes and needs no quiet machine.

@@ -1,11 +1,11 @@
 /**
- * Writes the summaries in docs/benchmarks.md and in the README. Their ratios come from the tables
- * of docs/benchmarks.md, so they follow whichever benchmark has run last.
+ * Writes the summaries in docs/reference/benchmarks.md and in the README. Their ratios come from
+ * the tables of docs/reference/benchmarks.md, so they follow whichever benchmark has run last.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { figureText } from './client/figure-text.js';
 
-export const PAGE = new URL('../../docs/benchmarks.md', import.meta.url);
+export const PAGE = new URL('../../docs/reference/benchmarks.md', import.meta.url);
 export const README = new URL('../../README.md', import.meta.url);
 
 interface Headline {
@@ -48,14 +48,17 @@ const HEADLINES: readonly Headline[] = [
   { what: 'processor time per commit, 64 writers', row: '64 writers: processor', ...ETCD },
 ];
 
-/** The runs of a benchmark can't show a smaller factor than this, as docs/benchmarks.md says. */
+/**
+ * The runs of a benchmark can't show a smaller factor than this, as docs/reference/benchmarks.md
+ * says.
+ */
 const NOISE = 1.3;
 /** A smaller factor would be printed as 1. */
 const ROUNDING = 1.05;
 
 const PLACE = /(?<=<!-- headlines -->)[^]*?(?=<!-- end -->)/;
 
-/** Saves a new text of docs/benchmarks.md, and brings both summaries up to date. */
+/** Saves a new text of docs/reference/benchmarks.md, and brings both summaries up to date. */
 export function writePage(page: string): void {
   writeFileSync(PAGE, withHeadlines(page));
   writeFileSync(README, readmeWithHeadlines(readFileSync(README, 'utf8'), page));
@@ -66,7 +69,7 @@ export const withHeadlines = (page: string): string =>
 
 export function readmeWithHeadlines(readme: string, page: string): string {
   const headlines = HEADLINES.filter(({ isInReadme }) => isInReadme);
-  return readme.replace(PLACE, summaryOf(page, headlines, 'docs/benchmarks.md'));
+  return readme.replace(PLACE, summaryOf(page, headlines, 'docs/reference/benchmarks.md'));
 }
 
 function summaryOf(page: string, headlines: readonly Headline[], pathToPage: string): string {

@@ -21,7 +21,7 @@ test('the manual has one place for the tables of each benchmark of servers', () 
   expect(pageOf('locks').pathname).toMatch(/benchmarks\/backends.md$/);
 });
 
-test('the headline ratios of docs/benchmarks.md are those of its tables', () => {
+test('the headline ratios of docs/reference/benchmarks.md are those of its tables', () => {
   const page = readFileSync(PAGE, 'utf8');
   const [headlines] = page.split('<!-- end -->');
   expect(headlines).not.toContain('–');

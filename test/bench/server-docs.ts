@@ -1,7 +1,7 @@
 /**
- * Writes the tables of docs/benchmarks.md and docs/benchmarks. Each benchmark but `client` has a
- * place there, between `<!-- bench NAME -->` and `<!-- end -->`. The text around these places is
- * written by hand, and holds no results.
+ * Writes the tables of docs/reference/benchmarks.md and of its folder. Each benchmark but
+ * `client` has a place there, between `<!-- bench NAME -->` and `<!-- end -->`. The text around
+ * these places is written by hand, and holds no results.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';

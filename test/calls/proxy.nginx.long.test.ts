@@ -1,4 +1,6 @@
-/** Every route for clients behind nginx, with the configuration that docs/server.md prints. */
+/**
+ * Every route for clients behind nginx, with the configuration that docs/operate/server.md prints.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -34,7 +36,7 @@ async function behindNginx() {
   const { cert, key } = authority.issue('sync.example');
   writeFileSync(stage.path('fullchain.pem'), cert);
   writeFileSync(stage.path('privkey.pem'), key);
-  const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/server.md', import.meta.url), 'utf8')) ?? [];
+  const [, printed = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../docs/operate/server.md', import.meta.url), 'utf8')) ?? [];
   expect(printed.match(/listen .*/g)).toEqual(['listen 443 ssl http2;']);
   const site = printed.replace('listen 443 ssl http2;', `listen 127.0.0.1:${port} ssl http2; listen 127.0.0.1:${plainPort};`)
     .replaceAll('/etc/ssl/sync.example/', '').replaceAll('127.0.0.1:8787', 'oxbow');

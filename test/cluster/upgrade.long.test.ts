@@ -1,8 +1,8 @@
 /**
- * A cluster of three nodes is updated to a newer version of its app. As docs/cluster.md says, one
- * node is updated after the other, and the leader last. Meanwhile, clients with the old version go
- * on writing. No update may fail, every row must be converted to the new version exactly once, and
- * at the end all nodes must have the same data.
+ * A cluster of three nodes is updated to a newer version of its app. As docs/operate/cluster.md
+ * says, one node is updated after the other, and the leader last. Meanwhile, clients with the old
+ * version go on writing. No update may fail, every row must be converted to the new version exactly
+ * once, and at the end all nodes must have the same data.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

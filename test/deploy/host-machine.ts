@@ -1,6 +1,6 @@
 /**
- * A machine on which a test follows docs/hosting.md. Its paths are in a temporary folder, and its
- * Caddy is real. There is no systemd, so this class starts what the installed units name.
+ * A machine on which a test follows docs/operate/hosting.md. Its paths are in a temporary folder,
+ * and its Caddy is real. There is no systemd, so this class starts what the installed units name.
  */
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { programPath } from '../../packages/server/src/engine/postgres/testing/p
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from '../install/programs.js';
 
-export const PAGE = readFileSync(join(root, 'docs/hosting.md'), 'utf8');
+export const PAGE = readFileSync(join(root, 'docs/operate/hosting.md'), 'utf8');
 
 /** The code blocks between this heading and the next one. */
 export function blocksOf(heading: string): string[] {

@@ -1,4 +1,6 @@
-/** What docs/deploy.md says about hosting services, as far as a local server can show it. */
+/**
+ * What docs/operate/deploy.md says about hosting services, as far as a local server can show it.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +11,7 @@ import { startServer } from '../../packages/server/src/cli/testing/server-proces
 import { app } from '../../packages/server/src/drivers/testing/test-app.js';
 
 const [JWT_SECRET, ADMIN_TOKEN] = ['j'.repeat(32), 'a'.repeat(32)];
-const printed = Object.fromEntries([...readFileSync('docs/deploy.md', 'utf8').matchAll(/^(OXBOW_\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
+const printed = Object.fromEntries([...readFileSync('docs/operate/deploy.md', 'utf8').matchAll(/^(OXBOW_\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
 
 test('a server takes its secrets from the environment, and shows strangers only its health', async () => {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-hosted-'));

@@ -1,4 +1,4 @@
-/** Follows docs/hosting.md from an empty machine to a restore, with people in browsers. */
+/** Follows docs/operate/hosting.md from an empty machine to a restore, with people in browsers. */
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,7 +22,7 @@ const [BUILD = '', SETTINGS = '', START = ''] = blocksOf('Install');
 const [RESTORE = '', START_AGAIN = '', END_THE_WAIT = ''] = blocksOf('Restore');
 const [, STATUS = ''] = START_AGAIN.split('\n');
 
-const chromium = chromiumFor('docs/hosting.md');
+const chromium = chromiumFor('docs/operate/hosting.md');
 let machine: HostMachine;
 let browser: Browser;
 let mailbox: Awaited<ReturnType<typeof startMailbox>>;

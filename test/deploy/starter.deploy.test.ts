@@ -1,4 +1,7 @@
-/** Checks the files with which docs/hosting.md runs the starter. No test here starts a server. */
+/**
+ * Checks the files with which docs/operate/hosting.md runs the starter. No test here starts a
+ * server.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

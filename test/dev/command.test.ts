@@ -39,7 +39,7 @@ test('oxbow dev starts with a broken app, serves it once it is corrected, and en
 
 test('oxbow dev runs the backend of the manual, and does not wait for one that ignores its signal', async () => {
   const { root, save } = newProject();
-  const manual = readFileSync(join(import.meta.dirname, '../../docs/dev-loop.md'), 'utf8');
+  const manual = readFileSync(join(import.meta.dirname, '../../docs/build/dev-loop.md'), 'utf8');
   save('backend.ts', /```ts\n(\/\/ backend\.ts.*?)```/s.exec(manual)?.[1] ?? '');
   save('app.ts', `import { defineApp } from '@oxbow/sdk';
     import { coordination } from '@oxbow/sdk/backend';

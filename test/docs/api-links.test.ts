@@ -13,7 +13,7 @@ test('a code with several meanings links to the rejection if an update is reject
 test.each([
   ['a value of a union that is named like an error', 'Why:\n\n- `no-answer`: it is silent.'],
   ['a word that is not an error code', 'Pass `read-your-writes`.'],
-  ['an example', '```ts\n// See docs/app.md and `bad-app`.\n```'],
+  ['an example', '```ts\n// See docs/build/app.md and `bad-app`.\n```'],
 ])('%s gets no link', (_, text) => {
   expect(linked(text, '')).toBe(text);
 });

@@ -21,40 +21,40 @@ const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk', 
 
 /** What each entry is for, and the page of the manual that teaches it. */
 const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>> = {
-  '@oxbow/sdk': ['Define an app, open a replica, and read and write its spaces', 'app.md'],
-  '@oxbow/sdk/node': ['Everything in the main entry, plus storage, sockets and peers for Node', 'node.md'],
-  '@oxbow/sdk/sqlite': ['Store a replica in SQLite, for native apps', 'phones.md'],
+  '@oxbow/sdk': ['Define an app, open a replica, and read and write its spaces', 'build/app.md'],
+  '@oxbow/sdk/node': ['Everything in the main entry, plus storage, sockets and peers for Node', 'backend/node.md'],
+  '@oxbow/sdk/sqlite': ['Store a replica in SQLite, for native apps', 'frameworks/phones.md'],
   '@oxbow/sdk/storage': ['Write a storage driver of your own', 'reference/platforms.md'],
-  '@oxbow/sdk/peers': ['Sync directly between browsers', 'peers.md'],
-  '@oxbow/sdk/group': ['Share spaces between devices without any server', 'groups.md'],
-  '@oxbow/sdk/pairing': ['Connect two devices with QR codes', 'peers.md'],
-  '@oxbow/sdk/workspaces': ['Add members, roles and invitation links', 'workspaces.md'],
-  '@oxbow/sdk/backend': ['Run jobs, locks, the change feed and reports in a backend', 'backends.md'],
-  '@oxbow/sdk/mirror': ['Sync the tables of your own PostgreSQL database', 'mirror.md'],
-  '@oxbow/sdk/files': ['Attach photos, PDFs and videos to rows', 'files.md'],
+  '@oxbow/sdk/peers': ['Sync directly between browsers', 'features/peers.md'],
+  '@oxbow/sdk/group': ['Share spaces between devices without any server', 'previews/groups.md'],
+  '@oxbow/sdk/pairing': ['Connect two devices with QR codes', 'features/peers.md'],
+  '@oxbow/sdk/workspaces': ['Add members, roles and invitation links', 'features/workspaces.md'],
+  '@oxbow/sdk/backend': ['Run jobs, locks, the change feed and reports in a backend', 'backend/backends.md'],
+  '@oxbow/sdk/mirror': ['Sync the tables of your own PostgreSQL database', 'backend/mirror.md'],
+  '@oxbow/sdk/files': ['Attach photos, PDFs and videos to rows', 'features/files.md'],
   '@oxbow/sdk/watch': ['Find out which rows have changed', 'reference/client.md'],
-  '@oxbow/sdk/search': ['Rank the results of a full-text search', 'search.md'],
-  '@oxbow/sdk/forms': ['Save only the fields that a user has changed', 'forms.md'],
-  '@oxbow/sdk/order': ['Let users reorder lists', 'lists.md'],
-  '@oxbow/sdk/calls': ['Run a query over HTTP, for example during server rendering', 'calls.md'],
-  '@oxbow/sdk/queries': ['Query spaces that are not open on the device', 'queries.md'],
-  '@oxbow/sdk/queries/react': ['Run a named query in a React component', 'queries.md'],
-  '@oxbow/sdk/offline': ['Keep spaces available offline without opening them', 'many-documents.md'],
-  '@oxbow/sdk/undo': ['Add an undo stack with redo', 'undo.md'],
-  '@oxbow/sdk/pages': ['Open server-rendered pages offline', 'offline-pages.md'],
-  '@oxbow/sdk/text': ['Let several people edit the same text', 'text.md'],
-  '@oxbow/sdk/text/react': ['Open a shared text in a React component', 'text.md'],
-  '@oxbow/sdk/text/codemirror': ['Edit a shared text in CodeMirror', 'text.md'],
-  '@oxbow/sdk/text/prosemirror': ['Edit a shared text in ProseMirror or Tiptap', 'text.md'],
-  '@oxbow/sdk/react': ['Use Oxbow from React components', 'react.md'],
-  '@oxbow/sdk/vue': ['Composables for Vue', 'vue.md'],
-  '@oxbow/sdk/svelte': ['Hooks for Svelte', 'svelte.md'],
-  '@oxbow/sdk/tanstack': ['Use spaces as TanStack DB collections', 'tanstack.md'],
-  '@oxbow/sdk/inspector': ['See what a replica holds and does', 'dev-loop.md'],
-  '@oxbow/server': ['Run the sync server inside your own program', 'embedding.md'],
-  '@oxbow/server/in-page': ['Run the server on the primary device of a group', 'groups.md'],
-  '@oxbow/server/testing': ['Test an app with a server and signed-in devices, or with a fuzzer', 'testing.md'],
-  '@oxbow/server/vite': ["Run the server inside Vite's dev server", 'dev-loop.md'],
+  '@oxbow/sdk/search': ['Rank the results of a full-text search', 'features/search.md'],
+  '@oxbow/sdk/forms': ['Save only the fields that a user has changed', 'build/forms.md'],
+  '@oxbow/sdk/order': ['Let users reorder lists', 'features/lists.md'],
+  '@oxbow/sdk/calls': ['Run a query over HTTP, for example during server rendering', 'backend/calls.md'],
+  '@oxbow/sdk/queries': ['Query spaces that are not open on the device', 'features/queries.md'],
+  '@oxbow/sdk/queries/react': ['Run a named query in a React component', 'features/queries.md'],
+  '@oxbow/sdk/offline': ['Keep spaces available offline without opening them', 'features/many-documents.md'],
+  '@oxbow/sdk/undo': ['Add an undo stack with redo', 'build/undo.md'],
+  '@oxbow/sdk/pages': ['Open server-rendered pages offline', 'frameworks/offline-pages.md'],
+  '@oxbow/sdk/text': ['Let several people edit the same text', 'features/text.md'],
+  '@oxbow/sdk/text/react': ['Open a shared text in a React component', 'features/text.md'],
+  '@oxbow/sdk/text/codemirror': ['Edit a shared text in CodeMirror', 'features/text.md'],
+  '@oxbow/sdk/text/prosemirror': ['Edit a shared text in ProseMirror or Tiptap', 'features/text.md'],
+  '@oxbow/sdk/react': ['Use Oxbow from React components', 'frameworks/react.md'],
+  '@oxbow/sdk/vue': ['Composables for Vue', 'frameworks/vue.md'],
+  '@oxbow/sdk/svelte': ['Hooks for Svelte', 'frameworks/svelte.md'],
+  '@oxbow/sdk/tanstack': ['Use spaces as TanStack DB collections', 'frameworks/tanstack.md'],
+  '@oxbow/sdk/inspector': ['See what a replica holds and does', 'build/dev-loop.md'],
+  '@oxbow/server': ['Run the sync server inside your own program', 'operate/embedding.md'],
+  '@oxbow/server/in-page': ['Run the server on the primary device of a group', 'previews/groups.md'],
+  '@oxbow/server/testing': ['Test an app with a server and signed-in devices, or with a fuzzer', 'build/testing.md'],
+  '@oxbow/server/vite': ["Run the server inside Vite's dev server", 'build/dev-loop.md'],
 };
 
 /** Members that only the SDK itself reads. Those in brackets are named by symbols. */
@@ -186,11 +186,11 @@ function overview(): string {
   const forTheServer = FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ');
   return `# API
 
-Most apps need only [ten functions](../core.md). This reference lists all exports by the path that you import them from.
+Most apps need only [ten functions](../start/core.md). This reference lists all exports by the path that you import them from.
 
 ${tableOf(['import', 'use it to', 'guide'], rows)}
 
-For the \`oxbow\` command, see [Commands and flags](../flags.md). For errors, see [Error codes](../errors.md).
+For the \`oxbow\` command, see [Commands and flags](../reference/flags.md). For errors, see [Error codes](../errors.md).
 
 ${wrapped(`The SDK's other entries are **internal**. They exist for \`@oxbow/server\`, and are not documented here: ${forTheServer}. If your app imports \`defineApp\`, \`table\` or \`mutation\` from \`@oxbow/sdk/model\`, that keeps working, but \`@oxbow/sdk\` exports the same functions and also loads on the server. \`@oxbow/sdk/internal\` can change in any version.`)}
 

@@ -1,4 +1,4 @@
-/** The example files of the guides that share the app of docs/app.md. */
+/** The example files of the guides that share the app of docs/build/app.md. */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 const PAGES = [
-  'app', 'examples/several-files', 'live-queries', 'reference/client', 'lists', 'conflicts',
-  'rights', 'replica', 'sign-in', 'providers',
+  'build/app', 'examples/several-files', 'build/live-queries', 'reference/client', 'features/lists', 'build/conflicts',
+  'build/rights', 'build/replica', 'build/sign-in', 'features/providers',
   ...['offline-reload', 'web-worker', 'crud', 'audit-log', 'encrypted-fields'].map((name) => `examples/${name}`),
 ];
 

@@ -1,5 +1,6 @@
 /**
- * Runs the examples of docs/app.md, and of the guides that build on it, as they are printed there.
+ * Runs the examples of docs/build/app.md, and of the guides that build on it, as they are printed
+ * there.
  */
 import { execFile } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';

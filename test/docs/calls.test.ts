@@ -1,4 +1,6 @@
-/** Runs the commands of docs/calls.md and the files of docs/examples/calls.md as printed. */
+/**
+ * Runs the commands of docs/backend/calls.md and the files of docs/examples/calls.md as printed.
+ */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +9,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = ['calls', 'examples/calls']
+const page = ['backend/calls', 'examples/calls']
   .map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
 
 test('the guide calls with curl, a webhook and an agent, and its rendered page goes on live', async () => {

@@ -36,7 +36,7 @@ const ofDevice = defineApp({
   mutations: { order: mutation({ apply: () => undefined }), reset: mutation({ apply: () => undefined }) },
 });
 
-const [BUNDLE = ''] = /^npx esbuild (.*\\\n)*.*/m.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
+const [BUNDLE = ''] = /^npx esbuild (.*\\\n)*.*/m.exec(readFileSync('docs/operate/deploy.md', 'utf8')) ?? [];
 
 test.each([
   ['its source', 'src/app.ts', []],

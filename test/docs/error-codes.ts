@@ -1,7 +1,7 @@
 /** Reads the error codes of the manual. A new code is one row on one of these two pages. */
 import { readFileSync } from 'node:fs';
 
-const PAGES = ['errors.md', 'server-errors.md'];
+const PAGES = ['errors.md', 'reference/server-errors.md'];
 
 export interface ErrorCode {
   readonly code: string;

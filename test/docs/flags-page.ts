@@ -1,4 +1,7 @@
-/** Returns the text of docs/flags.md. It is made from the definitions that `--help` prints. */
+/**
+ * Returns the text of docs/reference/flags.md. It is made from the definitions that `--help`
+ * prints.
+ */
 import type { Command, Option } from 'commander';
 import { oxbowCommand } from '../../packages/server/src/cli/main.js';
 import { tableOf } from './table.js';
@@ -6,8 +9,8 @@ import { wrapped } from './wrapped.js';
 
 export const flagsPage = (): string => `# Commands and flags
 
-\`oxbow COMMAND --help\` prints the same. [Running a server](server.md) and
-[A cluster](cluster.md) explain how the flags work together.
+\`oxbow COMMAND --help\` prints the same. [Running a server](../operate/server.md) and
+[A cluster](../operate/cluster.md) explain how the flags work together.
 
 Every flag can come from the environment variable beside it.
 

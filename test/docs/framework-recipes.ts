@@ -1,7 +1,7 @@
 /**
- * Turns a recipe of docs/frameworks.md into a project on disk, and bundles it with the framework's
- * own compiler. A project has the starter's app, the module that all recipes share, and the files
- * of one section.
+ * Turns a recipe of docs/frameworks/frameworks.md into a project on disk, and bundles it with the
+ * framework's own compiler. A project has the starter's app, the module that all recipes share, and
+ * the files of one section.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -17,8 +17,8 @@ const root = process.cwd();
 const read = (page: string): string => readFileSync(join(root, page), 'utf8');
 /** Each begins with its heading. A framework with a page of its own has only one. */
 const sections = [
-  ...['docs/frameworks.md', 'docs/examples/frameworks.md'].flatMap((page) => read(page).split(/^## /m)),
-  ...['docs/react.md', 'docs/vue.md', 'docs/svelte.md', 'docs/tanstack.md'].map((page) => read(page).slice('# '.length)),
+  ...['docs/frameworks/frameworks.md', 'docs/examples/frameworks.md'].flatMap((page) => read(page).split(/^## /m)),
+  ...['docs/frameworks/react.md', 'docs/frameworks/vue.md', 'docs/frameworks/svelte.md', 'docs/frameworks/tanstack.md'].map((page) => read(page).slice('# '.length)),
 ];
 
 /** An example whose first line is a comment with the name of its file. */

@@ -1,6 +1,6 @@
 /**
- * Runs the recipes of docs/frameworks.md as they are printed there, with the real libraries, in
- * Chromium and against a real server. Only the server's address is replaced.
+ * Runs the recipes of docs/frameworks/frameworks.md as they are printed there, with the real
+ * libraries, in Chromium and against a real server. Only the server's address is replaced.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -143,10 +143,10 @@ test('the code examples of the docs have no type errors', () => {
   expect(errors).toEqual([]);
 });
 
-/** Writes the files of docs/installing.md, and returns the path of its page. */
+/** Writes the files of docs/start/installing.md, and returns the path of its page. */
 function pageOfInstalling(): string {
   const folder = temporaryFolder();
-  for (const [, code = ''] of readFileSync('docs/installing.md', 'utf8').matchAll(/```tsx?\n([\s\S]*?)```/g)) {
+  for (const [, code = ''] of readFileSync('docs/start/installing.md', 'utf8').matchAll(/```tsx?\n([\s\S]*?)```/g)) {
     const name = /^\/\/ (\w+\.tsx?)/.exec(code)?.[1];
     if (name !== undefined) writeFileSync(join(folder, name), code);
   }

@@ -7,8 +7,8 @@ import { metricsPage } from './metrics-page.js';
 import { statusScriptModule } from './status-script.js';
 
 export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
-  ['llms.txt', llmsPage], ['docs/flags.md', flagsPage],
-  ['docs/metrics.md', metricsPage], ['deploy/monitoring/dashboard.json', dashboardJson],
-  ['docs/log-events.md', logEventsPage],
+  ['llms.txt', llmsPage], ['docs/reference/flags.md', flagsPage],
+  ['docs/reference/metrics.md', metricsPage], ['deploy/monitoring/dashboard.json', dashboardJson],
+  ['docs/reference/log-events.md', logEventsPage],
   ['packages/server/src/admin/status-page-script.ts', statusScriptModule],
 ];

@@ -1,4 +1,4 @@
-/** Runs the code and the advice of docs/guests.md against a real server. */
+/** Runs the code and the advice of docs/features/guests.md against a real server. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AppDefinition } from '@oxbow/sdk/model';

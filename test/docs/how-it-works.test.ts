@@ -1,4 +1,4 @@
-/** What docs/how-it-works.md says about two users who change one row if there is no check. */
+/** What docs/start/how-it-works.md says about two users who change one row if there is no check. */
 import { defineApp, mutation, table, unchecked, type Space } from '@oxbow/sdk';
 import { testServer } from '@oxbow/server/testing';
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,6 @@
-/** Follows "Set up an app from scratch" in docs/installing.md, in a folder outside the clone. */
+/**
+ * Follows "Set up an app from scratch" in docs/start/installing.md, in a folder outside the clone.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,7 +13,7 @@ import { findNode24 } from '../../scripts/node-24.mjs';
 import { quickStartFiles } from './quick-start.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(join(root, 'docs/installing.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/start/installing.md'), 'utf8');
 const run = promisify(execFile);
 
 const APP = quickStartFiles.get('src/app.ts') ?? '';
@@ -84,7 +86,7 @@ test('the app from scratch books a room, and its rule rejects or moves the next 
 
 test('the README and the first page of the site show the rule of the app from scratch', () => {
   expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(APP);
-  const [, shown = ''] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs/index.md'), 'utf8')) ?? [];
+  const [, shown = ''] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'site/index.md'), 'utf8')) ?? [];
   const bare = (code: string): string => code.replace(/\/\/.*|\s/g, '');
   expect(shown).toContain('check:');
   for (const field of shown.split(/^ {2}(?=\S)/m).slice(1)) expect(bare(APP)).toContain(bare(field).replace(/\}\);$/, ''));

@@ -1,4 +1,7 @@
-/** Runs the app that docs/large-apps.md prints. test/install/monorepo.long.test.ts compiles it. */
+/**
+ * Runs the app that docs/build/large-apps.md prints. test/install/monorepo.long.test.ts compiles
+ * it.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
@@ -6,7 +9,7 @@ import { testServer } from '@oxbow/server/testing';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { exampleFilesOf, writeExamples } from './app-guides.js';
 
-const folder = writeExamples(exampleFilesOf('large-apps'));
+const folder = writeExamples(exampleFilesOf('build/large-apps'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const { default: app } = await import(/* @vite-ignore */ join(folder, 'index.ts'));
 const { mustBeDistinct } = await import(/* @vite-ignore */ join(folder, 'distinct.ts'));

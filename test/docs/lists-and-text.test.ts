@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isAtLength } from '../chance.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = new Map(['search', 'text', 'examples/text', 'document-recipes'].flatMap((page) =>
+const files = new Map(['features/search', 'features/text', 'examples/text', 'examples/documents'].flatMap((page) =>
   [...readFileSync(join(root, `docs/${page}.md`), 'utf8').matchAll(/```tsx?\n(\/\/ (\w+\.tsx?)\n[\s\S]*?)```/g)]
     .map(([, code = '', name = '']) => [name, code] as const)));
 files.set('many-spaces.ts', searchOfManySpaces());
@@ -19,7 +19,7 @@ let folder: string;
 
 /** Completes the examples of "Search many spaces" with the app at the top of their page. */
 function searchOfManySpaces(): string {
-  const page = readFileSync(join(root, 'docs/search.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/features/search.md'), 'utf8');
   const [first = '', definition = '', call = ''] = [...page.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code);
   const [, beforeApp = '', fields = ''] = /^([\s\S]*)const app = defineApp\(\{([\s\S]*?)\n\}\);/.exec(first) ?? [];
   return `
@@ -60,7 +60,7 @@ test('the search of many spaces finds rows that are only on the server, and puts
 });
 
 test('the first example of the page on text shares a textarea with another user', async () => {
-  const page = readFileSync(join(root, 'docs/text.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/features/text.md'), 'utf8');
   const [app = '', editor = ''] = [...page.matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
   writeFileSync(join(folder, 'description.js'), app);
   writeFileSync(join(folder, 'first.mjs'), `

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
-const RULES = `- Before you write a mutation or a form, read [Common mistakes](docs/common-mistakes.md).
+const RULES = `- Before you write a mutation or a form, read [Common mistakes](docs/start/common-mistakes.md).
 - An app is one module, which the page and the server both load: \`defineApp({ name, version, tables, mutations })\`.
 - Write only through \`space.mutate.<name>(args)\`. It takes effect at once, and returns a receipt.
 - A mutation runs again, on the device and on the server. So it is synchronous, and uses neither the clock, nor

@@ -1,9 +1,9 @@
 /**
- * Returns the text of docs/log-events.md. The events and their levels come from the source of the
- * server, and their meanings from log-events.ts or docs/errors.md.
+ * Returns the text of docs/reference/log-events.md. The events and their levels come from the
+ * source of the server, and their meanings from log-events.ts or docs/errors.md.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorCodes } from './error-codes.js';
 import { logEvents } from './log-events.js';
@@ -15,7 +15,7 @@ const LEVELS = ['debug', 'info', 'warn', 'error'];
 
 export const logEventsPage = (): string => `# Log events
 
-Each line of the [server's log](monitoring.md#log) has a \`level\`, a \`time\` and an \`event\`. Event names
+Each line of the [server's log](../operate/monitoring.md#log) has a \`level\`, a \`time\` and an \`event\`. Event names
 stay the same in later versions. Most warnings and errors also have a \`message\` that says what went wrong
 and how to fix it. If an event is not listed here, it is an [error code](server-errors.md).
 
@@ -50,7 +50,11 @@ export function eventRows(
 
 function meaningOfCode(event: string): string | undefined {
   const row = errorCodes.find(({ code }) => code === event);
-  return row && `${row.meaning} [How to fix it](${row.link})`;
+  if (row === undefined) return undefined;
+  // The links of a row are relative to its own page.
+  const fromHere = (link: string): string => posix.relative('reference', link);
+  const meaning = row.meaning.replace(/(?<=\]\()[\w./-]+\.md/g, (page) => fromHere(posix.join(posix.dirname(row.link), page)));
+  return `${meaning} [How to fix it](${fromHere(row.link)})`;
 }
 
 function mustBeNone(what: string, events: readonly string[]): void {

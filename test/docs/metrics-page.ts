@@ -1,4 +1,7 @@
-/** Returns the text of docs/metrics.md, from the list that the server makes its metrics of. */
+/**
+ * Returns the text of docs/reference/metrics.md, from the list that the server makes its metrics
+ * of.
+ */
 import {
   METRIC_TOPICS, type Metric,
 } from '../../packages/server/src/drivers/process/metric-list.js';
@@ -7,7 +10,7 @@ import { tableOf } from './table.js';
 export const metricsPage = (): string => `# Metrics
 
 A server has these metrics at \`/metrics\`. Their names and meanings stay the same in later versions.
-[Monitoring](monitoring.md) has a dashboard and alerts for them.
+[Monitoring](../operate/monitoring.md) has a dashboard and alerts for them.
 
 Each process counts for itself, over all its partitions. With \`--processes\`, each value also has the
 label \`process\`. Besides these, there are the usual metrics of Node, such as

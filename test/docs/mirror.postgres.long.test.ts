@@ -1,4 +1,4 @@
-/** Runs the commands and files of docs/mirror.md as printed, and `oxbow mirror init`. */
+/** Runs the commands and files of docs/backend/mirror.md as printed, and `oxbow mirror init`. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { Nodes } from '../cluster/nodes.js';
 import { newFolder, oxbow, tokenFor } from '../mirror/site.js';
 
 /** The guide and its reference, with each shell command on one line. */
-const page = ['mirror', 'reference/mirror']
+const page = ['backend/mirror', 'reference/mirror']
   .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8')).join('')
   .replaceAll(/\\\n +/g, '');
 const START = 'Sync an existing table to devices';

@@ -1,4 +1,7 @@
-/** The programs of docs/node.md in a folder of their own, with the built packages and a server. */
+/**
+ * The programs of docs/backend/node.md in a folder of their own, with the built packages and a
+ * server.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,7 +13,7 @@ import { onTestFinished } from 'vitest';
 import { Stage } from '../stage/stage.js';
 import { examplesOf, root } from './examples.js';
 
-export const page = readFileSync(join(root, 'docs/node.md'), 'utf8');
+export const page = readFileSync(join(root, 'docs/backend/node.md'), 'utf8');
 
 export async function followGuide() {
   const cwd = mkdtempSync(join(tmpdir(), 'oxbow-node-guide-'));

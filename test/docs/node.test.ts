@@ -1,4 +1,4 @@
-/** Runs the programs of docs/node.md as real processes. */
+/** Runs the programs of docs/backend/node.md as real processes. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -56,7 +56,7 @@ test('every link in the docs to a section leads to a heading', () => {
 test('the contents of the manual list each of its pages', () => {
   const contentsOf = (page: string): string =>
     (/^docs\/(internals|decisions)\//.test(page) ? `${dirname(page)}/README.md` : 'docs/README.md');
-  const listed = pages.filter((page) => /^docs\/(.*\/)?[a-z-]+\.md$/.test(page) && page !== 'docs/index.md');
+  const listed = pages.filter((page) => /^docs\/(.*\/)?[a-z-]+\.md$/.test(page) );
   expect(listed.length).toBeGreaterThan(100);
   const unlisted = listed.filter((page) =>
     !read(contentsOf(page)).includes(`](${relative(dirname(contentsOf(page)), page)})`));
@@ -74,16 +74,16 @@ test('every page and section of the docs that a message or comment names exists'
 });
 
 test.each([
-  ['capacity', 'how-much-data'],
-  ['cluster', 'a-damaged-state-without-other-nodes'],
-  ['cluster', 'when-a-majority-is-lost'],
-  ['cluster', 'when-states-differ'],
-  ['erasing', 'on-a-database'],
-  ['postgres', 'damaged-data'],
-  ['presence', 'share-a-large-selection'],
-  ['server', 'behind-a-proxy'],
-  ['server', 'how-much-data'],
-  ['server', 'who-may-read-the-data'],
+  ['operate/capacity', 'how-much-data'],
+  ['operate/cluster', 'a-damaged-state-without-other-nodes'],
+  ['operate/cluster', 'when-a-majority-is-lost'],
+  ['operate/cluster', 'when-states-differ'],
+  ['operate/erasing', 'on-a-database'],
+  ['operate/postgres', 'damaged-data'],
+  ['features/presence', 'share-a-large-selection'],
+  ['operate/server', 'behind-a-proxy'],
+  ['operate/server', 'how-much-data'],
+  ['operate/server', 'who-may-read-the-data'],
 ])('docs/%s.md keeps the section %s, which a released message names', (page, anchor) => {
   expect(anchorsOf(`docs/${page}.md`)).toContain(anchor);
 });
@@ -126,7 +126,7 @@ test.each([
     commandsOf(page).filter((line) => pattern.test(line)).map((line) => `${page}: ${line}`))).toEqual([]);
 });
 
-test.each(['README.md', 'docs/quick-start.md', 'docs/starter.md', 'docs/installing.md'])(
+test.each(['README.md', 'docs/start/quick-start.md', 'docs/start/starter.md', 'docs/start/installing.md'])(
   'the commands of %s use no syntax that Windows PowerShell lacks',
   (page) => {
     expect(commandsOf(page)).not.toEqual([]);
@@ -135,7 +135,7 @@ test.each(['README.md', 'docs/quick-start.md', 'docs/starter.md', 'docs/installi
 );
 
 test('every metric that the docs name is in their reference', () => {
-  const known: readonly string[] = read('docs/metrics.md').match(/(?<=`)oxbow_\w+/g) ?? [];
+  const known: readonly string[] = read('docs/reference/metrics.md').match(/(?<=`)oxbow_\w+/g) ?? [];
   const unknown = pages.flatMap((page) => (read(page).match(/(?<=`(\w+\()?)oxbow_\w+(?=[`){])/g) ?? [])
     .filter((name) => !known.includes(name.replace(/_(sum|count|bucket)$/, ''))).map((name) => `${page}: ${name}`));
   expect(unknown).toEqual([]);
@@ -154,10 +154,10 @@ test('every documented error code is used in the source', () => {
 });
 
 test('docs/errors.md, which messages name, leads to the section of each code for operators', () => {
-  const pointers = [...read('docs/errors.md').matchAll(/\((server-errors\.md#.*?)\)([^.]*)/g)];
+  const pointers = [...read('docs/errors.md').matchAll(/\((reference\/server-errors\.md#.*?)\)([^.]*)/g)];
   const listed = pointers.flatMap(([, link = '', codes = '']) =>
     [...codes.matchAll(/`(.*?)`/g)].map(([, code]) => ({ code, link })));
-  expect(errorCodes.filter(({ link }) => link.startsWith('server-'))).toMatchObject(listed);
+  expect(errorCodes.filter(({ link }) => link.startsWith('reference/'))).toMatchObject(listed);
   const anchors = anchorsOf('docs/errors.md');
   expect(listed.filter(({ link }) => !anchors.includes(link.replace(/.*#/, '')))).toEqual([]);
 });

@@ -1,7 +1,8 @@
 /**
  * `npm run picture` takes screenshots of the real demos. In the first picture for the README, two
  * people book the same room while both are offline, and then go online. It has a version for light
- * and one for dark pages. The others show the inspector, for docs/dev-loop.md, and the cluster.
+ * and one for dark pages. The others show the inspector, for docs/build/dev-loop.md, and the
+ * cluster.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -167,9 +168,9 @@ const browser = await launchBrowser(chromium);
 try {
   for (const scheme of ['light', 'dark'] as const) {
     const panels = await scene(browser, pages.url, scheme);
-    await writeFile(`${docs}clash-${scheme}.png`, await composed(browser, panels, scheme));
+    await writeFile(`${docs}images/clash-${scheme}.png`, await composed(browser, panels, scheme));
   }
-  await writeFile(`${docs}inspector.png`, await inspectorScene(browser, pages.url));
+  await writeFile(`${docs}images/inspector.png`, await inspectorScene(browser, pages.url));
   for (const context of browser.contexts()) await context.close();
   await writeFile(`${docs}images/cluster-demo.png`, await clusterScene(browser, join(folder, 'cluster')));
 } finally {

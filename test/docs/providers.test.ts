@@ -1,4 +1,4 @@
-/** Tries each provider of docs/tokens.md with a local key set and tokens of its shape. */
+/** Tries each provider of docs/operate/tokens.md with a local key set and tokens of its shape. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,7 @@ const SHAPES: Record<string, [own: Record<string, unknown>, other: object]> = {
     { client_id: 'OTHER' }],
 };
 
-const rows = [...readFileSync('docs/tokens.md', 'utf8').matchAll(/^\| ([\w ]+) \| `https:.*?` \| `(.*?)` \| `(.*?)` \|/gm)]
+const rows = [...readFileSync('docs/operate/tokens.md', 'utf8').matchAll(/^\| ([\w ]+) \| `https:.*?` \| `(.*?)` \| `(.*?)` \|/gm)]
   .map(([, name = '', issuer, app]) => [name, `--issuer ${issuer} ${app}`] as const);
 const keys = { RS256: generateKeyPairSync('rsa', { modulusLength: 2_048 }), ES256: generateKeyPairSync('ec', { namedCurve: 'P-256' }) };
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-providers-'));
@@ -125,7 +125,7 @@ test('the server warns of a claim that names no app, and of a tag that may be me
 test.each([
   ['login_required', 401], ['invalid_grant', 401], ['missing_refresh_token', 401], ['timeout', undefined],
 ])("the manual's client for Auth0 gives the error %s the status %s", async (error, status) => {
-  const [code = ''] = /const SESSION_ENDED.*?^\}\);/ms.exec(readFileSync('docs/providers.md', 'utf8')) ?? [];
+  const [code = ''] = /const SESSION_ENDED.*?^\}\);/ms.exec(readFileSync('docs/features/providers.md', 'utf8')) ?? [];
   const auth0 = { getTokenSilently: () => Promise.reject(Object.assign(new Error(error), { error })) };
   const thrown = await runInNewContext(`${code} client.token()`, { app: {}, auth0, defineClient: Object }).catch(Object);
   expect([thrown.error, thrown.status]).toEqual([error, status]);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 type Page = 'quick-start' | 'starter';
 
 const textOf = (page: Page): string =>
-  readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../docs/start/${page}.md`, import.meta.url), 'utf8');
 
 export function filesOf(page: Page): Map<string, string> {
   const examples = [...textOf(page).matchAll(/```tsx?\n\/\/ (\S+)\n(.*?)```/gs)];

@@ -1,4 +1,7 @@
-/** Runs the recipes of docs/debugging.md with Sentry's SDKs, and a transport that sends nothing. */
+/**
+ * Runs the recipes of docs/build/debugging.md with Sentry's SDKs, and a transport that sends
+ * nothing.
+ */
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,7 +44,7 @@ console.log(JSON.stringify(events));`;
 
 test.each(['node', 'browser'] as const)('@sentry/%s gets the line that threw, once, and no arguments', async (side) => {
   const cwd = writeExamples([
-    ...exampleFilesOf('debugging'), { name: 'app.ts', code: APP, output: '' }, { name: 'main.ts', code: program(side), output: '' },
+    ...exampleFilesOf('build/debugging'), { name: 'app.ts', code: APP, output: '' }, { name: 'main.ts', code: program(side), output: '' },
   ]);
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   await build({

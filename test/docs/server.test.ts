@@ -1,6 +1,6 @@
 /**
- * Runs the examples of docs/embedding.md and other guides as they are printed there: one makes a
- * token, and one starts a server inside a program.
+ * Runs the examples of docs/operate/embedding.md and other guides as they are printed there: one
+ * makes a token, and one starts a server inside a program.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ beforeAll(() => {
   // The secret ends with a newline, as in the output of `openssl rand -base64 48`.
   writeFileSync(join(folder, 'jwt-secret'), `${Buffer.alloc(48, 7).toString('base64')}\n`);
   writeFileSync(join(folder, 'sessions.js'), "export const sessions = new Map([['s1', 'ann']]);");
-  for (const page of ['app', 'rights', 'several-spaces', 'embedding', 'sign-in']) {
+  for (const page of ['build/app', 'build/rights', 'features/several-spaces', 'operate/embedding', 'build/sign-in']) {
     const guide = readFileSync(join(root, `docs/${page}.md`), 'utf8');
     for (const [, code = ''] of guide.matchAll(/```ts\n([\s\S]*?)```/g)) {
       const name = /^\/\/ ([\w-]+)\.ts/.exec(code)?.[1] ?? '';
@@ -40,7 +40,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const imported = (name: string): Promise<unknown> =>
   import(/* @vite-ignore */ pathToFileURL(join(folder, `${name}.js`)).href);
 
-test('a token made as docs/sign-in.md says gives the rights that it names', async () => {
+test('a token made as docs/build/sign-in.md says gives the rights that it names', async () => {
   // reason: the example on the page exports this function.
   const { tokenRoute } = (await imported('token-route')) as { tokenRoute(user: string, secret: string): Promise<Response> };
   const answer = await tokenRoute('ann', readFileSync(join(folder, 'jwt-secret'), 'utf8').trim());
@@ -75,7 +75,7 @@ test('a server inside a program asks its authorize function for the rights of ea
   expect(become).toEqual(['applied', 'forbidden', 'token-invalid']);
 });
 
-test('the secret rules of docs/rights.md let only a manager add jobs', async () => {
+test('the secret rules of docs/build/rights.md let only a manager add jobs', async () => {
   // reason: the examples on the page export these apps. The types here are those of another app.
   const { default: served } = (await imported('secret')) as { default: typeof testApp };
   const { default: app } = (await imported('app')) as { default: typeof testApp };

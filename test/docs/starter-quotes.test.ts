@@ -11,7 +11,7 @@ const GAP = /\/\/ …|\{\/\* … \*\/\}/;
 /** Leaves out what depends on where the lines end. */
 const unwrapped = (code: string): string => code.replace(/\/\/|[\s,]/g, '');
 
-test.each(['forms', 'conflicts', 'undo', 'guests', 'examples/guests'])('each TypeScript block in %s.md is a whole file, or quotes the starter', (page) => {
+test.each(['build/forms', 'build/conflicts', 'build/undo', 'features/guests', 'examples/guests'])('each TypeScript block in %s.md is a whole file, or quotes the starter', (page) => {
   const text = readFileSync(join(root, `docs/${page}.md`), 'utf8');
   const quotes = examplesOf(text).flatMap((code) => (QUOTE.test(code) ? [code] : []));
   // app-types.long.test.ts compiles the whole files.

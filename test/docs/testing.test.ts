@@ -1,11 +1,14 @@
-/** Runs the tests that docs/testing.md prints, and then its fuzzer on an app without the check. */
+/**
+ * Runs the tests that docs/build/testing.md prints, and then its fuzzer on an app without the
+ * check.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = ['docs/testing.md', 'docs/examples/testing.md'].map((file) => readFileSync(join(root, file), 'utf8')).join('');
+const page = ['docs/build/testing.md', 'docs/examples/testing.md'].map((file) => readFileSync(join(root, file), 'utf8')).join('');
 const files = new Map([...page.matchAll(/```ts\n\/\/ ([\w.]+)\n([\s\S]*?)```/g)].map(([, name = '', code = '']) => [name, code]));
 
 mkdirSync(join(root, '.tmp'), { recursive: true });

@@ -1,5 +1,5 @@
 /**
- * The starter's form and notices in Chromium, with the additions of docs/forms.md. The page
+ * The starter's form and notices in Chromium, with the additions of docs/build/forms.md. The page
  * is bundled from the template's source, so that no app has to be installed.
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -64,7 +64,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   let browser: Browser;
   let pages: PageServer;
   beforeAll(async () => {
-    folder = writeExamples(exampleFilesOf('forms'));
+    folder = writeExamples(exampleFilesOf('build/forms'));
     pages = await servePage(await bundleStarter(folder));
     ({ default: app } = await import(/* @vite-ignore */ join(folder, 'src/app.ts')) as { default: typeof starter });
     browser = await launchBrowser(chromium ?? '');

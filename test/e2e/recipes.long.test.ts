@@ -1,4 +1,4 @@
-/** Builds the files of docs/sign-in.md and of two examples, and uses them in Chromium. */
+/** Builds the files of docs/build/sign-in.md and of two examples, and uses them in Chromium. */
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -33,12 +33,12 @@ async function project(name: string, recipes: string[], more: Record<string, str
   const cwd = join(tools, name);
   rmSync(cwd, { recursive: true, force: true });
   const all = {
-    ...filesOf('docs/sign-in.md'), ...filesOf('docs/examples/offline-reload.md'),
+    ...filesOf('docs/build/sign-in.md'), ...filesOf('docs/examples/offline-reload.md'),
     ...filesOf('docs/examples/web-worker.md'),
   };
   const files = {
     ...Object.fromEntries(['token-route.ts', 'session.ts', ...recipes].map((file) => [file, all[file]])),
-    'app.ts': filesOf('docs/app.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
+    'app.ts': filesOf('docs/build/app.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
   };
   for (const [file, code] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, file)), { recursive: true });

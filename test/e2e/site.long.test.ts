@@ -16,47 +16,47 @@ const chromium = findChromium();
 
 /** Single words, each with the page that must be the first hit. */
 const WORDS = [
-  ['backup', 'backup'], ['permissions', 'rights'], ['migration', 'upgrades'], ['conflict', 'conflicts'],
+  ['backup', 'operate/backup'], ['permissions', 'build/rights'], ['migration', 'build/upgrades'], ['conflict', 'build/conflicts'],
   ['openReplica', 'api/sdk'], ['MutationOptions', 'api/sdk'],
 ] as const;
 
 /** What a new user might type, each with the page that must be among the first three hits. */
 const QUESTIONS = [
-  ['log out', 'sign-in'],
-  ['how do I sign in a user?', 'sign-in'],
-  ['add a column', 'upgrades'],
-  ['why does nothing sync?', 'troubleshooting'],
-  ['my list is empty', 'troubleshooting'],
-  ['my change disappeared', 'troubleshooting'],
-  ['pagination', 'live-queries'],
-  ['join two tables', 'live-queries'],
-  ['delete a row', 'app'],
-  ['unique constraint', 'app'],
-  ['optimistic update', 'conflicts'],
-  ['last write wins', 'conflicts'],
-  ['undo', 'undo'],
-  ['drag and drop', 'lists'],
-  ['upload a photo', 'files'],
-  ['invite a user', 'workspaces'],
-  ['read-only user', 'rights'],
-  ['offline indicator', 'replica'],
-  ['rich text editor', 'text'],
-  ['show who is online', 'presence'],
-  ['cron job', 'backends'],
-  ['REST API', 'calls'],
-  ['Vue', 'frameworks'],
-  ['React Native', 'phones'],
-  ['deploy with Docker', 'deploy'],
-  ['restore a backup', 'backup'],
-  ["delete a user's data", 'erasing'],
-  ['upload an image', 'files'],
-  ['two people edit the same thing', 'how-it-works'],
-  ['share a list with another user', 'rights'],
-  ['clear local data', 'replica'],
-  ['write from my backend', 'backends'],
-  ['deploy to production', 'deploy'],
-  ['CORS error', 'server'],
-  ['remove a column', 'upgrades'],
+  ['log out', 'build/sign-in'],
+  ['how do I sign in a user?', 'build/sign-in'],
+  ['add a column', 'build/upgrades'],
+  ['why does nothing sync?', 'build/troubleshooting'],
+  ['my list is empty', 'build/troubleshooting'],
+  ['my change disappeared', 'build/troubleshooting'],
+  ['pagination', 'build/live-queries'],
+  ['join two tables', 'build/live-queries'],
+  ['delete a row', 'build/app'],
+  ['unique constraint', 'build/app'],
+  ['optimistic update', 'build/conflicts'],
+  ['last write wins', 'build/conflicts'],
+  ['undo', 'build/undo'],
+  ['drag and drop', 'features/lists'],
+  ['upload a photo', 'features/files'],
+  ['invite a user', 'features/workspaces'],
+  ['read-only user', 'build/rights'],
+  ['offline indicator', 'build/replica'],
+  ['rich text editor', 'features/text'],
+  ['show who is online', 'features/presence'],
+  ['cron job', 'backend/backends'],
+  ['REST API', 'backend/calls'],
+  ['Vue', 'frameworks/frameworks'],
+  ['React Native', 'frameworks/phones'],
+  ['deploy with Docker', 'operate/deploy'],
+  ['restore a backup', 'operate/backup'],
+  ["delete a user's data", 'operate/erasing'],
+  ['upload an image', 'features/files'],
+  ['two people edit the same thing', 'start/how-it-works'],
+  ['share a list with another user', 'build/rights'],
+  ['clear local data', 'build/replica'],
+  ['write from my backend', 'backend/backends'],
+  ['deploy to production', 'operate/deploy'],
+  ['CORS error', 'operate/server'],
+  ['remove a column', 'build/upgrades'],
   ['store-in-use', 'errors'],
 ] as const;
 
@@ -127,7 +127,7 @@ describe.skipIf(chromium === undefined)('in a browser', () => {
 
   test.each([1_024, 1_280, 1_440, 1_920])('a line of 80 characters fits an example in a window of %i pixels', async (width) => {
     await page.setViewportSize({ width, height: 800 });
-    await page.goto(`${origin}/app.html`, { waitUntil: 'networkidle' });
+    await page.goto(`${origin}/build/app.html`, { waitUntil: 'networkidle' });
     const hiddenPixels = await page.locator('.vp-doc pre').first().evaluate((example) => {
       example.firstElementChild?.replaceChildren('x'.repeat(80));
       return example.scrollWidth - example.clientWidth;

@@ -107,7 +107,7 @@ describe.runIf(chromium)('a page', () => {
 
   it('needs no more than the Content-Security-Policy of the manual', async () => {
     const { url } = await withoutSockets();
-    const [, printed = ''] = /```\w*\nContent-Security-Policy: (.*?)```/s.exec(readFileSync(new URL('../../docs/networks.md', import.meta.url), 'utf8')) ?? [];
+    const [, printed = ''] = /```\w*\nContent-Security-Policy: (.*?)```/s.exec(readFileSync(new URL('../../docs/operate/networks.md', import.meta.url), 'utf8')) ?? [];
     const policy = printed.replace(/\s+/g, ' ').replace(/(ws|http)s:\/\/sync\.example/g, `$1://${new URL(url).host}`);
     expect(policy).toContain("default-src 'self'");
     const page = await visit(await site({ 'content-security-policy': policy }));

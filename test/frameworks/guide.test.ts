@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { EXAMPLES, filesOf } from './guide.js';
 
-test.each(EXAMPLES)('docs/%s.md prints the files of its example', (example) => {
+test.each(EXAMPLES)('docs/frameworks/%s.md prints the files of its example', (example) => {
   expect(filesOf(example).size).toBeGreaterThan(10);
   for (const [name, code] of filesOf(example)) {
     expect(code, name).toBe(readFileSync(`packages/examples/${example}/${name}`, 'utf8'));

@@ -1,4 +1,4 @@
-/** Runs the tests of docs/testing.md in a project whose default environment is jsdom. */
+/** Runs the tests of docs/build/testing.md in a project whose default environment is jsdom. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -19,7 +19,7 @@ test('Vue and React components can be tested, and a test with a server says whic
   }
   for (const recipe of ['Vue', 'React'] as const) cpSync(projectOf(recipe), folder, { recursive: true });
   const save = (name: string, text: string): void => writeFileSync(join(folder, name), text);
-  const pages = ['docs/testing.md', 'docs/examples/testing.md'].map((page) => readFileSync(page, 'utf8'));
+  const pages = ['docs/build/testing.md', 'docs/examples/testing.md'].map((page) => readFileSync(page, 'utf8'));
   for (const [, name = '', code = ''] of pages.join('').matchAll(/```tsx?\n\/\/ ([\w.]+)\n(.*?)```/gs)) {
     // Vitest would take the whole comment in this file for its own.
     const inNode = `// @vitest-${'environment'} node\n${code}`;

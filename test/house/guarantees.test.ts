@@ -12,7 +12,7 @@ const NOT_ABOUT_DATA = [
   'Each secret can be rotated without a failed request',
   '20 nodes on one database share the spaces evenly',
   'No space is migrated while a node with an older app runs',
-  'In [the dev loop](../dev-loop.md)',
+  'In [the dev loop](../build/dev-loop.md)',
 ];
 
 const inRoot = (file: string) => new URL(`../../${file}`, import.meta.url);

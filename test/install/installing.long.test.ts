@@ -1,6 +1,6 @@
 /**
- * Installs Oxbow in an empty folder, in each way that docs/installing.md names. Each time, the
- * command `oxbow` must start a server, a client in Node must commit an update to it, and the
+ * Installs Oxbow in an empty folder, in each way that docs/start/installing.md names. Each time,
+ * the command `oxbow` must start a server, a client in Node must commit an update to it, and the
  * registry must not have been asked for one of our packages.
  */
 import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -37,7 +37,7 @@ console.log(named.length > 0, named.filter((doc) => !existsSync(folder + '/' + d
 
 const bench = new Workbench();
 const clone = join(bench.folder, 'clone');
-const guide = ['docs/installing.md', 'docs/reference/platforms.md']
+const guide = ['docs/start/installing.md', 'docs/reference/platforms.md']
   .map((page) => readFileSync(join(root, page), 'utf8')).join('')
   .replaceAll('/path/to/clone', clone).replaceAll('\\\n', '');
 const FILES = {
@@ -66,7 +66,7 @@ test('the server alone does not fetch the SDK, and says that it is missing', asy
   const project = bench.project('server-alone', FILES);
   await bench.run(project, 'npm', 'add', ...packed.slice(1));
   expect(bench.asked).toEqual([]);
-  await expect(bench.run(project, 'node_modules/.bin/oxbow', '--help')).rejects.toThrow('docs/installing.md');
+  await expect(bench.run(project, 'node_modules/.bin/oxbow', '--help')).rejects.toThrow('docs/start/installing.md');
 }, INSTALL_MS);
 
 test.each(['npm', 'pnpm'] as const)('%s installs both packages and the command from git', async (manager) => {

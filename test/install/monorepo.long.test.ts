@@ -57,13 +57,13 @@ table({ schema, key: 'id', indexes: { byTitle: ['titel'] } });
 define({ apply: async (tx) => tx.job.delete('a') });
 define({ check: (tx) => tx.job.get('a'), apply() {} });`;
 
-/** The package that docs/large-apps.md prints, and one that uses it as the page says. */
+/** The package that docs/build/large-apps.md prints, and one that uses it as the page says. */
 function guide({ sdk, zod }: Versions): Files {
-  const [manifest = '', config = '', ofUser = ''] = [...readFileSync(join(root, 'docs/large-apps.md'), 'utf8')
+  const [manifest = '', config = '', ofUser = ''] = [...readFileSync(join(root, 'docs/build/large-apps.md'), 'utf8')
     .matchAll(/```json\n(.*?)```/gs)].map(([, json]) => json);
   const user = packageOf('user', { '@oxbow/sdk': sdk, '@bookings/app': 'workspace:*' }, []);
   return {
-    ...Object.fromEntries(exampleFilesOf('large-apps').map(({ name, code }) => [`packages/guide/src/${name}`, code])),
+    ...Object.fromEntries(exampleFilesOf('build/large-apps').map(({ name, code }) => [`packages/guide/src/${name}`, code])),
     'packages/guide/package.json': JSON.stringify({ ...JSON.parse(manifest) as object, dependencies: { '@oxbow/sdk': sdk, zod } }),
     'packages/guide/tsconfig.json': config,
     ...user,
@@ -103,7 +103,7 @@ test.each(COMPILERS)('%s can name everything that an app exports', async (compil
   expect(declarations).not.toMatch(/import\("(?!@oxbow\/sdk)|\bany\b/);
 }, INSTALL_MS);
 
-test('the app of docs/large-apps.md compiles and runs in another package', async () => {
+test('the app of docs/build/large-apps.md compiles and runs in another package', async () => {
   await tsc(bench, folder, 'typescript-7', '--build', 'packages/user');
   expect(await bench.run(folder, process.execPath, 'packages/user/dist/index.js')).toBe('applied\nrejected\n');
 }, INSTALL_MS);
@@ -115,8 +115,8 @@ test.each(COMPILERS)('%s explains an unknown field in an index, an async apply, 
   expect(output).toContain('To test for a row, use has().');
 }, INSTALL_MS);
 
-test('a web app and a phone app that pin two versions of React compile with the overrides of docs/large-apps.md', async () => {
-  const [, overrides = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(root, 'docs/large-apps.md'), 'utf8')) ?? [];
+test('a web app and a phone app that pin two versions of React compile with the overrides of docs/build/large-apps.md', async () => {
+  const [, overrides = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(root, 'docs/build/large-apps.md'), 'utf8')) ?? [];
   const other = new Workbench();
   onTestFinished(() => other.close());
   const mixed = await installMonorepo(other, (versions) => {

@@ -1,6 +1,6 @@
 /**
- * The recipe for tokens of an outside issuer, as docs/providers.md prints it, with the template's
- * rights. made-app.ts tests the template's own sign-in.
+ * The recipe for tokens of an outside issuer, as docs/features/providers.md prints it, with the
+ * template's rights. made-app.ts tests the template's own sign-in.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ const BACKEND_TOKEN = 'b'.repeat(32);
 
 async function serve() {
   const { root, save } = newProject();
-  const page = readFileSync(new URL('../../docs/providers.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/features/providers.md', import.meta.url), 'utf8');
   save('issuer.ts', /```ts\n(\/\/ issuer\.ts.*?)```/s.exec(page)?.[1] ?? '');
   const { trust, userOf } = await import(join(root, 'issuer.ts'));
 

@@ -1,4 +1,7 @@
-/** Reads the code blocks of docs/tutorial.md, and applies its edits to an app as a reader would. */
+/**
+ * Reads the code blocks of docs/start/tutorial.md, and applies its edits to an app as a reader
+ * would.
+ */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './programs.js';
@@ -13,7 +16,7 @@ export interface Block {
 const HEADING_OR_BLOCK = /^#+ ([^\n]*)$|^```(\w*)\n(.*?)^```/gms;
 
 export class TutorialPage {
-  readonly text = readFileSync(join(root, 'docs/tutorial.md'), 'utf8');
+  readonly text = readFileSync(join(root, 'docs/start/tutorial.md'), 'utf8');
   /** The blocks that the test has not followed yet, in the order of the page. */
   readonly remaining: Block[] = [];
 

@@ -1,6 +1,6 @@
 /**
- * Follows docs/tutorial.md from start to finish in Chromium, with the edits and commands that the
- * page prints. With OXBOW_PICTURES=1 it also writes the page's screenshots to docs/images.
+ * Follows docs/start/tutorial.md from start to finish in Chromium, with the edits and commands that
+ * the page prints. With OXBOW_PICTURES=1 it also writes the page's screenshots to docs/images.
  */
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
@@ -181,7 +181,7 @@ async function mustList(page: Page, expenses: readonly string[], total: number):
 /** Takes a screenshot from the top of the page to the end of the expenses. */
 async function picture({ tutorial }: Reader, page: Page, name: string): Promise<void> {
   const file = `images/tutorial-${name}.png`;
-  expect(tutorial.text).toContain(`](${file})`);
+  expect(tutorial.text).toContain(`](../${file})`);
   if (process.env['OXBOW_PICTURES'] === undefined) return;
   const width = 560;
   await page.setViewportSize({ width, height: 900 });

@@ -199,7 +199,7 @@ const COLUMNS = 24;
 export function dashboardJson(): string {
   const dashboard = {
     uid: 'oxbow', title: 'Oxbow', tags: ['oxbow'], schemaVersion: 39, editable: true,
-    description: 'One installation of the Oxbow server. docs/metrics.md explains its metrics.',
+    description: 'One installation of the Oxbow server. docs/reference/metrics.md explains its metrics.',
     time: { from: 'now-3h', to: 'now' }, refresh: '30s', graphTooltip: 1,
     templating: {
       list: [

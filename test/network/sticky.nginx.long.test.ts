@@ -1,4 +1,4 @@
-/** Three nodes behind one address, with the sticky routing that docs/networks.md prints. */
+/** Three nodes behind one address, with the sticky routing that docs/operate/networks.md prints. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ const withNodes = (config: string, nodes: Nodes): string =>
 /** Each writes its configuration into the folder, and returns its arguments. */
 const BALANCERS = {
   nginx(folder: string, port: number, nodes: Nodes): string[] {
-    const site = printed('server.md', 'nginx').replace(/listen .*/, `listen 127.0.0.1:${port};`)
+    const site = printed('operate/server.md', 'nginx').replace(/listen .*/, `listen 127.0.0.1:${port};`)
       .replaceAll(/ssl_certificate.*/g, '').replaceAll('127.0.0.1:8787', 'oxbow');
     writeFileSync(join(folder, 'nginx.conf'), `
       daemon off; master_process off; pid nginx.pid; error_log error.log;
@@ -36,14 +36,14 @@ const BALANCERS = {
       http {
         access_log off;
         ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`).join(' ')}
-        ${withNodes(printed('networks.md', 'nginx'), nodes)}
+        ${withNodes(printed('operate/networks.md', 'nginx'), nodes)}
         ${site}
       }`);
     return ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'];
   },
   caddy(folder: string, port: number, nodes: Nodes): string[] {
     const settings = ['admin off', 'auto_https off', 'skip_install_trust', 'default_bind 127.0.0.1'];
-    const site = withNodes(printed('networks.md', 'caddyfile'), nodes).replace('sync.example', `http://127.0.0.1:${port}`);
+    const site = withNodes(printed('operate/networks.md', 'caddyfile'), nodes).replace('sync.example', `http://127.0.0.1:${port}`);
     writeFileSync(join(folder, 'Caddyfile'), `{\n${settings.join('\n')}\n}\n${site}`);
     return ['run', '--config', 'Caddyfile'];
   },

@@ -21,7 +21,7 @@ test.runIf(node24 !== '').each(['expo-sqlite', 'capacitor'])('a store in %s obey
 test.runIf(node24 !== '').each([
   ['expo-sqlite', false], ['capacitor', true],
 ])("the manual's client for %s keeps each user's work across logins (reload: %s)", async (library, reloads) => {
-  const example = examplesOf(readFileSync(here('../../docs/phones.md'), 'utf8')).find((code) => code.includes(library));
+  const example = examplesOf(readFileSync(here('../../docs/frameworks/phones.md'), 'utf8')).find((code) => code.includes(library));
   const recipe = ts.transpile(String(example).replace(/^import .*|^export /gm, ''), { target: ts.ScriptTarget.ES2023 });
   const { stdout } = await run(node24, [await bundled('manual-client.js', library, modules), scratch(), recipe, String(reloads)]);
   expect(JSON.parse(stdout)).toEqual([[], [], [], ['kept']]);

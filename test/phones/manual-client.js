@@ -1,6 +1,6 @@
 /**
- * Runs a client of docs/phones.md as it is written there, through a sign-out and, if the library
- * has one, a reload of the page. It prints the rows that each login has found.
+ * Runs a client of docs/frameworks/phones.md as it is written there, through a sign-out and, if the
+ * library has one, a reload of the page. It prints the rows that each login has found.
  */
 import * as sdk from '@oxbow/sdk';
 import { sqlite } from '@oxbow/sdk/sqlite';

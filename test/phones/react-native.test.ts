@@ -61,7 +61,7 @@ describe('in React Native', () => {
 
   test("the manual's listener saves the last keystrokes although all timers have stopped", async () => {
     const { replica, site } = await openSite();
-    const [recipe = ''] = /^AppState\.add[^]*?(?=^```)/m.exec(readFileSync(here('../../docs/phones.md'), 'utf8')) ?? [];
+    const [recipe = ''] = /^AppState\.add[^]*?(?=^```)/m.exec(readFileSync(here('../../docs/frameworks/phones.md'), 'utf8')) ?? [];
     const AppState = { addEventListener: (_name: string, listener: (state: string) => void) => listener('background') };
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     openText(site, 'write', 'visit').splice(0, 0, 'Meter reads 48213');

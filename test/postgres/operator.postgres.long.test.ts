@@ -1,6 +1,6 @@
 /**
- * Follows docs/postgres.md with the real command, on one server with two processes. The SQL of the
- * page runs as it is printed there.
+ * Follows docs/operate/postgres.md with the real command, on one server with two processes. The SQL
+ * of the page runs as it is printed there.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ const APP = `import * as z from 'zod';
     name: 'calendar', version: 1, tables: { booking: table({ schema: Booking, key: 'id' }) },
     mutations: { book: mutation({ args: Booking, apply: (tx, booking) => tx.booking.put(booking) }) },
   });`;
-const SQL = ['docs/postgres.md', 'docs/reference/postgres.md']
+const SQL = ['docs/operate/postgres.md', 'docs/reference/postgres.md']
   .flatMap((page) => [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```sql\n(.*?)```/gs)]);
 const printed = (start: string): string => SQL.find(([, sql]) => sql?.startsWith(start))?.[1] ?? `missing ${start}`;
 

@@ -1,4 +1,4 @@
-/** "Roll it out" of docs/upgrades.md, with an app whose new version migrates its rows. */
+/** "Roll it out" of docs/build/upgrades.md, with an app whose new version migrates its rows. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

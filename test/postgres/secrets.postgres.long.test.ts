@@ -1,4 +1,7 @@
-/** Follows docs/secrets.md for all secrets at once, while devices and an operator keep working. */
+/**
+ * Follows docs/operate/secrets.md for all secrets at once, while devices and an operator keep
+ * working.
+ */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +17,7 @@ import { Nodes } from '../cluster/nodes.js';
 import { app } from '../spaces/cards-app.js';
 import { endsOf, PATIENT } from '../ways/site.js';
 
-const STEPS = [...readFileSync(join(import.meta.dirname, '../../docs/secrets.md'), 'utf8').matchAll(/```sh\n(.*?)```/gs)]
+const STEPS = [...readFileSync(join(import.meta.dirname, '../../docs/operate/secrets.md'), 'utf8').matchAll(/```sh\n(.*?)```/gs)]
   .map(([, commands = '']) => commands);
 const NAMES = ['jwt-secret', 'admin-token', 'cluster-secret', 'files-key', 'engine-password'] as const;
 type Values = Record<(typeof NAMES)[number], string>;

@@ -323,7 +323,7 @@ export interface ProgramSwarm {
   /**
    * True if the data directory of one program is copied, and a second program runs on the copy.
    * Then the power never fails in this run. Otherwise each program could send the same update
-   * under a new id of its own, and the server would apply it twice (docs/failures.md).
+   * under a new id of its own, and the server would apply it twice (docs/reference/failures.md).
    */
   readonly isCopied: boolean;
   readonly files: Files;

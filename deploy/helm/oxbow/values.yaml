@@ -22,7 +22,7 @@ flags: {}
 # Flags that name a file, each with a key of a Secret that you have made. Give one way to check
 # tokens, here or in `flags`. The embedded engine also needs cluster-secret-file.
 #   jwt-secret-file: { name: oxbow, key: jwt-secret }
-# If the Secret also has the key jwt-secret.alt, that value is accepted, too (docs/secrets.md).
+# If the Secret also has the key jwt-secret.alt, that value is accepted, too (docs/operate/secrets.md).
 secretFiles: {}
 
 postgres:
@@ -33,7 +33,7 @@ postgres:
   # A key of a Secret, mounted as /etc/oxbow/database-ca for `sslrootcert` in the URL.
   ca: {}
 
-# To keep files in S3 (docs/files-server.md):
+# To keep files in S3 (docs/operate/files-server.md):
 #   flags: { files: "s3://bucket/prefix", s3-region: eu-central-1, s3-access-key-id: … }
 #   secretFiles:
 #     s3-secret-file: { name: oxbow, key: s3-secret }
@@ -59,8 +59,8 @@ serviceAccount:
 # Forwards only /sync and the paths below it, which serve files and, with --calls, the HTTP API and MCP.
 # With --calls-issuer, it also forwards the well-known path at which MCP clients look for the sign-in.
 # The other paths are for operators.
-# For files and calls, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
-# It needs sticky routing, which the chart sets only for ingress-nginx: see docs/networks.md.
+# For files and calls, the controller must pass requests of 1 MiB: see docs/operate/server.md, "Behind a proxy".
+# It needs sticky routing, which the chart sets only for ingress-nginx: see docs/operate/networks.md.
 ingress:
   enabled: false
   className: ""

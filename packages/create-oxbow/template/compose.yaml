@@ -1,4 +1,4 @@
-# The app, Caddy for HTTPS, and a nightly backup. See hosting.md in the manual.
+# The app, Caddy for HTTPS, and a nightly backup. See operate/hosting.md in the manual.
 name: oxbow-app
 
 x-app: &app

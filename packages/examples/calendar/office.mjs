@@ -1,5 +1,5 @@
 /**
- * Keeps calendars in sync in an office while the server cannot be reached (docs/peers.md):
+ * Keeps calendars in sync in an office while the server cannot be reached (docs/features/peers.md):
  *
  *   node office.mjs --server wss://rooms.example.com/sync --token-file office-token
  *

@@ -89,7 +89,7 @@ const clients = new Map<string, unknown>();
 /**
  * Defines the client of an app, which keeps one replica open for whoever is signed in. It opens
  * nothing yet, so you can import it anywhere, even on a server that renders your pages. See
- * docs/sign-in.md.
+ * docs/build/sign-in.md.
  *
  * If a hot reload defines the client again, you get the same object with the new options. Its
  * replica is replaced if `app` or `url` has changed.

@@ -219,7 +219,7 @@ describe('openReplica', () => {
     expect(await code(openReplica({ app: given as never, storage: memory() }))).toBe('bad-app');
   });
 
-  it('does not change a field if a patch in the arguments has undefined for it, as docs/app.md says', async () => {
+  it('does not change a field if a patch in the arguments has undefined for it, as docs/build/app.md says', async () => {
     interface Task { readonly id: string; readonly due?: number | null | undefined }
     const tasks = defineApp({
       name: 'tasks', version: 1, tables: { task: table<Task>()({ key: 'id' }) },

@@ -79,7 +79,8 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
 
 /**
  * Opens the replica, which is the local copy of your data in this browser profile or process. You
- * can use it immediately, even offline, and it connects in the background. See docs/replica.md.
+ * can use it immediately, even offline, and it connects in the background. See
+ * docs/build/replica.md.
  *
  * If you abort the `signal`, the call rejects with the signal's reason, and a replica that finishes
  * opening afterwards is closed again.

@@ -1,4 +1,6 @@
-/** Queries that run on the device or on the server, wherever the space is: docs/queries.md. */
+/**
+ * Queries that run on the device or on the server, wherever the space is: docs/features/queries.md.
+ */
 export { query } from './model/define/query.js';
 export type {
   NamedQueryOptions, QueryArgs, QueryContext, QueryName, QueryServerContext, QueryValue,

@@ -1,4 +1,4 @@
-/** Ranked full-text search over an index with `words()`: docs/search.md. */
+/** Ranked full-text search over an index with `words()`: docs/features/search.md. */
 export { ranked } from './features/search/machine/ranked.js';
 export type { RankedOptions, RankedRow } from './features/search/machine/ranked.js';
 export { snippet } from './features/search/machine/snippet.js';

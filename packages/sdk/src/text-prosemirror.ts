@@ -1,4 +1,4 @@
-/** Shared rich text in ProseMirror and Tiptap: docs/text.md. */
+/** Shared rich text in ProseMirror and Tiptap: docs/features/text.md. */
 export { anchorAtPos, posOfAnchor } from './features/text/prosemirror/anchors.js';
 export { contentOfDoc, docOf, setDoc } from './features/text/prosemirror/documents.js';
 export type { SetDocOptions } from './features/text/prosemirror/documents.js';

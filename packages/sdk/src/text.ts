@@ -1,4 +1,4 @@
-/** Text that several people edit: docs/text.md. */
+/** Text that several people edit: docs/features/text.md. */
 export {
   contentOf, deleteText, paragraphsOf, textMutation, textOf, textTable,
 } from './features/text/machine/definition.js';

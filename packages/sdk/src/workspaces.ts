@@ -1,4 +1,4 @@
-/** Workspaces with members, roles and invitation links: docs/workspaces.md. */
+/** Workspaces with members, roles and invitation links: docs/features/workspaces.md. */
 export {
   acceptInvitation, createInvitation, foundWorkspace, renameWorkspace,
 } from './features/workspaces/calls.js';

@@ -10,7 +10,7 @@ if (!existsSync(main)) fail('this checkout has not been built yet. Run: npm run 
 try {
   createRequire(import.meta.url).resolve('@oxbow/sdk/package.json');
 } catch {
-  const guide = fileURLToPath(new URL('../docs/installing.md', import.meta.url));
+  const guide = fileURLToPath(new URL('../docs/start/installing.md', import.meta.url));
   fail(`@oxbow/sdk is not installed. Install it from the same commit as the server: see ${guide}`);
 }
 const { runAndExit } = await import(main).catch((error) => {

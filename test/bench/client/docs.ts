@@ -1,4 +1,4 @@
-/** Writes docs/benchmarks.md and its chart from the results of one run. */
+/** Writes docs/reference/benchmarks.md and its chart from the results of one run. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { median } from '../statistics.js';
@@ -11,7 +11,7 @@ import type { ClientRun } from './measure.js';
 import { absences, metricFacts, peerFacts, type MetricName, type PeerName } from './metrics.js';
 import { STEADY_S } from './scenarios.js';
 
-const docs = new URL('../../../docs/', import.meta.url);
+const docs = new URL('../../../docs/reference/', import.meta.url);
 
 export function writeClientDocs(run: ClientRun): void {
   writeFileSync(fileURLToPath(new URL('benchmarks.svg', docs)), chartOf(run));
@@ -23,11 +23,11 @@ const FIRST_LINE = '## In the browser';
 export function withClientSection(page: string, run: ClientRun): string {
   const from = page.indexOf(FIRST_LINE);
   const to = page.indexOf('\n## ', from);
-  if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks '${FIRST_LINE}', or a section after it`);
+  if (from < 0 || to < 0) throw new Error(`docs/reference/benchmarks.md lacks '${FIRST_LINE}', or a section after it`);
   return page.slice(0, from) + pageOf(run) + page.slice(to + 1);
 }
 
-/** Returns the text of docs/benchmarks.md about libraries in the browser. */
+/** Returns the text of docs/reference/benchmarks.md about libraries in the browser. */
 export function pageOf(run: ClientRun): string {
   const { peers, metrics } = run.options;
   const table = [
@@ -100,7 +100,7 @@ const NOTES = `- **Durable** means what each library does by default, which is t
   whereas Dexie reads only those of the day. Most of that time is spent in the browser's own reading. With
   [a space for each month](benchmarks/features.md#queries-over-many-spaces), Oxbow reads only that month.
 - **Weight** includes sync for RxDB, Oxbow and Replicache, but not \`tabs()\` and \`peers()\`.
-  [What a page carries](decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
+  [What a page carries](../decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
   [Sync servers](#sync-servers) has the weight of Zero.
 - **Memory.** Libraries that read from disk keep nothing in memory, while those that answer at once keep all rows.
   Oxbow also keeps a copy of each row that a query has returned, so that a page can't change the original by mistake.

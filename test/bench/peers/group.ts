@@ -1,4 +1,4 @@
-/** A device of a group without a server, as docs/groups.md describes it. */
+/** A device of a group without a server, as docs/previews/groups.md describes it. */
 import { indexedDb, openReplica } from '@oxbow/sdk';
 import { group } from '@oxbow/sdk/group';
 import { peers } from '@oxbow/sdk/peers';

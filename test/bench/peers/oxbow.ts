@@ -1,4 +1,7 @@
-/** Oxbow, as docs/peers.md describes it: replicas that go on together when the server is lost. */
+/**
+ * Oxbow, as docs/features/peers.md describes it: replicas that go on together when the server is
+ * lost.
+ */
 import { indexedDb, openReplica, server, type Replica, type Space } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
 import { app } from './app.js';

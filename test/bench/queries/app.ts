@@ -1,6 +1,6 @@
 /**
- * An issue tracker with 500 people in 50 teams, cut into spaces as docs/spaces.md shows. The server
- * makes the rows itself, because sending them would take longer than all measurements.
+ * An issue tracker with 500 people in 50 teams, cut into spaces as docs/build/spaces.md shows. The
+ * server makes the rows itself, because sending them would take longer than all measurements.
  */
 import { report } from '@oxbow/sdk/backend';
 import { defineApp, mutation, table, unchecked, words, type ReadTx } from '@oxbow/sdk/model';

@@ -1,7 +1,7 @@
 /**
- * Generates a pnpm monorepo in the form that docs/large-apps.md teaches. Its package `app` has ten
- * features, each with ten tables and forty mutations, and all ready-made tables. Its package `web`
- * calls every one of those mutations.
+ * Generates a pnpm monorepo in the form that docs/build/large-apps.md teaches. Its package `app`
+ * has ten features, each with ten tables and forty mutations, and all ready-made tables. Its
+ * package `web` calls every one of those mutations.
  */
 
 const FEATURES = 10;

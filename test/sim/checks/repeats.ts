@@ -4,7 +4,7 @@
  *
  * Two things guard against a repetition: the device remembers what it has done, and the server
  * recognizes what it has committed. So a repetition is excused only if faults have hit both of
- * them between the first commit and the second one (docs/failures.md).
+ * them between the first commit and the second one (docs/reference/failures.md).
  */
 import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { wishOf } from '../clients/wishes.js';

@@ -1,6 +1,7 @@
 /**
- * Checks each commit of a workspace against what docs/workspaces.md promises. The checks compare
- * the rows before and after a commit, and share no code with the mutations or the access rule.
+ * Checks each commit of a workspace against what docs/features/workspaces.md promises. The checks
+ * compare the rows before and after a commit, and share no code with the mutations or the access
+ * rule.
  */
 import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { homeSpace, type InvitationRow, type MemberRow, type WorkspaceRow } from '@oxbow/sdk/workspaces';

@@ -158,7 +158,7 @@ export function backups(site: Site): void {
     expect(annTeam.conflicts).toMatchObject([{ args: { id: '2 lost' }, outcome: { kind: 'rolled-back' } }]);
   }, 300_000);
 
-  /** The steps of docs/backup.md, "Restore a cluster", or those for a database. */
+  /** The steps of docs/operate/backup.md, "Restore a cluster", or those for a database. */
   async function restoreAll(file: string): Promise<void> {
     const { engine } = site;
     if (engine !== undefined) {

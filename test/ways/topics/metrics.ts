@@ -4,7 +4,7 @@ import { nameOf } from '../../cluster/nodes.js';
 import { sumOf } from '../bank.js';
 import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
 
-const REFERENCE = new URL('../../../docs/metrics.md', import.meta.url);
+const REFERENCE = new URL('../../../docs/reference/metrics.md', import.meta.url);
 const SPACES = 12;
 
 export function metrics(site: Site): void {
@@ -18,7 +18,7 @@ export function metrics(site: Site): void {
   const engineOf = async (): Promise<string | undefined> =>
     /^oxbow_engine_info\{.*engine="(\w+)"/m.exec(await site.get('/metrics'))?.[1];
 
-  it('every node has the metrics that docs/metrics.md lists for its engine, and no others', async () => {
+  it('every node has the metrics that docs/reference/metrics.md lists for its engine, and no others', async () => {
     const engine = await engineOf();
     const listed = [...readFileSync(REFERENCE, 'utf8').matchAll(/^\| `(\w+).*?` \| (\w+) \| (\w+) \|/gm)]
       .filter((row) => row[3] === 'both' || row[3] === engine).map((row) => row.slice(1, 3).join(' '));

@@ -1,5 +1,5 @@
 /**
- * The environment variables of the server and of its backups, which deploy.md in the manual
+ * The environment variables of the server and of its backups, which operate/deploy.md in the manual
  * explains. The file .env supplies those that are not set.
  */
 import { existsSync, readFileSync } from 'node:fs';

@@ -19,7 +19,7 @@ export interface ConflictDesk {
 /**
  * One of your updates that was rejected, merged, or applied with an alternative. It stays in
  * `space.conflicts`, even across restarts, until you call `accept`, `dismiss` or `retry`. In that
- * list, checking `name` narrows the type of `args`. See docs/conflicts.md.
+ * list, checking `name` narrows the type of `args`. See docs/build/conflicts.md.
  */
 export class Conflict<N extends string = string, Args = Value> {
   readonly #record: ConflictRecord;

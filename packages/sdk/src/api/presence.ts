@@ -19,7 +19,7 @@ export interface PresenceEntry<V> {
 
 /**
  * Tells you who else has a space open and what each of them is sharing, such as a cursor position.
- * Presence values are never stored. See docs/presence.md.
+ * Presence values are never stored. See docs/features/presence.md.
  *
  * @example
  * ```ts

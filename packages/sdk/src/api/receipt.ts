@@ -24,7 +24,7 @@ export interface ReceiptParts {
 
 /**
  * Tracks one of your updates: how far it has got, and what its outcome is. Every call to
- * `space.mutate` returns a receipt. See docs/conflicts.md.
+ * `space.mutate` returns a receipt. See docs/build/conflicts.md.
  *
  * @example
  * ```ts

@@ -53,7 +53,7 @@ const CLOSED: SpaceFacts = {
 
 /**
  * The copy of your data on this device. {@link openReplica} returns it, and you call its `open`
- * method to get a {@link Space} that you can read and write. See docs/replica.md.
+ * method to get a {@link Space} that you can read and write. See docs/build/replica.md.
  */
 export class Replica<A extends AppDefinition> {
   readonly #parts: ReplicaParts<A>;
@@ -319,7 +319,7 @@ export class Replica<A extends AppDefinition> {
    * Syncs now, and resolves when the server has committed or rejected every update that is pending,
    * all files are uploaded, and the open spaces have caught up. This includes the work of earlier
    * runs and other tabs, even in closed spaces. It returns the updates that were rejected. See
-   * docs/node.md.
+   * docs/backend/node.md.
    *
    * If it can't finish, it rejects with `sync-incomplete`, whose `cause` has the code of the
    * reason. The work stays pending, and the replica keeps trying to send it. Other errors:

@@ -93,7 +93,7 @@ interface Wrapped<Held, Shown> {
 /**
  * A set of rows that is synced as a whole, such as the data of one team or one document. You get a
  * space from `replica.open`. Reads and writes are synchronous and work offline, and other people's
- * changes arrive automatically. See docs/spaces.md.
+ * changes arrive automatically. See docs/build/spaces.md.
  *
  * @example
  * ```ts
@@ -220,7 +220,7 @@ export class Space<A extends AppDefinition> {
   /**
    * Creates a query whose result stays up to date. Call `get()` for the current result,
    * `subscribe(fn)` to hear about changes, and `close()` when you are done. See
-   * docs/live-queries.md.
+   * docs/build/live-queries.md.
    *
    * The query runs again only when rows that it read through `tx` change, and `get()` keeps
    * returning the same object while the contents are equal. Because all callers share that object,

@@ -1,4 +1,4 @@
-/** `@oxbow/sdk/react`: hooks for React. See docs/react.md. */
+/** `@oxbow/sdk/react`: hooks for React. See docs/frameworks/react.md. */
 export { useReplica } from './use-replica.js';
 export { useSpace } from './opened.js';
 export type { Opening } from './opened.js';

@@ -1,4 +1,4 @@
-/** `@oxbow/sdk/svelte`: hooks for components of Svelte 5. See docs/svelte.md. */
+/** `@oxbow/sdk/svelte`: hooks for components of Svelte 5. See docs/frameworks/svelte.md. */
 import type { Across, LiveNames } from '../api/across.js';
 import type { ConflictOf } from '../api/conflict.js';
 import type { ReplicaHealth } from '../api/health.js';

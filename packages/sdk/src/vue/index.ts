@@ -1,4 +1,4 @@
-/** `@oxbow/sdk/vue`: composables that take values, refs or getters. See docs/vue.md. */
+/** `@oxbow/sdk/vue`: composables that take values, refs or getters. See docs/frameworks/vue.md. */
 import { computed, toRaw, toValue, type ComputedRef, type MaybeRefOrGetter } from 'vue';
 import type { Across, LiveNames } from '../api/across.js';
 import type { ConflictOf } from '../api/conflict.js';

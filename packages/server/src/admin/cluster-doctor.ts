@@ -92,7 +92,7 @@ function groupsOf(status: ClusterStatus): readonly Finding[] {
 function fullSpaceOf({ spaceFullest = 0 }: Checkup): Finding[] {
   if (spaceFullest < FILLING) return [];
   const message = `An open space is ${Math.floor(spaceFullest * 100)} % full: the log names it (\`space-nearly-full\`). ` +
-    'Have its users delete what they do not need, or give Node more memory. See docs/capacity.md, "How much data".';
+    'Have its users delete what they do not need, or give Node more memory. See docs/operate/capacity.md, "How much data".';
   return [{ level: 'warning', code: 'space-nearly-full', message }];
 }
 
@@ -145,7 +145,7 @@ function partitionsOf({ partitions }: ClusterStatus): Finding[] {
   }
   if (disputed.length > 0) {
     const message = `The copies of ${disputed.length} partitions differ, and no majority agrees: groups ${groupsText(disputed)}. Start voters that are ` +
-      'down: the next comparison may settle it. Else see docs/cluster.md, "When states differ".';
+      'down: the next comparison may settle it. Else see docs/operate/cluster.md, "When states differ".';
     findings.push({ level: 'error', code: 'state-disputed', message });
   }
   return [...findings, ...movesOf(partitions), ...(partitions.regroupings ?? []).map(regroupingOf)];
@@ -276,7 +276,7 @@ function sourceOf(status: ClusterStatus): string {
     ? `No member that '${node}' sees has data for a backup: look for older backups, and for data that was set aside.`
     : `Of the members that '${node}' sees, '${furthest.name}' has applied most (slot ${furthest.appliedSlot ?? 0}): take it ` +
       'from there (`oxbow backup --url …`, by its own port, not through a proxy).';
-  return `${source} See docs/cluster.md, "When a majority is lost".`;
+  return `${source} See docs/operate/cluster.md, "When a majority is lost".`;
 }
 
 function linkOf(

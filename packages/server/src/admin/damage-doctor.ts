@@ -5,8 +5,8 @@ import type { Finding } from './finding.js';
 const NAMED_MAX = 5;
 
 const CURE_ON_DISK = 'Backups of the running node fail, and it will refuse its next start. ' +
-  'See docs/cluster.md, "A damaged state without other nodes".';
-const CURE_IN_DATABASE = 'Mend the rows, or restore a backup. See docs/postgres.md, "Damaged data".';
+  'See docs/operate/cluster.md, "A damaged state without other nodes".';
+const CURE_IN_DATABASE = 'Mend the rows, or restore a backup. See docs/operate/postgres.md, "Damaged data".';
 
 /** `running`: the names of the nodes that are up. Other findings tell of those that are down. */
 export function diagnoseDamage(
@@ -31,13 +31,13 @@ export function diagnoseDamage(
       const message = `Devices have commits of ${setBack} that '${node}' lacks, so the server seems to run on older or empty data, ` +
         'as after a disk snapshot or with a missing volume. These devices keep their rows and wait. Either bring back the right data, ' +
         `or accept the present data with \`oxbow accept --recover ${isOnDatabase ? '--engine URL' : '--data FOLDER'}\`. ` +
-        'See docs/backup.md, "The server has gone back".';
+        'See docs/operate/backup.md, "The server has gone back".';
       findings.push({ level: 'error', code: 'data-set-back', message });
     }
     for (const [code, problem] of Object.entries(RELEASE_PROBLEMS)) {
       const names = namesOf(found, code);
       if (names === undefined) continue;
-      const message = `'${node}' has had a problem with ${names} in the last hour. ${problem} See docs/upgrades.md.`;
+      const message = `'${node}' has had a problem with ${names} in the last hour. ${problem} See docs/build/upgrades.md.`;
       findings.push({ level: 'warning', code, message });
     }
     return findings;

@@ -54,7 +54,7 @@ export function offersOf(app: AppDefinition): Offers {
       offers.set(name, { kind, name, description, version, args, needsArgs, dated });
     } catch (error) {
       throw refuse(`the schema of its arguments has no JSON Schema (${errorMessage(error)}). ` +
-        'Use only plain JSON and dates (docs/calls.md), or remove the description.');
+        'Use only plain JSON and dates (docs/backend/calls.md), or remove the description.');
     }
   };
   for (const [name, definition] of app.definitions) add('mutation', name, definition);

@@ -342,7 +342,7 @@ function warnOfDamage({ damaged }: BackupReport): void {
   process.exitCode = EXIT_CAREFUL;
   for (const space of damaged) complain(`damaged: ${space}`);
   complain('CAREFUL: these spaces have rows or commits that cannot be decoded. The other spaces are whole. ' +
-    'Keep your older backups, and see docs/postgres.md, "Damaged data".');
+    'Keep your older backups, and see docs/operate/postgres.md, "Damaged data".');
 }
 
 function invalid(what: string): OxbowError {

@@ -61,7 +61,7 @@ const EXIT_CAREFUL = 2;
 const POLL_MS = 300;
 const OTHER_COPIES = 'Backups that were made before still have it: delete them when they are no longer needed.';
 const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot scrub its files, its write-ahead log, its ' +
-  'standbys or its backups. See docs/erasing.md, "On a database".';
+  'standbys or its backups. See docs/operate/erasing.md, "On a database".';
 
 export function spaceCommand(): Command {
   const command = new Command('space').description('Lists, shows, exports, imports, rewinds and erases single spaces.');

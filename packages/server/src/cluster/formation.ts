@@ -473,7 +473,7 @@ function givenTwice(names: readonly string[]): Advice {
 }
 
 const MAJORITY_LOST = 'If a majority has lost its disks for good, restore a backup, which any node that still has ' +
-  'its data can give: docs/cluster.md, "When a majority is lost".';
+  'its data can give: docs/operate/cluster.md, "When a majority is lost".';
 
 const forgotten: Advice = {
   code: 'waiting-to-be-filled',

@@ -146,7 +146,7 @@ const NO_OPERATOR: Problem = {
 const NOT_STICKY: Problem = {
   code: 'link-elsewhere',
   message: 'A client without WebSockets cannot sync, because its requests reach different nodes. ' +
-    'Let your load balancer route by the query parameter `poll` (docs/networks.md).',
+    'Let your load balancer route by the query parameter `poll` (docs/operate/networks.md).',
 };
 
 const CROWDED: Problem = {
@@ -159,7 +159,7 @@ const NOT_MOUNTED: Problem = {
   code: 'websocket-only',
   message: 'A client without a WebSocket was refused, because `handleRequest` serves the fallback ' +
     'to HTTP only if you pass `mountFallback: true` to createServer. If your `upgrade` listener ' +
-    'checks who may connect, first put the same check before `handleRequest` (docs/embedding.md). ' +
+    'checks who may connect, first put the same check before `handleRequest` (docs/operate/embedding.md). ' +
     'To go on refusing these clients without this warning, pass `websocketOnly: true`.',
 };
 

@@ -1,4 +1,6 @@
-/** The server inside the HTTP servers of common frameworks, as docs/embedding.md shows it. */
+/**
+ * The server inside the HTTP servers of common frameworks, as docs/operate/embedding.md shows it.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createWebServer, type IncomingMessage, type Server } from 'node:http';

@@ -1,7 +1,7 @@
 /**
  * The secrets of a server that an operator can replace while it runs. Each has up to two values.
  * The first is used, and both are accepted. So nodes and clients can move to a new value one after
- * the other (docs/secrets.md).
+ * the other (docs/operate/secrets.md).
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';

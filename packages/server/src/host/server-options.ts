@@ -12,7 +12,7 @@ import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
 import type { Secrets } from './secrets.js';
 
-/** Where and how the server stores attached files. See docs/files-server.md. */
+/** Where and how the server stores attached files. See docs/operate/files-server.md. */
 export interface FilesOptions {
   /**
    * The secret, at least 32 characters long, from which all nodes derive their file tickets. It
@@ -71,7 +71,7 @@ export interface ServerOptions {
    * Offers every mutation and query that has a `description` over HTTP, with an OpenAPI document,
    * and as an MCP tool. `issuer` is the URL of your OAuth server, where MCP clients without a token
    * are sent, and `scope` is what they ask it for, separated by blanks. Default: false. See
-   * docs/calls.md.
+   * docs/backend/calls.md.
    */
   readonly calls?: boolean | {
     readonly issuer?: string | undefined;

@@ -30,7 +30,7 @@ const DECISIONS = `
 Invitation links have ended, so people have to make new ones. The rest is up to you:
 
 1. Was anybody removed from a workspace since the backup? They are a member again until the device
-   that removed them connects. To keep them out, see "Lock out removed members" in hosting.md.
+   that removed them connects. To keep them out, see "Lock out removed members" in operate/hosting.md.
 2. Start the app, and ask everybody to open it on each device without signing out, so that their
    work comes back. Those who signed up since the backup click "Create the account again".
 3. Has anybody changed their password or deleted their account since the backup? The old password,

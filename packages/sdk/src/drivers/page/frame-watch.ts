@@ -30,7 +30,7 @@ export function watchFrames(
     report(new OxbowError(
       'mutation-every-frame',
       `Mutation '${mutation}' is called for every frame. Each call is saved, sent, and kept in memory ` +
-        'while the device is offline, so merge the changes into fewer updates. See docs/fast-changes.md.',
+        'while the device is offline, so merge the changes into fewer updates. See docs/features/fast-changes.md.',
     ));
   };
 }

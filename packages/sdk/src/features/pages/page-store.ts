@@ -10,7 +10,7 @@ const NETWORK_WAIT_MS = 5_000;
 
 /**
  * Downloads a page for each route, so that {@link loadPage} can open it offline, and deletes all
- * other cached pages. Call it whenever your app starts. See docs/offline-pages.md.
+ * other cached pages. Call it whenever your app starts. See docs/frameworks/offline-pages.md.
  *
  * A route is a path in which `:name` stands for one segment, and a final `*` for one or more. Both
  * are fetched as `_`, and that one page is then used for every address that matches.

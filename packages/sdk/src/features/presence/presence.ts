@@ -92,7 +92,7 @@ function textOf(schema: AnySchema, value: Value): string {
     throw new OxbowError(
       'presence-too-large',
       `The presence value has ${text.length} chars, at most ${valueCharsMax} are allowed. ` +
-        'Put large data into a row, and show its key. See docs/presence.md#share-a-large-selection.',
+        'Put large data into a row, and show its key. See docs/features/presence.md#share-a-large-selection.',
     );
   }
   const result = validate(schema, value);

@@ -18,7 +18,7 @@ const ASK_AGAIN_MS = 50;
 
 /**
  * Deletes everything that a replica has stored on this device, in all spaces. Use it when a user
- * logs out, after closing the replica. It works offline. See docs/sign-in.md.
+ * logs out, after closing the replica. It works offline. See docs/build/sign-in.md.
  *
  * Updates that no one else has are lost. Check `health.unsynced` first, and offer `exportUnsynced`
  * to save them to a file.

@@ -19,7 +19,7 @@ type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
 
 /**
  * Defines an app: its tables, and the mutations that change them. Your page and your server both
- * load the result. See docs/app.md.
+ * load the result. See docs/build/app.md.
  *
  * Errors: `bad-app`, with a message that says what is wrong and where.
  *
@@ -51,7 +51,8 @@ export function defineApp<
   readonly version: number;
   /**
    * The oldest version that can read this version's rows. An older page can't write to a space once
-   * it has received the migrated rows, but its earlier work still commits. See docs/upgrades.md.
+   * it has received the migrated rows, but its earlier work still commits. See
+   * docs/build/upgrades.md.
    */
   readonly minVersion?: number | undefined;
   /** The app's tables by name, each created with {@link table}. */

@@ -129,7 +129,7 @@ export interface MutationDefinition {
 
 /**
  * Tells the server how to derive a user's right to a space from rows, such as a table of members.
- * The rows can be in that space or in another one. See docs/rights.md.
+ * The rows can be in that space or in another one. See docs/build/rights.md.
  */
 export interface AccessRule<Tx = TxCore> {
   /**

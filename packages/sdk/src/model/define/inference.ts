@@ -271,12 +271,13 @@ interface Hints {
  * The options of {@link mutation}. Only `apply` is required.
  *
  * An update first runs `check`, and then `apply` if the check passes. If it fails, each of the
- * `alternatives` is checked in turn, and if none of them passes, `merge` runs. See docs/app.md.
+ * `alternatives` is checked in turn, and if none of them passes, `merge` runs. See
+ * docs/build/app.md.
  */
 export interface MutationOptions<T, S, Names = string, N = string> {
   /**
    * Says what the mutation does, for people and AI agents. A server started with `--calls` offers
-   * every mutation that has a description over HTTP and MCP. See docs/calls.md.
+   * every mutation that has a description over HTTP and MCP. See docs/backend/calls.md.
    */
   readonly description?: string;
   /**

@@ -49,7 +49,7 @@ export function each<const F extends string>(field: F): Each<F> {
 
 /**
  * Indexes a row under each word in these fields, ignoring case and accents. Each field must hold a
- * string or an array of strings. See docs/search.md.
+ * string or an array of strings. See docs/features/search.md.
  *
  * @example
  * ```ts

@@ -24,7 +24,7 @@ export function mutation<T>(): DefineMutation<T>;
  * inferred.
  *
  * A mutation runs on the device first and again on the server, so its functions must be synchronous
- * and depend only on their parameters. Don't keep `tx` after they return. See docs/app.md.
+ * and depend only on their parameters. Don't keep `tx` after they return. See docs/build/app.md.
  *
  * @example
  * ```ts

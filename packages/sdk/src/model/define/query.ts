@@ -1,4 +1,7 @@
-/** `query()` defines a named query, which runs on a device or on the server (docs/queries.md). */
+/**
+ * `query()` defines a named query, which runs on a device or on the server
+ * (docs/features/queries.md).
+ */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError, type Value } from '../../protocol/index.js';
 import type { TxCore } from '../rows/tx.js';

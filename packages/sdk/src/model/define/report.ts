@@ -1,4 +1,4 @@
-/** `report()` defines a report: a MapReduce job over many spaces (docs/reports.md). */
+/** `report()` defines a report: a MapReduce job over many spaces (docs/backend/reports.md). */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError, type Value } from '../../protocol/index.js';
 import type { TxCore } from '../rows/tx.js';

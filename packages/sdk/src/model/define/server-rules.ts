@@ -12,7 +12,7 @@ const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyo
 /**
  * Adds rules that only the server runs, and keeps their code out of the browser. Pass the returned
  * app to `oxbow serve --app` or `createServer`. Clients keep loading the original `app`, which is
- * not changed. See docs/rights.md.
+ * not changed. See docs/build/rights.md.
  *
  * Errors: `bad-app` if you name an unknown mutation or rule, or a rule that the mutation already
  * has.

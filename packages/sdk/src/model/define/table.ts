@@ -105,7 +105,7 @@ export function table<R extends object>(options: RewindOption & {
   readonly key: KeyField<R>;
   /** The table's indexes by name. Each one lists the fields that it sorts by. */
   readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
-  /** Migrations by app version. See docs/upgrades.md. */
+  /** Migrations by app version. See docs/build/upgrades.md. */
   readonly migrate?: Steps;
 }): TableOf<R, R, KeyField<R>, AnyIndexes>;
 /**
@@ -138,7 +138,7 @@ export function table<
   readonly indexes?: I;
   /**
    * Migrations by app version. Each function converts a row from the previous version to that
-   * version. See docs/upgrades.md.
+   * version. See docs/build/upgrades.md.
    */
   readonly migrate?: StepsTo<M, RowIn<S>>;
   /**

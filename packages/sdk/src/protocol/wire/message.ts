@@ -379,7 +379,7 @@ export type Message =
 export const isCounted = (kind: Message['kind']): boolean =>
   kind === 'updates' || kind === 'commits' || kind === 'page';
 
-/** A recovery that is under way, as `health.recovery` shows it. See docs/recovery.md. */
+/** A recovery that is under way, as `health.recovery` shows it. See docs/previews/recovery.md. */
 export interface RecoveryInfo {
   /** When the server stops waiting for lost work at the latest, in milliseconds since 1970. */
   readonly endsAt: number;

@@ -300,7 +300,7 @@ const saidByLeader = ({ isLeading, leader, own, positions }: StatusView) =>
 const statesDisputed: Advice = {
   code: 'state-disputed',
   message: 'Members have different states at the same slot, and no quorum of the voters agrees on one. Start voters ' +
-    'that are down: the next comparison may settle it. Else make a backup of each node, and see docs/cluster.md, ' +
+    'that are down: the next comparison may settle it. Else make a backup of each node, and see docs/operate/cluster.md, ' +
     '"When states differ".',
 };
 

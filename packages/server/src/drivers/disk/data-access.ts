@@ -22,7 +22,7 @@ const OURS = new RegExp(
 const NEUTRAL = 'lost+found';
 
 const CLOSED = 'Every user of this machine could read the data of this server. Now only its own user can. ' +
-  'To let a group read them, see "Who may read the data" in docs/server.md.';
+  'To let a group read them, see "Who may read the data" in docs/operate/server.md.';
 const OPEN = 'Every user of this machine can read the data of this server, and it may not change that, as ' +
   'another user owns them. Give it the data directory (`chown -R`), or run `chmod -R o= ` on it.';
 

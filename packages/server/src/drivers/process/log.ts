@@ -9,8 +9,8 @@ import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';
 
 /**
- * Receives the server's log. `event` is a stable name from docs/log-events.md, and `fields` holds
- * the details.
+ * Receives the server's log. `event` is a stable name from docs/reference/log-events.md, and
+ * `fields` holds the details.
  */
 export interface Logger {
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;

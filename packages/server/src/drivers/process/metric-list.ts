@@ -1,6 +1,7 @@
 /**
- * Every metric of a server, without the prefix `oxbow_`. `npm run docs` writes docs/metrics.md from
- * this list. Never rename a metric or change its meaning: dashboards and alert rules use them.
+ * Every metric of a server, without the prefix `oxbow_`. `npm run docs` writes
+ * docs/reference/metrics.md from this list. Never rename a metric or change its meaning: dashboards
+ * and alert rules use them.
  */
 import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
 import type { CopiesStatus } from '../../files/copies/message.js';

@@ -64,7 +64,7 @@ export interface TokenRules {
  *
  * The server reads three claims from a token. `sub` is the user, `exp` is when the token expires,
  * and `spaces` lists the rights, as in `["team-42", "cal/*"]` or `{"team-42": "r", "cal/*": "rw"}`.
- * See docs/tokens.md.
+ * See docs/operate/tokens.md.
  */
 export type AuthOptions =
   | KeyOptions

@@ -20,7 +20,7 @@ export interface ClusterNodeOptions {
   readonly labels?: NodeLabels;
 }
 
-/** The cluster that a server belongs to. See docs/cluster.md. */
+/** The cluster that a server belongs to. See docs/operate/cluster.md. */
 export interface ClusterOptions {
   /** The name of this server. */
   readonly node: string;

@@ -8,7 +8,7 @@ import { NodeKeys } from '../../../drivers/node-links/node-keys.js';
 import type { NodeTrust } from '../../../drivers/node-links/node-links.js';
 import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from '../sql/url.js';
 
-/** The PostgreSQL database in which the server stores its data. See docs/postgres.md. */
+/** The PostgreSQL database in which the server stores its data. See docs/operate/postgres.md. */
 export interface EngineOptions extends DatabasePlace {
   /**
    * Set this if a failover of your database can never lose a commit. Clients then continue after a
