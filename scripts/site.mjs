@@ -8,6 +8,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { cp, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { MOVED_PAGES, redirectingPage } from './moved-pages.mjs';
 import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -49,6 +50,13 @@ async function copyPages() {
   }
 }
 
+function writeRedirects() {
+  mkdirSync(join(pages, 'public'), { recursive: true });
+  for (const [path, target] of Object.entries(MOVED_PAGES)) {
+    writeFileSync(join(pages, 'public', path.replace(/\.md$/, '.html')), redirectingPage(target));
+  }
+}
+
 function run(program, ...words) {
   const path = join(site, `node_modules/${program}/bin/${program}.js`);
   const { status } = spawnSync(process.execPath, [path, ...words], { cwd: site, stdio: 'inherit' });
@@ -57,6 +65,7 @@ function run(program, ...words) {
 
 ensureInstalled(site);
 await copyPages();
+writeRedirects();
 run('vitepress', 'build');
 // The preview of VitePress would listen on all interfaces.
 if (!args.includes('--build')) run('vite', 'preview', '--base', process.env.SITE_BASE ?? '/', ...args);

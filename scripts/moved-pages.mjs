@@ -1,0 +1,56 @@
+// Released programs, and the copies that people have made of the starter and of `deploy`, name pages
+// of the manual by paths that they no longer have. The packages and the site lead from each such
+// path to its subject, so that the folder `docs` itself needs no forwarding pages.
+
+/**
+ * Both paths are relative to `docs`.
+ * @type {Readonly<Record<string, string>>}
+ */
+export const MOVED_PAGES = {
+  'app.md': 'build/app.md',
+  'browsers.md': 'reference/platforms.md#supported-browsers',
+  'calls.md': 'backend/calls.md',
+  'capacity.md': 'operate/capacity.md',
+  'cluster.md': 'operate/cluster.md',
+  'common-mistakes.md': 'start/common-mistakes.md',
+  'deploy.md': 'operate/deploy.md',
+  'erasing.md': 'operate/erasing.md',
+  'fast-changes.md': 'features/fast-changes.md',
+  'files-server.md': 'operate/files-server.md',
+  'guests.md': 'features/guests.md',
+  'installing.md': 'start/installing.md',
+  'metrics.md': 'reference/metrics.md',
+  'networks.md': 'operate/networks.md',
+  'partitions.md': 'operate/cluster.md#sharding-with-partitions',
+  'postgres.md': 'operate/postgres.md',
+  'presence.md': 'features/presence.md',
+  'production-checklist.md': 'operate/production-checklist.md',
+  'quick-start.md': 'start/quick-start.md',
+  'recovery.md': 'previews/recovery.md',
+  'secrets.md': 'operate/secrets.md',
+  'server.md': 'operate/server.md',
+  'starter.md': 'start/starter.md',
+  'tutorial.md': 'start/tutorial.md',
+  'upgrades.md': 'build/upgrades.md',
+};
+
+/**
+ * The text of the page that a package has at an old path.
+ * @param {string} target
+ */
+export const forwardingPage = (target) => `# This page has moved\n\nIt is now at [${target}](${target}).\n`;
+
+/**
+ * The same for the site. The script keeps the anchor, which a refresh would drop.
+ * @param {string} target
+ */
+export function redirectingPage(target) {
+  const [page, anchor] = target.replace('.md', '.html').split('#');
+  const hash = anchor === undefined ? '' : `#${anchor}`;
+  return `<!doctype html>
+<meta charset="utf-8">
+<title>This page has moved</title>
+<script>location.replace('${page}' + (${hash === '' ? 'location.hash' : `'${hash}'`}));</script>
+<a href="${page}${hash}">This page has moved.</a>
+`;
+}
