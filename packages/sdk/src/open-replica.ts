@@ -17,7 +17,7 @@ import { OxbowError } from './protocol/index.js';
 import { explain } from './protocol/data/explain.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { withdrawOnDeletion } from './host/withdrawal.js';
-import { loaded, loadedPart, whenLoaded } from './host/on-demand.js';
+import { loaded, loadedPart, sharedLoad, whenLoaded } from './host/on-demand.js';
 import { PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
@@ -190,6 +190,7 @@ export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossF
   listing: () => onlinePart('the list of spaces'),
   storedSpaces: () => offlinePart('the stored spaces'),
   bundles: () => offlinePart('bundles'),
+  reads: sharedLoad(() => offlinePart('reads')),
   sessionWait: () => offlinePart('the session guarantees'),
   unsyncedFiles: () => offlinePart('the export of unsynced updates')
     .then(({ unsyncedFiles }) => unsyncedFiles(peers?.files)),

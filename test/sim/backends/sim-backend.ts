@@ -7,6 +7,7 @@ import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machi
 import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-space/transact.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { whenCurrent } from '../../../packages/sdk/src/replica/links/reads.js';
 import { Violation } from '../checks/checkers.js';
 import { backendAppOf } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';
@@ -108,7 +109,7 @@ export class SimBackend {
     if (host === undefined || replica === undefined) throw new Error(`${name} is not open`);
     begin({
       spaces: [space], replicaOf: () => replica, app: this.app, user: this.name, clock: process.clock,
-      whenCurrent: (_, ready) => host.machine.read(space, process.bound(ready)),
+      whenCurrent: (_, ready) => whenCurrent(host.machine, space, process.bound(ready)),
       reserve: (_, reserves) => reserveSpace(host.machine, space, reserves),
     }, {
       id,

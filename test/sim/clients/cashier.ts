@@ -12,6 +12,7 @@ import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-sp
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { askPast } from '../../../packages/sdk/src/features/multi-space/machine/past-questions.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { whenCurrent } from '../../../packages/sdk/src/replica/links/reads.js';
 import { valuesIn } from '../../checkers/list-workload.js';
 import { checkSum, Violation } from '../checks/checkers.js';
 import { truthOf, type Setting } from '../setting.js';
@@ -181,7 +182,7 @@ export class Cashier {
     };
     return {
       spaces: spaces.map(spaceId), replicaOf,
-      whenCurrent: (space, ready) => host.machine.read(space, this.#parts.process.bound(ready)),
+      whenCurrent: (space, ready) => whenCurrent(host.machine, space, this.#parts.process.bound(ready)),
     };
   }
 }

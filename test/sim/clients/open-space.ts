@@ -5,6 +5,7 @@
 import { realHistory, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { whenCurrent } from '../../../packages/sdk/src/replica/links/reads.js';
 import {
   checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, migratedRows, rowsAfter, SessionChecker,
   Violation, type RowsByTable, type Truth,
@@ -70,7 +71,7 @@ export class OpenSpace {
     const answered = orders.get(name)?.read(process.name);
     // The read must also include what updates of other spaces did here.
     const moment = moments.asked(process.name);
-    machine.read(spaceId(name), process.bound(() => {
+    whenCurrent(machine, spaceId(name), process.bound(() => {
       const shown = shownIn(this.#setting, name, replica);
       answered?.(shown);
       moment.answered({ lists: new Map(), shown: new Map([[name, shown]]) });

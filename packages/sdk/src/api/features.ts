@@ -18,6 +18,7 @@ import type { LendingParts } from './lending.js';
 import type { NewPresence } from './presence.js';
 import type { Receipt } from './receipt.js';
 import type { waitForSeen } from './session-wait.js';
+import type { readWhenCurrent } from './space-read.js';
 
 /** Each function loads a feature. Errors: `part-unavailable`. */
 export interface Features {
@@ -27,6 +28,7 @@ export interface Features {
   storedSpaces(): Promise<StoredSpaces>;
   listing(): Promise<Listing>;
   sessionWait(): Promise<{ readonly waitForSeen: typeof waitForSeen }>;
+  readonly reads: () => Promise<{ readonly readWhenCurrent: typeof readWhenCurrent }>;
   /** It is loaded with the replica. Undefined: the app declares no `presence`. */
   readonly newPresence?: NewPresence | undefined;
 }

@@ -576,16 +576,12 @@ export class Replica<A extends AppDefinition> {
         return stop;
       },
     });
-    const whenCurrent = (ready: () => void): (() => void) => {
-      mustReplica();
-      return page.ask((host) => host.machine.read(id, ready));
-    };
     const onRefused = refusalWatch({
       refusal: () => page.present.machine.spaceRefusal(id),
       onChange: (fn) => this.#source.onChange(fn),
     });
     const space: Space<A> = new Space({
-      id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused, report,
+      id, app, features, health, closing: this.#closing, clock, onRefused, report,
       page, writeListeners: this.#writeListeners,
       isOpen: () => this.#spaces.get(id)?.space === space,
       close: () => this.#closeSpace(space),

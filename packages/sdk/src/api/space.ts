@@ -2,9 +2,8 @@
 import type { Clock } from '../drivers/clock.js';
 import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../model/index.js';
 import { sharedCopy } from '../model/values/working-copy.js';
-import type {
-  BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
-} from '../protocol/index.js';
+import { OxbowError } from '../protocol/index.js';
+import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
@@ -19,14 +18,15 @@ import { Conflict, type ConflictOf } from './conflict.js';
 import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { presenceMissing, spaceClosed } from '../host/host-errors.js';
+import { whenLoaded } from '../host/on-demand.js';
 import type { Page } from '../host/page.js';
 import type { Withdrawal } from '../host/withdrawal.js';
 import { queryEmpty } from './empty-query.js';
 import { INSIDES } from './insides.js';
 import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
+import type { SpaceRead } from './space-read.js';
 import type { OnRefused } from './refusal-watch.js';
-import { unread } from './unanswered.js';
 
 /** The type of `space.mutate`, which has one function for each of the app's mutations. */
 export type Mutate<A> = {
@@ -59,12 +59,6 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly closing: Closing;
   readonly clock: Clock;
   readonly report: (error: OxbowError) => void;
-  /**
-   * For a linearizable read (`Space.read`). Calls `ready` once, when the committed view contains
-   * every commit that anybody knew of at the time of this call. The returned function stops the
-   * wait.
-   */
-  readonly whenCurrent: (ready: () => void) => () => void;
   readonly onRefused: OnRefused;
   readonly page: Pick<Page<A>, 'present' | 'ask'>;
   /** All spaces of a replica share this set. */
@@ -197,17 +191,19 @@ export class Space<A extends AppDefinition> {
     mustBeFunction(fn, usage);
     mustBeOptions(options, usage);
     const { timeoutMs = 5_000 } = options;
-    const { id: space, closing, clock, whenCurrent, health } = this.#parts;
+    const { id: space, closing, clock, features } = this.#parts;
     return closing.race<R>((resolve, reject) => {
-      const stop = whenCurrent(() => {
-        try {
-          resolve(this.query(fn, { view: 'committed' }));
-        } catch (error) {
-          reject(error);
-        }
+      // This throws if the space is closed.
+      void this.#parts.replica;
+      let read: SpaceRead | undefined;
+      // Without a network, a read waits for its code as it would wait for the server.
+      const stop = whenLoaded(features.reads, clock, ({ readWhenCurrent }) => {
+        const query = (): void => resolve(this.query(fn, { view: 'committed' }));
+        read = readWhenCurrent(this.#parts, query, reject);
+        return read.stop;
       });
-      const cancel = clock.after(timeoutMs, () =>
-        reject(unread([{ space, stalled: health.stalled, links: health.links }], timeoutMs)));
+      const cancel = clock.after(timeoutMs, () => reject(read?.timedOut(timeoutMs)
+        ?? new OxbowError('read-unavailable', 'Cannot load the code for reads. Go online.')));
       return this.#untilClosed(() => {
         stop();
         cancel();

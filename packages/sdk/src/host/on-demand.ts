@@ -59,6 +59,18 @@ async function runAgain(url: string): Promise<void> {
   script.remove();
 }
 
+/**
+ * Gives all callers one promise, unless it fails. Each `import()` may end in a turn of its own, so
+ * calls that were made together could no longer share a request.
+ */
+export function sharedLoad<T>(load: () => Promise<T>): () => Promise<T> {
+  let loading: Promise<T> | undefined;
+  return () => (loading ??= load().catch((error: unknown) => {
+    loading = undefined;
+    throw error;
+  }));
+}
+
 const RETRY_MS = 10_000;
 
 /**

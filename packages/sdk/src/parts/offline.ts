@@ -3,6 +3,7 @@
  * loads it at its end, without waiting, and with one request.
  */
 import { waitForSeen } from '../api/session-wait.js';
+import { readWhenCurrent } from '../api/space-read.js';
 import { streamReader } from '../drivers/transport/inflate.js';
 import { httpLinks } from '../drivers/transport/transport-http.js';
 import { unsyncedFiles } from '../features/export/rescue.js';
@@ -20,4 +21,5 @@ export {} from '../host/replica-host.js';
 export const part = provide('offline', {
   waitForSeen, streamReader, unsyncedFiles, exportBundle, importBundle, comeBack, forget, stored,
   discard, tendStoredSpaces, reportStalls, httpLinks, syncNow, deliver, deliverBeforeClose,
+  readWhenCurrent,
 });

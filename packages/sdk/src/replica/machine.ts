@@ -36,7 +36,7 @@ import type { IndexBuilds } from './disk/paged-table.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/layers.js';
 import { isSliceKind, type SliceKind } from './links/link-slices.js';
-import { Reads, type OnCurrent } from './links/reads.js';
+import type { Reads } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
 import { Saving } from './saving.js';
@@ -135,10 +135,8 @@ implements SessionOwner, SyncLinkOwner {
     Array.from(this.spaces.values(), ({ replica }) => replica.insides.state);
   /** The servers to which we are connected, or the tab that is connected to them. */
   readonly syncLinks = new Map<LinkId, SyncLink>();
-  readonly reads = new Reads(this.syncLinks, (peer, { space }) => {
-    const open = this.spaces.get(space);
-    return open !== undefined && peer.replica === this.#wayId(open);
-  });
+  /** Undefined until the first question to the server (`readsOf`). */
+  reads: Reads | undefined;
   readonly #unasked: UnaskedSpaces<A>;
   readonly #guard: Guard | undefined;
   readonly #companion: Companion | undefined;
@@ -218,7 +216,7 @@ implements SessionOwner, SyncLinkOwner {
     this.joint?.order.offerAgain(news.length > 0);
     for (const peer of this.syncLinks.values()) peer.pump(now);
     for (const extension of this.extensions) extension.endTurn?.(news);
-    this.reads.endTurn(now);
+    this.reads?.endTurn(now);
     this.#unasked.endTurn(now);
     if (this.#isHealthNew) {
       this.#isHealthNew = false;
@@ -316,14 +314,10 @@ implements SessionOwner, SyncLinkOwner {
     return all;
   }
 
-  /**
-   * Calls `ready` once, when the committed rows include every commit that anyone was told of before
-   * now. Returns a function that cancels this. Errors: `too-many-reads`.
-   */
-  read(space: SpaceId, ready: OnCurrent): () => void {
-    const stop = this.reads.add(this.#mustBeOpen(space), ready);
-    this.out.endTurnSoon();
-    return stop;
+  /** True if the space is open, and is exchanged on that link. */
+  isExchanged(space: SpaceId, peer: SyncLink): boolean {
+    const open = this.spaces.get(space);
+    return open !== undefined && peer.replica === this.#wayId(open);
   }
 
   /** Calls `fn` at the end of each turn in which `links` or `facts` may have changed. */
@@ -550,7 +544,7 @@ implements SessionOwner, SyncLinkOwner {
       this.#unasked.tick(now);
       this.sessions.tick(now);
       for (const extension of this.extensions) extension.tick?.();
-      this.reads.endTurn(now);
+      this.reads?.endTurn(now);
       for (const peer of [...this.syncLinks.values()]) if (now >= peer.deadlineMs) peer.tick(now);
     });
   }
@@ -585,12 +579,12 @@ implements SessionOwner, SyncLinkOwner {
   onDown(link: LinkId): boolean | undefined {
     const isToHurry = this.syncLinks.get(link)?.end(this.#nowMs);
     this.syncLinks.delete(link);
-    this.reads.onDown(link);
+    this.reads?.onDown(link);
     return isToHurry;
   }
 
   isWaiting(link: LinkId): boolean {
-    return this.syncLinks.get(link)?.isWaiting === true || this.reads.isWaiting(link);
+    return this.syncLinks.get(link)?.isWaiting === true || this.reads?.isWaiting(link) === true;
   }
 
   isFetching(link: LinkId): boolean | undefined {
@@ -745,7 +739,7 @@ implements SessionOwner, SyncLinkOwner {
       const { space, id } = message;
       return session.send({ kind: 'barrier-failed', space, id, code: 'not-primary' });
     }
-    this.reads.onAnswer(link, message, this.#nowMs);
+    this.reads?.onAnswer(link, message, this.#nowMs);
   }
 
   /**
@@ -821,7 +815,7 @@ implements SessionOwner, SyncLinkOwner {
    */
   #arm(): void {
     let next = Math.min(
-      this.saving.deadlineMs, this.sessions.deadlineMs, this.reads.deadlineMs,
+      this.saving.deadlineMs, this.sessions.deadlineMs, this.reads?.deadlineMs ?? Infinity,
       this.#unasked.deadlineMs, this.joint?.order.deadlineMs ?? Infinity,
       this.#builds ? this.#nowMs + 1 : Infinity,
     );

@@ -14,6 +14,7 @@ import { caught } from '../../host/stored-profile.js';
 import { invariant, isForeign, isOfKey, OxbowError } from '../../protocol/index.js';
 import type { LinkId, PersistOp } from '../../replica/primitives/outputs.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
+import { readsOf } from '../../replica/links/reads.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { Admission, connectTo, type InviteOptions } from './admission.js';
 import { NO_GROUP, type GroupState } from './group-state.js';
@@ -542,7 +543,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     const [open, space] = [machine.spaces.get(GROUP_SPACE), this.#space];
     if (running === undefined) return;
     invariant(open && space && record, 'the server starts when `.group` and the record are read');
-    this.#stopRead = machine.reads.add(open, () => clock.soon(() => {
+    this.#stopRead = readsOf(machine).add(open, () => clock.soon(() => {
       if (this.#running !== running) return;
       const door = new Admission({
         clock, running, record, space: () => space, roster: () => this.roster,

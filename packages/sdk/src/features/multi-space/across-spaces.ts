@@ -13,6 +13,7 @@ import { withSpaces } from '../../api/lending.js';
 import { readTogether, type ReadParts } from './moment.js';
 import { readPast } from './past.js';
 import { mustBeTransactId, reserveSpace, transact as transactIn } from './transact.js';
+import { whenCurrent } from '../../replica/links/reads.js';
 
 export async function read<A extends AppDefinition, R>(
   call: CallParts<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
@@ -75,6 +76,6 @@ function partsOf<A extends AppDefinition>(
       const facts = page.present.facts(space);
       return facts === undefined ? [] : { ...facts, space };
     }),
-    whenCurrent: (space, ready) => page.ask((host) => host.machine.read(space, ready)),
+    whenCurrent: (space, ready) => page.ask(({ machine }) => whenCurrent(machine, space, ready)),
   };
 }

@@ -11,8 +11,8 @@ import type { AppDefinition, Reader, SpacesTx, Tx } from '../../model/index.js';
 import { Rejection } from '../../model/define/rejection.js';
 import { ALREADY_RUN, DECLINED, ROWS_CHANGED, work, type Work } from '../../model/run/transact.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
-import type { Asking } from './machine/past-questions.js';
 import type { FinalOutcome, Receipt } from '../../replica/log/receipt.js';
+import { readsOf, type ReadingMachine } from '../../replica/links/reads.js';
 import type { Transacted, TransactOptions } from '../../api/features.js';
 import { alone, whenAllCurrent, type MomentParts, type ReadParts } from './moment.js';
 import { Run } from './own-runs.js';
@@ -164,11 +164,11 @@ function endOf<R>(
 const reserving = new WeakMap<object, boolean>();
 
 /** Carries out `WorkParts.reserve`. */
-export function reserveSpace({ spaces, reads }: Asking, space: SpaceId, reserves: boolean): void {
-  const open = spaces.get(space);
+export function reserveSpace(machine: ReadingMachine, space: SpaceId, reserves: boolean): void {
+  const open = machine.spaces.get(space);
   if (open === undefined || reserving.get(open) === reserves) return;
   reserving.set(open, reserves);
-  reads.ask(open, () => reserving.delete(open), undefined, reserves);
+  readsOf(machine).ask(open, () => reserving.delete(open), undefined, reserves);
 }
 
 /** What one run of the function has done. `at`: its `tx.now`. */

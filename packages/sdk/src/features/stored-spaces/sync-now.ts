@@ -17,6 +17,7 @@ import * as limits from '../../protocol/data/limits.js';
 import type { Receipt } from '../../replica/log/receipt.js';
 import type { Stall } from '../../replica/primitives/stall.js';
 import type { PendingUpdate } from '../../replica/space/space.js';
+import { whenCurrent } from '../../replica/links/reads.js';
 import { Obstacles } from './sync-obstacles.js';
 
 /** Not every kind of progress changes the replica's health, so we also look this often. */
@@ -170,7 +171,7 @@ class SyncWait<A extends AppDefinition> {
     const stops = [machine.onHealthChange(look)];
     for (const space of this.#behind) {
       if (!machine.spaces.has(space)) continue;
-      stops.push(machine.read(space, () => {
+      stops.push(whenCurrent(machine, space, () => {
         this.#behind.delete(space);
         lookIfWatching();
       }));

@@ -15,6 +15,7 @@ import { writeBundle } from '../../protocol/exchange/bundle.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { OneSpace } from '../../replica/testing/one-space.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
+import { whenCurrent } from '../../replica/links/reads.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
 import { importBundle } from '../export/space-bundles.js';
 import { ManualClock, seededEntropy } from '../../host/testing/manual-clock.js';
@@ -1070,7 +1071,7 @@ describe('tabs of one profile', () => {
     (await otherDevice.open()).mutate('put', put('x'), 1);
     await pass(500);
     let isRead = false;
-    two.host.machine.read(ROOM, () => { isRead = true; });
+    whenCurrent(two.host.machine, ROOM, () => { isRead = true; });
     await pass(500);
     expect(isRead).toBe(true);
   });
@@ -1082,7 +1083,7 @@ describe('tabs of one profile', () => {
     await settle();
     await two.open();
     server.stop();
-    two.host.machine.read(ROOM, () => undefined);
+    whenCurrent(two.host.machine, ROOM, () => undefined);
     await pass(1_000);
     await two.crash();
     // Wait until the tab with the disk has given up the link.

@@ -9,6 +9,7 @@ import {
 import { ReplicaMachine } from '../machine.js';
 import { shelfApp as app } from '../testing/shelf-app.js';
 import { Recorder } from '../testing/recorder.js';
+import { whenCurrent } from './reads.js';
 
 // reason: test data may use any text as an id.
 const ROOM = 'room' as SpaceId;
@@ -75,7 +76,7 @@ class Bench {
    */
   read(): { seen: number[]; stop: () => void } {
     const seen: number[] = [];
-    const stop = this.machine.read(ROOM, () => {
+    const stop = whenCurrent(this.machine, ROOM, () => {
       seen.push(this.machine.space(ROOM)?.summary().csn ?? -1);
     });
     return { seen, stop };

@@ -5,9 +5,11 @@
  * answer under way may be too old for it. If the connection is lost, the question is lost, but not
  * the read: the question is sent again on the next connection, whichever server leads then. An
  * answer stays valid without its connection, because commits are never taken back.
+ *
+ * Few pages ask such questions, so the core doesn't import this file.
  */
 import {
-  BARRIERS_SINCE, OxbowError,
+  BARRIERS_SINCE, invariant, OxbowError,
   type BarrierAt, type BarrierFailed, type SpaceId,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
@@ -43,6 +45,33 @@ interface Goal {
   readonly csn: number;
   readonly isUnbound: boolean | undefined;
   readonly reads: readonly Read[];
+}
+
+/** The parts of the replica's machine that are needed here. */
+export interface ReadingMachine {
+  reads: Reads | undefined;
+  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
+  readonly syncLinks: ReadonlyMap<LinkId, SyncLink>;
+  isExchanged(space: SpaceId, peer: SyncLink): boolean;
+  endTurnSoon(): void;
+}
+
+export function readsOf(machine: ReadingMachine): Reads {
+  machine.reads ??=
+    new Reads(machine.syncLinks, (peer, { space }) => machine.isExchanged(space, peer));
+  return machine.reads;
+}
+
+/**
+ * Calls `ready` once, when the committed rows include every commit that anyone was told of before
+ * now. Returns a function that cancels this. Errors: `too-many-reads`.
+ */
+export function whenCurrent(machine: ReadingMachine, space: SpaceId, ready: OnCurrent): () => void {
+  const open = machine.spaces.get(space);
+  invariant(open, explain('the space is open'));
+  const stop = readsOf(machine).add(open, ready);
+  machine.endTurnSoon();
+  return stop;
 }
 
 export class Reads {

@@ -23,7 +23,7 @@ import { encodeValue, type EncodedValue } from '../../../protocol/data/value.js'
 import {
   charsOf, decodePairs, readTaskResult, TASK_ARGS_CHARS_MAX, type ReportTask,
 } from '../../../protocol/wire/report-task.js';
-import type { Reads } from '../../../replica/links/reads.js';
+import { readsOf, type ReadingMachine } from '../../../replica/links/reads.js';
 import { HeadWatch, type Mark, type WatchHost } from '../../heads/head-watch.js';
 import { refusalOf } from '../../multi-space/past.js';
 import { Timers } from '../timers.js';
@@ -31,7 +31,7 @@ import { Timers } from '../timers.js';
 export interface ReporterParts {
   readonly app: AppDefinition;
   readonly clock: Clock;
-  readonly host: () => WatchHost & { readonly machine: { readonly reads: Pick<Reads, 'ask'> } };
+  readonly host: () => WatchHost & { readonly machine: ReadingMachine };
 }
 
 export interface ReportCall {
@@ -226,7 +226,7 @@ export class Reporter {
     let cancelRepeat = NOTHING;
     const ask = (waitMs: number): void => {
       cancelRepeat = attempt.pauses.after(waitMs, () => ask(2 * waitMs));
-      host().machine.reads.ask(space, (answer) => {
+      readsOf(host().machine).ask(space, (answer) => {
         if (isAnswered || round.attempt !== attempt) return;
         isAnswered = true;
         cancelRepeat();

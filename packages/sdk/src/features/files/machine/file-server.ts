@@ -13,6 +13,7 @@ import { FILE_TABLE, fileKey, fileOfRow } from '../../../model/rows/file-row.js'
 import type { FileRow } from '../../../model/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
+import { readsOf } from '../../../replica/links/reads.js';
 import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs, FilePiece } from './outputs.js';
 import { attempt, call, Shared, Slots, type Done, type Task } from './task.js';
 
@@ -246,7 +247,7 @@ export class FileServer {
       const fail = (error: OxbowError): void => done({ ok: false, error });
       const open = this.#machine.spaces.get(space);
       if (open === undefined || this.#isStopped) return fail(unavailable('the space is closed'));
-      this.#machine.reads.ask(open, (answer) => {
+      readsOf(this.#machine).ask(open, (answer) => {
         const ticket = answer?.kind === 'barrier-at' ? readTicket(answer.past) : undefined;
         if (ticket === undefined) {
           return fail(noTicket(answer?.kind === 'barrier-at' ? 'history-off' : answer?.code));

@@ -11,6 +11,7 @@ import { OxbowError, type FileId, type SpaceId } from '../../../protocol/index.j
 import type { LogEntry, TentativeLog } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import { lacksRight } from '../../../replica/primitives/stall.js';
+import { readsOf } from '../../../replica/links/reads.js';
 import { UNNAMED_MS } from './cache.js';
 import { fileName, isWhole, type Copies, type MoveNote } from './copies.js';
 import { HOPELESS, isCurrent, stateOnServer, unavailable } from './file-server.js';
@@ -200,7 +201,7 @@ export class Moves {
     const open = machine.spaces.get(space);
     if (open === undefined || !machine.spaces.has(move.from)) return false;
     // The verdict on the update may have arrived before its rows in this space.
-    const csn = yield* call<number | undefined>((done) => machine.reads.ask(open, (answer) =>
+    const csn = yield* call<number | undefined>((done) => readsOf(machine).ask(open, (answer) =>
       done({ ok: true, value: answer?.kind === 'barrier-at' ? answer.csn : undefined })));
     if (open.right.value === 'r' || (csn === undefined && this.#isRefused(space))) {
       throw new OxbowError('forbidden', `This user may not add files to '${space}'.`);

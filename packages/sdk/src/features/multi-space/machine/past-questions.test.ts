@@ -31,7 +31,8 @@ class Bench {
   ask(): () => void {
     // reason: questions use only the name of a space.
     const spaces = new Map([[TEAM, { space: TEAM } as OpenSpace]]);
-    return askPast({ spaces, reads: this.#reads }, TEAM, QUESTION, (answer) => void this.answers.push(answer));
+    const machine = { spaces, reads: this.#reads, syncLinks: this.#peers, isExchanged: () => true, endTurnSoon: () => undefined };
+    return askPast(machine, TEAM, QUESTION, (answer) => void this.answers.push(answer));
   }
 
   answer(link: LinkId, answer: BarrierAt | BarrierFailed): void {

@@ -5,8 +5,7 @@
  */
 import { readPastPage } from '../../../protocol/wire/past.js';
 import type { PastPage, PastQuestion, SpaceId } from '../../../protocol/index.js';
-import type { OpenSpace } from '../../../replica/space/open-space.js';
-import type { Reads } from '../../../replica/links/reads.js';
+import { readsOf, type ReadingMachine } from '../../../replica/links/reads.js';
 
 export type PastAnswer =
   /** `chars`: the length of the rows as text. */
@@ -14,15 +13,9 @@ export type PastAnswer =
   /** `since`: from when on the past is known, or the answer to `PastQuestion.isNow`. */
   | { readonly kind: 'failed'; readonly code: string; readonly since?: number };
 
-/** The parts of the replica's machine that are needed here. */
-export interface Asking {
-  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
-  readonly reads: Pick<Reads, 'ask'>;
-}
-
 /** Calls `answered` once, perhaps before it returns. The returned function cancels that. */
 export function askPast(
-  { spaces, reads }: Asking, space: SpaceId,
+  machine: ReadingMachine, space: SpaceId,
   question: PastQuestion, answered: (answer: PastAnswer) => void,
 ): () => void {
   let isCancelled = false;
@@ -30,10 +23,10 @@ export function askPast(
     if (!isCancelled) answered(answer);
   };
   const fail = (code: string): void => tell({ kind: 'failed', code });
-  const open = spaces.get(space);
+  const open = machine.spaces.get(space);
   if (open === undefined) fail('space-not-open');
   else {
-    reads.ask(open, (answer, history) => {
+    readsOf(machine).ask(open, (answer, history) => {
       if (answer === undefined) return fail('not-connected');
       const { past } = answer;
       if (answer.kind === 'barrier-failed') {

@@ -44,6 +44,7 @@ import {
 import { bringShown } from '../../../replica/space/unsynced.js';
 import type { LeaderTabFacts, LeaderTabStatus, Position, TabMessage } from './tab-message.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
+import { readsOf, whenCurrent } from '../../../replica/links/reads.js';
 
 const NOTHING: StoredRecords = { meta: [], updates: [], entries: [], pages: [] };
 
@@ -525,7 +526,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         hasLeft = true;
       };
       reads.set(leave, barrier);
-      return this.#machine.reads.ask(about, (answer) => {
+      return readsOf(this.#machine).ask(about, (answer) => {
         reads.delete(leave);
         if (hasLeft) return;
         if (answer === undefined) fail('not-connected');
@@ -533,7 +534,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       }, past);
     }
     if (open === undefined) return fail('space-not-open');
-    const stop = this.#machine.read(space, (isUnbound) => {
+    const stop = whenCurrent(this.#machine, space, (isUnbound) => {
       reads.delete(stop);
       guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn, isUnbound });
     });
