@@ -28,6 +28,7 @@ import type {
 } from '../../protocol/index.js';
 import { EntryList, isLeft } from './entry-list.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
+import { seek } from '../primitives/seek.js';
 
 /** The execution of an update that has not run yet. */
 const NOT_RUN: Execution = {
@@ -607,14 +608,9 @@ export class TentativeLog {
   /** Updates that arrived after `cursor`, in order of arrival. */
   after(cursor: number, entriesMax: number): readonly LogEntry[] {
     const { array, start } = this.#outbox;
-    let low = start;
-    let high = array.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((array[middle]?.arrival ?? Infinity) <= cursor) low = middle + 1;
-      else high = middle;
-    }
-    return array.slice(low, low + entriesMax);
+    const isOld = (at: number): boolean => (array[start + at]?.arrival ?? Infinity) <= cursor;
+    const first = start + seek(array.length - start, isOld);
+    return array.slice(first, first + entriesMax);
   }
 
   #count({ own, stage, isAwaited }: LogEntry, by: 1 | -1): void {

@@ -15,6 +15,7 @@ import type { KeyText, Row } from '../../protocol/index.js';
 import type { Overlay } from './overlay.js';
 import { isWithin, placesIn } from './place.js';
 import type { TentativeRow, Version } from './version.js';
+import { seek } from '../primitives/seek.js';
 
 /**
  * The *rank* of an update is its position in the log. An update sees the committed rows, and what
@@ -261,17 +262,8 @@ export class Touches {
   }
 }
 
-function firstAtOrAfter(placed: readonly Placed[], place: KeyText): number {
-  let low = 0;
-  let high = placed.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const there = placed[middle];
-    if (there !== undefined && there.place < place) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const firstAtOrAfter = (placed: readonly Placed[], place: KeyText): number =>
+  seek(placed.length, (at) => (placed[at]?.place ?? place) < place);
 
 function insertPlace(placed: Placed[], added: Placed): void {
   const at = firstAtOrAfter(placed, added.place);
