@@ -57,7 +57,9 @@ export class TableAccess {
     this.#part.mustBeMigrated(text, old);
     const row: Fields = { ...this.#part.transaction.forApp(old), ...patch };
     for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
-    if (keyText(row[field]) !== text) throw badRow(name, `an update cannot change its '${field}'`);
+    if (keyText(row[field]) !== text) {
+      throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));
+    }
     this.#store(row, { old, patch: Object(patch) });
   }
 

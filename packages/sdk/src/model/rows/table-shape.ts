@@ -3,6 +3,8 @@
  * index key of a row. Client and server share this code.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/error.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { afterPlace, fieldText, indexKey, keyText, partText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
@@ -188,7 +190,9 @@ function checkEntries(table: string, index: string, list: ListPart, row: Row): v
   if (former !== undefined && new Set(former).size <= modelLimits.entriesPerRowMax) return;
   throw new OxbowError(
     'bad-key',
-    `A row of '${table}' has ${size} entries in index '${index}', at most ${max}. ` +
-      'Split it into several rows.',
+    withCure(
+      `A row of '${table}' has ${size} entries in index '${index}', at most ${max}.`,
+      explain('Split it into several rows.'),
+    ),
   );
 }

@@ -7,6 +7,7 @@
  * not count.
  */
 import { OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/error.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
@@ -150,7 +151,10 @@ export class Transaction {
   stopAtFailedRow(table: string): OxbowError {
     return (this.#home.#stoppedBy ??= new OxbowError(
       'row-not-migrated',
-      `Cannot use a row of '${table}', because its migration has failed. Correct the step, or replace the row.`,
+      withCure(
+        `Cannot use a row of '${table}', because its migration has failed.`,
+        explain('Correct the step, or replace the row.'),
+      ),
     ));
   }
 
@@ -264,11 +268,11 @@ export class Transaction {
   }
 
   #exceed(what: string, max: number): OxbowError {
-    const cure = this.call === undefined
+    const cure = explain(() => (this.call === undefined
       ? 'Narrow the query by an index.'
-      : 'Split the work over several updates.';
+      : 'Split the work over several updates.'));
     this.#stoppedBy ??= new OxbowError(
-      'limit-exceeded', `Execution stopped: more than ${max} ${what}. ${cure}`,
+      'limit-exceeded', withCure(`Execution stopped: more than ${max} ${what}.`, cure),
     );
     return this.#stoppedBy;
   }

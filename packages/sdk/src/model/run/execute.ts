@@ -194,7 +194,7 @@ export function alternativesIn(result: readonly Value[]): readonly Value[] {
   if (offered.length > modelLimits.alternativesMax) {
     throw new OxbowError(
       'limit-exceeded',
-      `Too many alternatives: found ${offered.length}, at most ${modelLimits.alternativesMax}.`,
+      explain(() => `Too many alternatives: found ${offered.length}, at most ${modelLimits.alternativesMax}.`),
     );
   }
   // An alternative may wrongly be a promise. If it failed later and nobody handled that, Node would

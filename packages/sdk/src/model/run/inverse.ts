@@ -4,6 +4,7 @@
  */
 import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/error.js';
 import type { Effect, Outcome, Row, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
@@ -123,7 +124,7 @@ export function findInverse(app: AppDefinition, done: Done): KnownInverse | unde
       throw new OxbowError('undo-unknown', 'Cannot undo this update: it needs a row whose migration had failed.');
     }
     const message = Object(cause).code === 'value-too-large'
-      ? 'This update is too large to be undone. Split it over several updates.'
+      ? withCure('This update is too large to be undone.', explain('Split it over several updates.'))
       : explain('The inverse of a mutation threw, or returned something that cannot be sent.');
     throw new OxbowError('bad-inverse', message, { cause });
   }

@@ -7,7 +7,7 @@ import {
   BadField, fieldsOf, integer, keyString, list, name, replicaId, spaceId, text, vector, within,
   type Fields,
 } from '../data/check.js';
-import { OxbowError } from '../data/error.js';
+import { OxbowError, withCure } from '../data/error.js';
 import type { ReplicaId, UpdateId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
@@ -106,8 +106,10 @@ export function parsed<T>(
   if (string.length > charsMax) {
     throw new OxbowError(
       'message-too-large',
-      `Cannot read ${what}: found ${string.length} chars, at most ${charsMax} are allowed. ` +
-        'Send less at once.',
+      withCure(
+        `Cannot read ${what}: found ${string.length} chars, at most ${charsMax} are allowed.`,
+        explain('Send less at once.'),
+      ),
     );
   }
   try {
@@ -118,8 +120,10 @@ export function parsed<T>(
     const cause = error instanceof BadField ? error : undefined;
     throw new OxbowError(
       'bad-message',
-      `Cannot read ${what}: ${cause?.message ?? 'it is not valid JSON'}. ` +
-        'It is damaged, or the other side speaks another protocol.',
+      withCure(
+        `Cannot read ${what}: ${cause?.message ?? 'it is not valid JSON'}.`,
+        explain('It is damaged, or the other side speaks another protocol.'),
+      ),
       { cause },
     );
   }

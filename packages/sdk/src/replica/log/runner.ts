@@ -11,6 +11,7 @@ import type {
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/error.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';
@@ -96,7 +97,11 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     const migrated = migrateArgs(definition, version, args);
     if (migrated.version === (definition.version ?? 1)) return migrated.args;
     throw new OxbowError(
-      'mutation-outdated', `'${name}' can no longer read arguments of its version ${version}. Call it again with new ones.`,
+      'mutation-outdated',
+      withCure(
+        `'${name}' can no longer read arguments of its version ${version}.`,
+        explain('Call it again with new ones.'),
+      ),
     );
   }
 

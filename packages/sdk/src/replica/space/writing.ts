@@ -7,6 +7,7 @@ import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/error.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
@@ -117,7 +118,9 @@ type Ready = Extract<ParsedArgs, { readonly kind: 'ready' }>;
 function mustParse(runner: Runner, asked: Pick<Update, 'name' | 'version' | 'args'>): Ready {
   const parsed = runner.parse(asked);
   const { name } = asked;
-  if (parsed.kind === 'unknown') throw misuse('mutation-unknown', `There is no mutation '${name}'.`);
+  if (parsed.kind === 'unknown') {
+    throw misuse('mutation-unknown', explain(() => `There is no mutation '${name}'.`));
+  }
   if (parsed.kind === 'ready') return parsed;
   throw misuse(parsed.code, `Invalid arguments for '${name}': ${parsed.message}.`);
 }
@@ -143,7 +146,9 @@ function mustFit(update: Update, spareChars = 0): void {
     throw new OxbowError('message-too-large', `${length} chars are too many.`);
   } catch (cause) {
     if (!(cause instanceof OxbowError) || cause.code !== 'message-too-large') throw cause;
-    const message = `The arguments for '${update.name}' are too large. Split them over several updates.`;
+    const message = withCure(
+      `The arguments for '${update.name}' are too large.`, explain('Split them over several updates.'),
+    );
     throw new OxbowError('args-too-large', message, { cause });
   }
 }
