@@ -148,8 +148,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a page that the user comes back to forgets the updates that it had not saved',
     breaks: 'a replica shows its own updates',
     file: `${sdk}/features/page-cache/page-return.ts`,
-    find: '  bring(now.insides, unknown);',
-    put: '  bring(now.insides, unknown.slice(0, 0));',
+    find: 'reissued(now.insides, unknown,',
+    put: 'reissued(now.insides, unknown.slice(0, 0),',
   },
   {
     name: 'page-returns-and-repeats',

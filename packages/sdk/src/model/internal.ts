@@ -7,7 +7,8 @@ export { validate, type AnySchema } from './values/schema.js';
 export { validateStored } from './values/unknown-values.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
-export { acceptResult, isAboutForm, isBuiltIn, runSteps, versionOfRow } from './define/form.js';
+export { acceptResult, isAboutForm, isBuiltIn, runSteps } from './define/form.js';
+export { versionOfRow } from './define/past-form.js';
 export {
   FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
 } from './rows/failed-rows.js';

@@ -15,7 +15,7 @@ import { pageEndsMax, returnRetriesMax, returnRetryMs } from '../../protocol/dat
 import { catchUp } from '../tabs/machine/bring-together.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import { settledEntry } from '../../replica/identity/parted-receipts.js';
-import { bring } from '../../replica/identity/reissue.js';
+import { reissued } from '../../replica/identity/reissue.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from '../export/carried-update.js';
 import type { HostConfig } from '../../host/host-config.js';
@@ -180,7 +180,9 @@ function bringUnsaved<A extends AppDefinition>(
       unknown.push(entry);
     }
   }
-  bring(now.insides, unknown);
+  const isUnheard = ({ arrival }: LogEntry): boolean => arrival === 0;
+  now.insides.settler.change((batch) =>
+    batch.insert(reissued(now.insides, unknown, new Map(), isUnheard)));
   former.insides.settler.forget(others);
   settler.parted.takeOver(former.insides.settler.parted);
   toLeaderTab(now);

@@ -15,7 +15,7 @@ import { issuesText } from '../values/schema.js';
 import { hasValueAt, withStripped } from '../values/stripped.js';
 import { isPromise } from '../values/synchronous.js';
 import { validateStored } from '../values/unknown-values.js';
-import { failedRowsOf, failedVersion, MIGRATION_TABLE } from '../rows/failed-rows.js';
+import { MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyOfRow } from '../rows/table-shape.js';
 import type { Shapes, TableShape } from '../rows/table-shape.js';
 
@@ -97,10 +97,6 @@ export function formAt({ version, from, until }: Form, table: string, key: KeyTe
   const isMigrated = table < lastTable || (table === lastTable && key <= lastKey);
   return isMigrated ? version : from;
 }
-
-/** Like `formAt`, but also right for a row whose migration has failed. */
-export const versionOfRow = (rows: Rows, table: string, key: KeyText, row: Row): number =>
-  failedVersion(failedRowsOf(rows), table, key, row) ?? formAt(formOf(rows), table, key);
 
 /** Oxbow's own mutations, such as those of locks and jobs, work whatever `minVersion` says. */
 export const isBuiltIn = (mutation: string): boolean => /^(\.|oxbow[A-Z])/.test(mutation);

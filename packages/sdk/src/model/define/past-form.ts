@@ -2,12 +2,12 @@
  * Shows rows of the past in the form of the app that runs. The server migrates only the present
  * rows of a space, so its past keeps rows of older versions.
  */
-import { OxbowError, type PageRow, type Row } from '../../protocol/index.js';
-import { failedRowsOf } from '../rows/failed-rows.js';
+import { OxbowError, type KeyText, type PageRow, type Row } from '../../protocol/index.js';
+import { failedRowsOf, failedVersion } from '../rows/failed-rows.js';
 import type { Reader } from '../rows/reader.js';
 import { Tables } from '../rows/tables.js';
 import type { AppDefinition } from './definition.js';
-import { formOf, hasSteps, migrateRow, versionOfRow } from './form.js';
+import { formAt, formOf, hasSteps, migrateRow } from './form.js';
 import { droppedStep } from './steps-run.js';
 
 /** The rows of a space at a past moment. */
@@ -66,4 +66,11 @@ function migrated(app: AppDefinition, rows: Tables, failed: (error: OxbowError) 
     }));
   }
   return shown;
+}
+
+/** Like `formAt`, but also right for a row whose migration has failed. */
+export function versionOfRow(
+  rows: Pick<Reader, 'row'>, table: string, key: KeyText, row: Row,
+): number {
+  return failedVersion(failedRowsOf(rows), table, key, row) ?? formAt(formOf(rows), table, key);
 }

@@ -132,15 +132,6 @@ export function adopt(space: Space, updates: readonly Update[]): void {
 }
 
 /**
- * Takes over own updates, with their receipts, from the object that the page has used for this
- * space until now.
- */
-export function bring(space: Space, entries: readonly LogEntry[]): void {
-  space.settler.change((batch) =>
-    batch.insert(reissued(space, entries, new Map(), ({ arrival }) => arrival === 0)));
-}
-
-/**
  * Makes new entries for these updates, and corrects the ids by which they refer to each other.
  *
  * - `newIds` maps old ids to new ones that were given before.
