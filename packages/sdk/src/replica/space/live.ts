@@ -1,21 +1,21 @@
 /**
  * Live queries, whose results are kept current. A live query remembers which rows it has read, and
- * runs again only when one of them has changed (touch.ts). A change only marks the query. It runs
- * when the app asks for the result, or at the end of the turn if it has listeners. So many changes
- * in one turn cost one run.
+ * runs again only when one of them has changed (read-index.ts). A change only marks the query. It
+ * runs when the app asks for the result, or at the end of the turn if it has listeners. So many
+ * changes in one turn cost one run.
  */
 import { NO_READS, sameResult } from '../../model/index.js';
-import type { Observed, ReadSet, Shapes } from '../../model/index.js';
+import type { Observed, ReadSet } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import { newListeners } from '../primitives/listeners.js';
 import type { Report } from '../primitives/listeners.js';
 import type { RowChange } from '../log/overlay.js';
-import { isWithin } from '../log/place.js';
 import type { Rebased } from '../log/layers.js';
 import type { Runner } from '../log/runner.js';
 import { COMMITTED, TENTATIVE } from '../log/touch.js';
+import { ReadIndex } from './read-index.js';
 
 /**
  * Some listeners must be called before the write that changes a result returns (`isPrompt`). That
@@ -85,8 +85,15 @@ export class LiveQueries {
     tentative: new Set(),
     committed: new Set(),
   };
+  /** The queries that are not stale. */
+  readonly #fresh: Readonly<Record<View, ReadIndex<Watched>>> = {
+    tentative: new ReadIndex((live) => this.#mark(live)),
+    committed: new ReadIndex((live) => this.#mark(live)),
+  };
   /** The queries that a change in this turn has affected. */
   #marked = new Set<Watched>();
+  /** Those among them that were affected since the last `notifyPromptly`. */
+  readonly #newlyMarked = new Set<Watched>();
   /** The queries over several spaces that include this one. They learn of every change here. */
   readonly followers = new Set<LiveQueries>();
   /** Grows with every change of rows, in either view. */
@@ -115,8 +122,10 @@ export class LiveQueries {
         explain(() => `Cannot open more than ${limits.liveQueriesMax} live queries. Close those no longer shown.`),
       );
     }
-    const live: Live<R> = new Live(run, this.#runner, () => {
+    const current = this.#fresh[view];
+    const live: Live<R> = new Live(run, this.#runner, current, () => {
       watched.delete(live);
+      current.delete(live);
       if (listener) this.#rowListeners.delete(listener);
     });
     watched.add(live);
@@ -132,10 +141,7 @@ export class LiveQueries {
     for (const follower of this.followers) follower.onWrite(change, space);
     for (const listener of this.#rowListeners) listener.onWrite(change, space);
     this.revision += 1;
-    const { app } = this.#runner();
-    for (const live of this.#watched.tentative) {
-      if (!live.isStale && meetsRow(app, live.reads, change)) this.#mark(live);
-    }
+    this.#fresh.tentative.onWrite(this.#runner().app, change);
   }
 
   onRebase(rebased: Rebased, space = this.#space): void {
@@ -143,14 +149,9 @@ export class LiveQueries {
     for (const listener of this.#rowListeners) listener.onRebase(rebased, space);
     const { above, beneath } = rebased;
     if (!above.isEmpty || !beneath.isEmpty) this.revision += 1;
-    for (const live of this.#watched.tentative) {
-      if (live.isStale || above.isEmpty) continue;
-      if (above.meets(live.reads, TENTATIVE)) this.#mark(live);
-    }
-    for (const live of this.#watched.committed) {
-      if (live.isStale || beneath.isEmpty) continue;
-      if (beneath.meets(live.reads, COMMITTED)) this.#mark(live);
-    }
+    const { app } = this.#runner();
+    this.#fresh.tentative.onRebase(app, above, TENTATIVE);
+    this.#fresh.committed.onRebase(app, beneath, COMMITTED);
   }
 
   onReplaced(): void {
@@ -158,6 +159,8 @@ export class LiveQueries {
     for (const listener of this.#rowListeners) listener.onReplaced();
     this.revision += 1;
     for (const live of [...this.#watched.tentative, ...this.#watched.committed]) {
+      this.#fresh.tentative.delete(live);
+      this.#fresh.committed.delete(live);
       if (!live.isStale) this.#mark(live);
     }
   }
@@ -167,7 +170,10 @@ export class LiveQueries {
    * the turn.
    */
   notifyPromptly(report: Report): void {
-    for (const live of this.#marked) live.notifyPromptly(report);
+    for (const live of this.#newlyMarked) {
+      this.#newlyMarked.delete(live);
+      live.notifyPromptly(report);
+    }
     for (const follower of this.followers) follower.notifyPromptly(report);
   }
 
@@ -176,18 +182,21 @@ export class LiveQueries {
     const marked = this.#marked;
     if (marked.size === 0) return;
     this.#marked = new Set();
+    this.#newlyMarked.clear();
     for (const live of marked) live.notify(report);
   }
 
   #mark(live: Watched): void {
     live.isStale = true;
     this.#marked.add(live);
+    this.#newlyMarked.add(live);
   }
 }
 
 class Live<R> implements LiveQuery<R>, Watched {
   readonly #run: () => Observed<R>;
   readonly #runner: () => Runner;
+  readonly #index: ReadIndex<Watched>;
   readonly #forget: () => void;
   readonly #listeners = newListeners();
   #result: Result<R> = { kind: 'none' };
@@ -201,9 +210,12 @@ class Live<R> implements LiveQuery<R>, Watched {
   reads: ReadSet = NO_READS;
   isStale = true;
 
-  constructor(run: () => Observed<R>, runner: () => Runner, forget: () => void) {
+  constructor(
+    run: () => Observed<R>, runner: () => Runner, index: ReadIndex<Watched>, forget: () => void,
+  ) {
     this.#run = run;
     this.#runner = runner;
+    this.#index = index;
     this.#forget = forget;
   }
 
@@ -220,6 +232,8 @@ class Live<R> implements LiveQuery<R>, Watched {
   subscribe(fn: () => void, { isPrompt = false } = {}): () => void {
     // The query must run once, so that we know what to watch.
     if (this.#listeners.count === 0 && !this.#closed) this.#told = this.#current();
+    // The next write would not mark a query that is stale already.
+    if (isPrompt && !this.#closed) this.#current();
     this.#isPrompt ||= isPrompt;
     return this.#listeners.add(fn);
   }
@@ -253,22 +267,12 @@ class Live<R> implements LiveQuery<R>, Watched {
   #current(): Exclude<Result<R>, { kind: 'none' }> {
     const last = this.#result;
     if (!this.isStale && last.kind !== 'none') return last;
-    this.isStale = false;
     const run = this.#run();
+    this.isStale = false;
     this.reads = run.reads;
+    if (!this.#closed) this.#index.add(this);
     if (!run.ok) return (this.#result = { kind: 'error', error: run.error });
     if (last.kind === 'value' && sameResult(last.value, run.result)) return last;
     return (this.#result = { kind: 'value', value: run.result });
   }
-}
-
-function meetsRow(
-  shapes: Shapes, reads: ReadSet, { table, key, before, now }: RowChange,
-): boolean {
-  if (reads.keys.get(table)?.has(key) === true) return true;
-  for (const range of reads.ranges) {
-    if (range.table !== table) continue;
-    if (isWithin(shapes, range, now, key) || isWithin(shapes, range, before, key)) return true;
-  }
-  return false;
 }
