@@ -1,5 +1,5 @@
 /** Named queries, with real devices and a real server. test/ways has the other kinds of server. */
-import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { defineApp, memory, openReplica, tabs, type OxbowError, type Replica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
 import { fetchQuery, openQuery, query, type OpenedQuery } from '@oxbow/sdk/queries';
@@ -107,6 +107,38 @@ describe('fetchQuery', () => {
 });
 
 describe('a live query', () => {
+  it('gathers the answers of many spaces that arrive one by one, and shows them although one never comes', async () => {
+    const { site } = await desk();
+    const transport = server(site.url, { token: 'user:ann' });
+    const answers: (() => void)[] = [];
+    const ann = await openReplica({ app, storage: memory(), sync: [{
+      ...transport,
+      connect: (events, address) => transport.connect({
+        ...events,
+        received: (frame) => (frame.startsWith('{"kind":"answer"') ? answers.push(() => events.received(frame)) : events.received(frame)),
+      }, address),
+    }] });
+    onTestFinished(() => ann.close());
+    const many = Array.from({ length: 400 }, (_, at) => `{desk}/${at}`);
+    const live = openQuery(ann, 'count', { spaces: many });
+    const told: number[] = [];
+    live.subscribe(() => told.push(live.get().missing.length));
+    await expect.poll(() => answers.length, WAIT).toBe(many.length);
+
+    // The page's clock stands still meanwhile, so a busy machine ends no wait.
+    const frozen = vi.spyOn(systemClock, 'now').mockReturnValue(systemClock.now());
+    onTestFinished(() => frozen.mockRestore());
+    for (const deliver of answers.splice(0, many.length - 1)) {
+      deliver();
+      await new Promise(setImmediate);
+    }
+    expect(told.length).toBeLessThan(30);
+    frozen.mockRestore();
+    await expect.poll(() => told.at(-1), WAIT).toBe(1);
+    answers[0]?.();
+    await expect.poll(() => told.at(-1), WAIT).toBe(0);
+  });
+
   it('follows the commits of closed spaces, and keeps its last answers offline', async () => {
     const { ann, put, site } = await desk();
     const live = openQuery(ann, 'search', { spaces, args: { text: 'printer' } });

@@ -44,6 +44,11 @@ export interface LiveQueryCall {
   readonly startsAtServer?: boolean;
 }
 
+/** Over fewer spaces, it is cheap enough to combine all results again for each answer. */
+const MANY_SPACES = 32;
+/** The wait grows with the cost of combining, so that takes a fixed part of the page's time. */
+const GATHER_MS_PER_SPACE = 0.25;
+
 interface Combined {
   readonly value: Value;
   readonly failure?: OxbowError;
@@ -64,8 +69,11 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   /** The state at the last call of the listeners. */
   #told: QueryState<Value> | undefined;
   #combined: Combined = { value: undefined };
-  #isChanged = true;
+  /** How often something has changed since `#state` was made. */
+  #changes = 0;
   #isReachable = true;
+  /** Set while answers are gathered. `links`: see `QueryTurn`. */
+  #gathering: { readonly untilMs: number; readonly links: string } | undefined;
 
   constructor(call: LiveQueryCall) {
     this.#call = call;
@@ -90,6 +98,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   /** Uses this machine until the returned function is called. */
   join(machine: ReplicaMachine): () => void {
     this.#queries = OpenQueries.of(machine);
+    this.#gathering = undefined;
     const remove = this.#queries.add(this);
     this.changed();
     return () => {
@@ -105,7 +114,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     const state = this.get();
     leave();
     this.#state = state;
-    this.#isChanged = false;
+    this.#changes = 0;
   }
 
   /** Spaces that stay in the list keep their results. Errors: `bad-space`. */
@@ -117,6 +126,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     if (sameValue([...parts.keys()], [...this.parts.keys()])) return;
     for (const [name, part] of this.parts) if (!parts.has(name)) part.rest();
     this.parts = parts;
+    this.#gathering = undefined;
     this.changed();
     this.#queries?.machine.endTurnSoon();
   }
@@ -132,6 +142,11 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   }
 
   endTurn(turn: QueryTurn): void {
+    if (this.#keepsGathering(turn)) return;
+    const { size } = this.parts;
+    const untilMs = turn.machine.now + Math.ceil(size * GATHER_MS_PER_SPACE);
+    const mayGather = this.#changes > 0 && size >= MANY_SPACES;
+    this.#gathering = mayGather ? { untilMs, links: turn.links } : undefined;
     const state = this.#look(turn);
     this.dueMs = Infinity;
     for (const { dueMs } of this.parts.values()) this.dueMs = Math.min(this.dueMs, dueMs);
@@ -140,8 +155,22 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
     this.#listeners.call(this.#call.report);
   }
 
+  /**
+   * Each answer may have a turn of its own, and combining all results in each would take quadratic
+   * time. So while many spaces load, answers wait briefly, until there are half as many again as
+   * before or the last one has come.
+   */
+  #keepsGathering({ machine: { now }, links }: QueryTurn): boolean {
+    const gathering = this.#gathering;
+    if (gathering?.links !== links || this.#state?.loading !== true) return false;
+    const missing = this.#state.missing.length;
+    const enough = Math.max(1, Math.min(missing, (this.parts.size - missing) / 2));
+    this.dueMs = Math.min(this.dueMs, gathering.untilMs);
+    return now < this.dueMs && this.#changes < enough;
+  }
+
   changed(): void {
-    this.#isChanged = true;
+    this.#changes += 1;
   }
 
   /** A mistake usually shows in all spaces, so each code is reported once. */
@@ -159,8 +188,8 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
       if (isReachable !== this.#isReachable) this.changed();
       this.#isReachable = isReachable;
     }
-    if (this.#isChanged || this.#state === undefined) this.#state = this.#stateAfter(this.#state);
-    this.#isChanged = false;
+    if (this.#changes > 0 || this.#state === undefined) this.#state = this.#stateAfter(this.#state);
+    this.#changes = 0;
     return this.#state;
   }
 
