@@ -10,7 +10,7 @@ import type { LiveQuery } from '../replica/space/live.js';
 import type { SpaceRight } from '../replica/space/known-right.js';
 import type { Receipt as HeldReceipt } from '../replica/log/receipt.js';
 import type {
-  PendingUpdate as HeldUpdate, QueryOptions, SpaceReplica, ViewOptions,
+  PendingItem, PendingUpdate as HeldUpdate, QueryOptions, SpaceReplica, ViewOptions,
 } from '../replica/space/space.js';
 import type { Closing, ReadOptions } from '../host/closing.js';
 import { mustBeFunction, mustBeOptions } from './arguments.js';
@@ -271,10 +271,8 @@ export class Space<A extends AppDefinition> {
   pending(): readonly PendingUpdate[] {
     const of = this.#parts.replica.pending();
     if (this.#pending?.of !== of) {
-      const list = of.map(({ args, effects, receipt, ...update }) => ({
-        ...update, args: sharedCopy(args), effects: sharedCopy(effects),
-        receipt: receipt && this.#receiptOf(receipt),
-      }));
+      // reason: only this line sets `shown`.
+      const list = of.map((item) => (item.shown ??= this.#pendingOf(item)) as PendingUpdate);
       this.#pending = { of, list };
     }
     return this.#pending.list;
@@ -382,6 +380,14 @@ export class Space<A extends AppDefinition> {
   #receiptOf(held: HeldReceipt): Receipt {
     // reason: only this line sets `shown`. A WeakMap would make each write slower.
     return (held.shown ??= new Receipt(held, this.#ofReceipts)) as Receipt;
+  }
+
+  #pendingOf(item: PendingItem): PendingUpdate {
+    const { id, own, name, args, at, opaque, outcome, effects, receipt } = item;
+    return {
+      id, own, name, args: sharedCopy(args), at, opaque, outcome, effects: sharedCopy(effects),
+      receipt: receipt && this.#receiptOf(receipt),
+    };
   }
 
   #conflictOf(record: ConflictRecord): ConflictOf<A> {

@@ -31,6 +31,7 @@ import { runOnTop } from '../log/rebase.js';
 import type { RowChange } from '../log/overlay.js';
 import { settledReceipt, UpdateReceipt } from '../log/receipt.js';
 import type { Receipt } from '../log/receipt.js';
+import { PendingList } from './pending-list.js';
 import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js';
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
@@ -77,6 +78,12 @@ export interface PendingUpdate {
   readonly receipt: Receipt | undefined;
 }
 
+/** It stays the same object until its update runs again or reaches another stage. */
+export interface PendingItem extends PendingUpdate {
+  /** The object that the app gets for it, as in `Receipt.shown`. */
+  shown: object | undefined;
+}
+
 /** The options of `space.live`. */
 export interface ViewOptions {
   /** Which rows the query sees. The default, `tentative`, includes pending updates. */
@@ -110,7 +117,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   readonly #onWrite = (change: RowChange): void => this.#lives.onWrite(change);
   #insides: SpaceInsides<A> | undefined;
   readonly #report = (error: OxbowError): void => this.#owner.report(error);
-  #pending: readonly PendingUpdate[] | undefined;
+  readonly #pending = new PendingList<PendingItem>();
   /** True if the owner was asked to end this turn without waiting for the disk. */
   #isTurnAsked = false;
   #isChanged = false;
@@ -259,9 +266,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * All tentative updates, own and others', in the order in which they run. The same array while
    * nothing changed.
    */
-  pending(): readonly PendingUpdate[] {
+  pending(): readonly PendingItem[] {
     const { log } = this.#state.layers;
-    return (this.#pending ??= log.entries.map((entry) => this.#pendingOf(entry)));
+    return this.#pending.of(log.entries, (entry) => this.#pendingOf(entry));
   }
 
   /**
@@ -721,12 +728,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     return (entry.receipt ??= new UpdateReceipt(entry, this.askedFor(entry.update)));
   }
 
-  #pendingOf(entry: LogEntry): PendingUpdate {
+  #pendingOf(entry: LogEntry): PendingItem {
     const { update, own, execution: { opaque, outcome, effects } } = entry;
     const { id, name, at } = update;
     const receipt = own ? this.#receiptOf(entry) : undefined;
     const { args } = receipt ?? { args: this.askedFor(update) };
-    return { id, own, name, args, at, opaque, outcome, effects, receipt };
+    return { id, own, name, args, at, opaque, outcome, effects, receipt, shown: undefined };
   }
 
   /**
@@ -759,7 +766,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   }
 
   #somethingChanged(isPatient = false): void {
-    this.#pending = undefined;
+    this.#pending.changed(this.#state.layers.log.size);
     this.#isChanged = true;
     if (this.#isTurnAsked) return;
     this.#isTurnAsked = !isPatient;
