@@ -108,6 +108,52 @@ describe('a paged table', () => {
     parse.mockRestore();
   });
 
+  describe('when most of its rows are read', () => {
+    const changes = () => new Map<string, Row | null>(many.flatMap(([one], n) => (n % 9 > 1 ? [] : [[one, n % 9 ? { a: n } : null]])));
+    const lookUp = (tables: Tables, n: number) => [...tables.scan('item', 'byA', { from: keyText(n), to: afterPrefix(keyText(n)) }, false)];
+
+    function parsesIn(read: () => void): number {
+      const parse = vi.spyOn(JSON, 'parse');
+      read();
+      const { length } = parse.mock.calls;
+      parse.mockRestore();
+      return length;
+    }
+
+    test.each([
+      ['all rows', ALL, false, 1_000],
+      ['all rows in reverse', ALL, true, 1_000],
+      ['a wide range', { from: keyText(50), to: keyText(3_950) }, false, 2_500],
+      ['a wide range in reverse', { from: keyText(50), to: keyText(3_950) }, true, 2_500],
+    ])('builds the index in the middle of a scan of %s', (_, range, reverse, parsesMax) => {
+      const { paged, ordinary } = bothOf(many, 400, changes());
+      const found: unknown[] = [];
+      expect(parsesIn(() => found.push(...paged.scan('item', 'byA', range, reverse)))).toBeLessThan(parsesMax);
+      deepStrictEqual(found, [...ordinary.scan('item', 'byA', range, reverse)]);
+    });
+
+    test('builds the index for a join, without disturbing an outer scan or a clone', () => {
+      const { paged, ordinary } = bothOf(many, 400, changes());
+      const outer = paged.scan('item', 'byA', ALL, false);
+      const head = outer.take();
+      const clone = paged.clone();
+      const join = (tables: Tables) => many.map((_, n) => lookUp(tables, n * 13 % 4_000));
+      const found: unknown[] = [];
+      expect(parsesIn(() => found.push(...join(paged)))).toBeLessThan(2_500);
+      deepStrictEqual(found, join(ordinary));
+      deepStrictEqual([head, ...outer], [...ordinary.scan('item', 'byA', ALL, false)]);
+      paged.apply(many.map(([one]) => ({ table: 'item', key: one, row: null })));
+      expect(paged.scan('item', 'byA', ALL, false).count()).toBe(0);
+      deepStrictEqual(join(clone), found);
+    });
+
+    test('leaves the other rows unparsed after a scan of a third of them', () => {
+      const { paged } = bothOf(many, 400);
+      expect([...paged.scan('item', 'byA', { from: keyText(0), to: keyText(1_300) }, false)]).toHaveLength(1_300);
+      expect(parsesIn(() => lookUp(paged, 3_000))).toBeGreaterThan(0);
+    });
+  });
+
   test('builds an index within a long loop, which leaves no time for the background', () => {
     const { paged, builds } = bothOf(many, 400);
     for (let n = 0; n < 3_000; n++) {
@@ -120,12 +166,13 @@ describe('a paged table', () => {
 
   test('soon stops skipping the rows of a bulk change, however many pages they are in', () => {
     const rows = Array.from({ length: 20_000 }, (_, n): PageRow => [keyText(n), { a: n }]);
-    const { paged, builds } = bothOf(rows, 500, new Map(rows.slice(0, -1).map(([one]) => [one, null])));
-    for (let n = 0; n < 16; n++) expect(paged.scan('item', 'byA', ALL, false).take()?.row['a']).toBe(19_999);
+    const { paged, builds } = bothOf(rows, 500, new Map(rows.slice(0, 8_000).map(([one]) => [one, null])));
+    for (let n = 0; n < 16; n++) expect(paged.scan('item', 'byA', ALL, false).take()?.row['a']).toBe(8_000);
     expect(builds).toHaveLength(1);
     let pagesLeft = 1;
     while (builds[0]?.()) pagesLeft += 1;
-    expect(pagesLeft).toBeLessThan(5);
+    const untouchedPages = 24;
+    expect(pagesLeft - untouchedPages).toBeLessThan(5);
   });
 });
 
