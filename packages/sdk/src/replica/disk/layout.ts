@@ -132,7 +132,7 @@ type Pending = Map<string, (() => string) | undefined>;
 export interface LayoutBounds extends PageBounds {
   readonly checkpointEntriesMin: number;
   readonly checkpointCharsMin: number;
-  /** A table with this many pages is large. A smaller one is parsed and sorted in a few frames. */
+  /** A table with this many pages is large. A smaller one is parsed and sorted in about a frame. */
   readonly largeTablePages: number;
   /** More new pages than this are written one by one. */
   readonly pagesPerWriteMax: number;
@@ -154,7 +154,7 @@ export const LAYOUT_BOUNDS: LayoutBounds = {
   ...PAGE_BOUNDS,
   checkpointEntriesMin: limits.checkpointEntriesMin,
   checkpointCharsMin: limits.checkpointCharsMin,
-  largeTablePages: 12,
+  largeTablePages: 3,
   pagesPerWriteMax: 16,
 };
 
