@@ -118,7 +118,8 @@ const rosterApp = defineApp({
 export function withRoster<A extends AppDefinition>(app: A): A {
   const shapes = new Map([...app.shapes, ...rosterApp.shapes]);
   const definitions = new Map([...app.definitions, ...rosterApp.definitions]);
-  return { ...app, shapes, definitions, Tx: txClass(shapes.values()), backendsSpace: GROUP_SPACE };
+  const Tx = txClass(shapes.values(), app.pureReads);
+  return { ...app, shapes, definitions, Tx, backendsSpace: GROUP_SPACE };
 }
 
 /** A user of a group. */

@@ -69,6 +69,12 @@ export function defineApp<
    * app without them then refuses to start.
    */
   readonly needsServerRules?: boolean;
+  /**
+   * Promises that your checks, queries, reports and pages never change a row in place, which
+   * development mode enforces. In production they then get the stored rows instead of copies, so
+   * scans are several times faster. See docs/reference/development.md.
+   */
+  readonly pureReads?: boolean | undefined;
   /** The schema of the value that each tab shares with the others in `space.presence`. */
   readonly presence?: P;
   /** Reports that aggregate many spaces. Run them with `runReport` or `liveReport`. */
@@ -86,6 +92,7 @@ export function defineApp<
   mustBeName(name, explain('the app'));
   mustBeVersion(version, explain('the app'));
   const { files, minVersion } = options;
+  const pureReads = options.pureReads === true;
   const isInRange = minVersion === undefined
     || (Number.isInteger(minVersion) && minVersion >= 1 && minVersion <= version);
   must(isInRange, explain("minVersion must be a whole number from 1 to the app's version"));
@@ -119,8 +126,8 @@ export function defineApp<
   mustBeMadeBy('query', queries);
   return Object.freeze({
     access, presence, reports, queries,
-    name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values()),
-    files, needsServerRules: options.needsServerRules,
+    name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values(), pureReads),
+    files, pureReads, needsServerRules: options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.
     schemas: schemas as M,

@@ -171,6 +171,8 @@ export interface AppDefinition extends Shapes {
   readonly Tx: TxClass;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
+  /** True if code that only reads gets the stored rows instead of copies. */
+  readonly pureReads?: boolean | undefined;
   /** True until `withServerRules` has added the rules that the app has declared. */
   readonly needsServerRules?: boolean | undefined;
   /** Set by `group()`: the space to which only the right `all` writes. */

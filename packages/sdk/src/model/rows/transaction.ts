@@ -80,6 +80,8 @@ export class Transaction {
   needsMigratedRows: boolean;
   /** True if this run gets copies of its own in production. The queries of a page share theirs. */
   givesCopies: boolean;
+  /** True if only code that writes gets copies. The app's `tx` sets it (`pureReads`). */
+  hasPureReads: boolean | undefined;
   #copies: Map<Row, Row> | undefined;
   #seen: Map<string, SeenRows> | undefined;
   #phase: Phase = 'reading';
@@ -116,9 +118,9 @@ export class Transaction {
 
   /** The row as the app gets it. It is the same object each time, so the app can compare rows. */
   forApp(row: Row): Row {
-    if (this.dev) return row;
+    if (this.dev || (this.hasPureReads && !this.isWriting)) return row;
     if (!this.givesCopies) return sharedCopy(row);
-    const copy = this.#copies?.get(row) ?? workingCopy(row);
+    const copy = this.#copies?.get(row) ?? workingCopy(row, true);
     (this.#copies ??= new Map()).set(row, copy);
     return copy;
   }

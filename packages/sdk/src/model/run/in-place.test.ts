@@ -1,13 +1,16 @@
 /** In production, nothing that the app changes in place reaches the stored rows or the update. */
 import { describe, expect, it } from 'vitest';
+import { computed, reactive } from 'vue';
 import { defineApp, execute, mutation, reject, table, Tables, unchecked, type Tx } from '../index.js';
-import { observeCopies } from './query.js';
+import { copiedValues } from '../values/working-copy.js';
+import { observe, observeCopies } from './query.js';
 import { query } from '../define/query.js';
 import { answerQuery } from './named-query.js';
 import { CALL } from '../testing/item-app.js';
 
 const stored = () => ({
   id: 'e', title: 'Dinner', guests: ['ann'], at: new Date(0), seats: new Map([['ann', { row: 1 }]]), tags: new Set(['a']),
+  menu: { dishes: Array.from({ length: 20 }, (_, price) => ({ price })) }, votes: Array.from({ length: 300 }, () => 0),
 });
 type Event = ReturnType<typeof stored>;
 const tables = { event: table<Event>()({ key: 'id', indexes: { byTitle: ['title'] } }) };
@@ -19,6 +22,8 @@ function spoil(event: Event): Event {
   event.at.setTime(1);
   for (const seat of event.seats.values()) seat.row += 1;
   event.tags.clear();
+  for (const dish of event.menu.dishes) dish.price += 1;
+  event.votes = [1];
   return event;
 }
 
@@ -28,9 +33,13 @@ function rowsOf(app: ConstructorParameters<typeof Tables>[0]): Tables {
   return rows;
 }
 
-describe.each(['server', 'client'] as const)('on a %s in production', (side) => {
+describe.each([
+  ['server', false], ['client', false], ['server', true], ['client', true],
+] as const)('on a %s in production, with pureReads: %s', (side, pureReads) => {
   function run(apply: (tx: EventTx, args: Event) => unknown, args: unknown = null) {
-    const app = defineApp({ name: 'a', version: 1, tables, mutations: { m: mutation({ args: unchecked(), apply: apply as never }) } });
+    const app = defineApp({ name: 'a', version: 1, tables, pureReads, mutations: { m: mutation({
+      args: unchecked(), check: (tx) => tx.event.all().length > 0, apply: apply as never,
+    }) } });
     const rows = rowsOf(app);
     const update = { ...CALL.update, name: 'm', version: 1, args };
     const { outcome, effects } = execute(app, rows, { update, user: 'bob', side, dev: false });
@@ -80,4 +89,62 @@ it('an access rule cannot change them either', () => {
   const rows = rowsOf(app);
   expect(observeCopies(app, rows, (tx) => spoil(Object(tx).event.get('e')), false).ok).toBe(true);
   expect(rows.row('event', 'e' as never)).toEqual(stored());
+});
+
+describe('the copy of a row with long lists', () => {
+  const app = defineApp({ name: 'a', version: 1, tables, mutations: {} });
+  function copyOfEvent(): Event {
+    const run = observeCopies(app, rowsOf(app), (tx) => (tx as EventTx).event.get('e'), false);
+    if (!run.ok || run.result === undefined) throw new Error('The event was not found.');
+    return run.result;
+  }
+
+  it('leaves out those lists until they are read', () => {
+    const before = copiedValues;
+    const event = copyOfEvent();
+    expect(copiedValues - before).toBeLessThan(20);
+    expect(event.votes).toBe(event.votes);
+    expect(copiedValues - before).toBeGreaterThan(300);
+  });
+
+  it('can be cloned, spread and turned into JSON like a plain object', () => {
+    expect(structuredClone(copyOfEvent())).toStrictEqual(stored());
+    expect({ ...copyOfEvent() }).toStrictEqual(stored());
+    expect(JSON.stringify(copyOfEvent())).toBe(JSON.stringify(stored()));
+  });
+
+  it('can be made reactive by Vue', () => {
+    const event = reactive(copyOfEvent());
+    const count = computed(() => event.votes.length);
+    expect(count.value).toBe(300);
+    event.votes.push(1);
+    expect(count.value).toBe(301);
+    event.votes = [];
+    expect(count.value).toBe(0);
+  });
+});
+
+describe('an app with pureReads', () => {
+  const seen: unknown[] = [];
+  const look = (tx: object): boolean => seen.push((tx as EventTx).event.all()[0]) > 0;
+  const app = defineApp({
+    name: 'a', version: 1, tables, pureReads: true,
+    mutations: { m: mutation({ check: look, apply: () => undefined, server: { authorize: look, check: look } }) },
+    queries: { q: query({ run: look }) },
+  });
+
+  it('gives the stored row to checks, rules and queries', () => {
+    const rows = rowsOf(app);
+    const update = { ...CALL.update, name: 'm', version: 1, args: undefined };
+    execute(app, rows, { update, user: 'bob', side: 'server', dev: false });
+    answerQuery(app, rows, { name: 'q', args: undefined, space: 's', user: 'ann', dev: false });
+    observeCopies(app, rows, look, false);
+    observe(app, rows, look);
+    expect(seen.map((row) => row === rows.row('event', 'e' as never))).toEqual(Array(6).fill(true));
+  });
+
+  it('is held to its promise in development', () => {
+    const run = observe(app, rowsOf(app), (tx) => spoil((tx as EventTx).event.get('e') as Event), true);
+    expect(run).toMatchObject({ ok: false, error: expect.any(TypeError) });
+  });
 });

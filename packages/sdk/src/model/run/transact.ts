@@ -198,7 +198,7 @@ export function transactApp(app: AppDefinition): AppDefinition {
   let own = transactApps.get(app);
   if (own === undefined) {
     const definitions = new Map([[TRANSACT, mutationOf(app)]]);
-    own = { ...app, definitions, Tx: txClass(app.shapes.values()) };
+    own = { ...app, definitions, Tx: txClass(app.shapes.values(), app.pureReads) };
     transactApps.set(app, own);
   }
   return own;

@@ -1,29 +1,59 @@
 /**
  * In production, the app's code gets copies of the rows and arguments that others rely on, so
  * changing them in place does no harm. Freezing them, as development does (freeze.ts), would break
- * code that changes a row and then writes it, and silently so outside of strict mode.
+ * code that changes a row and then writes it, and silently so outside of strict mode. An app
+ * with `pureReads` gets copies of rows only in code that writes.
  */
+
+/** A getter costs as much as copying a list of about this many objects, or of other values. */
+const MANY_OBJECTS = 8;
+const MANY_PRIMITIVES = 256;
+
+/** How many fields and items were copied so far. A server doesn't blame the app for that work. */
+export let copiedValues = 0;
 
 /**
  * Unlike `copyValue`, this checks nothing. It shares the instances of classes, which a schema may
  * have put into the arguments.
+ *
+ * With `isLazy`, a long list is copied when its field is first read, so `value` must never change.
+ * A rule that scans a table seldom looks into the lines of each invoice.
  */
-export function workingCopy<T>(value: T): T;
-export function workingCopy(value: unknown): unknown {
+export function workingCopy<T>(value: T, isLazy?: boolean): T;
+export function workingCopy(value: unknown, isLazy?: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) {
+    copiedValues += value.length;
+    return value.map((item) => workingCopy(item, isLazy));
+  }
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype) {
     const copy: Record<string, unknown> = { ...value };
     for (const name in copy) {
       const part = copy[name];
-      if (typeof part === 'object') copy[name] = workingCopy(part);
+      copiedValues += 1;
+      if (typeof part !== 'object') continue;
+      if (isLazy && isLongList(part)) copyWhenRead(copy, name, part);
+      else copy[name] = workingCopy(part, isLazy);
     }
     return copy;
   }
-  if (Array.isArray(value)) return value.map(workingCopy);
-  if (prototype === Date.prototype) return new Date(Number(value));
+  // reason: it has the prototype of a date. Converting it to a number first is much slower.
+  if (prototype === Date.prototype) return new Date(value as Date);
   if (prototype === Map.prototype) return new Map(workingCopy([...Object(value)]));
   return prototype === Set.prototype ? new Set(workingCopy([...Object(value)])) : value;
+}
+
+const isLongList = (value: unknown): boolean => Array.isArray(value)
+  && value.length >= (typeof value[0] === 'object' ? MANY_OBJECTS : MANY_PRIMITIVES);
+
+/** The field stays enumerable. A proxy would be cheaper, but `structuredClone` refuses those. */
+function copyWhenRead(record: object, name: string, original: unknown): void {
+  let value = original;
+  Object.defineProperty(record, name, {
+    get: () => (value === original ? (value = workingCopy(original)) : value),
+    set: (next: unknown) => { value = next; },
+  });
 }
 
 const sharedCopies = new WeakMap<object, unknown>();

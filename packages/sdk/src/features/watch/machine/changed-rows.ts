@@ -6,7 +6,7 @@
  * memory is bounded by the number of rows, however seldom the caller takes the changes.
  */
 import { ALL, freezeValue, isInRange, keyValue, PRIMARY } from '../../../model/index.js';
-import type { Key, Range, Reader, ReadSet } from '../../../model/index.js';
+import type { AppDefinition, Key, Range, Reader, ReadSet } from '../../../model/index.js';
 import { startBounds } from '../../../model/values/key.js';
 import { sharedCopy } from '../../../model/values/working-copy.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
@@ -56,6 +56,8 @@ export interface WatchedRows {
   readonly view: View;
   readonly startsWith: string | undefined;
   readonly dev: boolean;
+  /** Default: rows are copied in production. */
+  readonly app?: Pick<AppDefinition, 'pureReads'>;
 }
 
 interface Entry {
@@ -157,6 +159,7 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
   }
 
   #shared<T>(row: T): T {
-    return this.#of.dev ? freezeValue(row) : sharedCopy(row);
+    if (this.#of.dev) return freezeValue(row);
+    return this.#of.app?.pureReads ? row : sharedCopy(row);
   }
 }
