@@ -15,3 +15,4 @@ export {
 export { canRunFaithfully } from './run/newer-update.js';
 export { acceptOlderBundles } from './run/older-bundles.js';
 export { observeCopies } from './run/query.js';
+export { copiedValues } from './values/working-copy.js';

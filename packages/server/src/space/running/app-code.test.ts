@@ -1,5 +1,7 @@
+import { observeCopies } from '@oxbow/sdk/internal';
+import { defineApp, table, Tables, type Tx } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { AppCode, type AppCall } from './app-code.js';
 
 test('an `access` rule that was stopped is not asked again for a minute, and then gets another run', () => {
@@ -17,4 +19,42 @@ test('an `access` rule that was stopped is not asked again for a minute, and the
   expect([askAt(0), askAt(59_000), runs]).toEqual(['stopped', 'stopped', 1]);
   expect(askAt(59_000, { ...call, user: 'bob' })).toBe('done');
   expect(askAt(61_000)).toBe('done');
+});
+
+describe('a run that was stopped for its time', () => {
+  const tables = { order: table<{ id: string; lines: number[] }>()({ key: 'id' }) };
+  // reason: any text can be the id of a space in a test.
+  const call: AppCall = { what: 'query', space: 'shop' as SpaceId };
+
+  /** Runs a query that reads a list of this length, and needs this much time. */
+  function limitsFor(length: number, neededMs: number, pureReads = false) {
+    const app = defineApp({ name: 'shop', version: 1, tables, pureReads, mutations: {} });
+    const rows = new Tables(app);
+    rows.apply([{ table: 'order', key: 'a', row: { id: 'a', lines: Array<number>(length).fill(0) } }]);
+    const limits: number[] = [];
+    const code = new AppCode({
+      limitMs: 500, elapsedMs: () => 0, stopped: () => undefined,
+      asApp(_call, limitMs, run) {
+        limits.push(limitMs);
+        const result = run();
+        return neededMs <= limitMs ? { kind: 'done', result } : { kind: 'stopped', why: 'time' };
+      },
+    });
+    const read = (tx: object) => (tx as Tx<typeof tables>).order.all()[0]?.lines.length;
+    const { kind } = code.run(call, (dev) => observeCopies(app, rows, read, dev));
+    return { kind, limits };
+  }
+
+  test('runs again with more time if it has copied much', () => {
+    expect(limitsFor(400_000, 700)).toEqual({ kind: 'done', limits: [500, 901] });
+  });
+
+  test('is stopped again after at most two more seconds if it never ends', () => {
+    expect(limitsFor(2_100_000, Infinity)).toEqual({ kind: 'stopped', limits: [500, 2_500] });
+  });
+
+  test('does not run again if it has copied little or nothing', () => {
+    expect(limitsFor(1_000, 700)).toEqual({ kind: 'stopped', limits: [500] });
+    expect(limitsFor(400_000, 700, true)).toEqual({ kind: 'stopped', limits: [500] });
+  });
 });

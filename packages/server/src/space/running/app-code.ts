@@ -3,6 +3,7 @@
  * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
  * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
+import { copiedValues } from '@oxbow/sdk/internal';
 import type { Guard } from '@oxbow/sdk/model';
 import type { SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 
@@ -62,6 +63,12 @@ const UNFINISHED = new Error('An index is still being built. This run does not c
 /** Clients ask for a right or a space again and again. Such a call is not repeated for so long. */
 const REMEMBERED_MS = 60_000;
 const CHECKED_SHARE = 0.25;
+/** Several times what it takes to copy a field or an item of a row, even on a slow machine. */
+const COPY_MS_PER_VALUE = 0.001;
+/** A node stops sending pulses after twice the limit plus 3 s, and both runs must end before. */
+const COPY_MS_MAX = 2_000;
+
+const isTooSlow = (ran: Ran<unknown>): boolean => ran.kind === 'stopped' && ran.why === 'time';
 
 export class AppCode {
   readonly #parts: AppCodeParts;
@@ -113,13 +120,13 @@ export class AppCode {
     if (this.#isRunning) return { kind: 'done', result: run(this.#isChecked) };
     const known = this.#remembered.size === 0 ? undefined : this.#rememberedOf(call);
     if (known !== undefined) return known;
-    const { asApp = plainly, guard, indexUnits = INDEX_UNITS } = this.#parts;
+    const { guard, indexUnits = INDEX_UNITS } = this.#parts;
     this.#isRunning = true;
     this.#unitsLeft = indexUnits;
     let ran: Ran<T> | undefined;
     try {
       ran = guard === undefined
-        ? asApp(call, limitMs, () => run(false)) : this.#inDevelopment(call, limitMs, run, guard);
+        ? this.#unchecked(call, limitMs, run) : this.#inDevelopment(call, limitMs, run, guard);
     } catch (error) {
       if (!this.isVoid) throw error;
     } finally {
@@ -140,12 +147,25 @@ export class AppCode {
    */
   #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>, guard: Guard): Ran<T> {
     const { asApp = plainly } = this.#parts;
-    const within = (share: number, isChecked: boolean): Ran<T> => {
-      this.#isChecked = isChecked;
-      return asApp(call, Math.ceil(limitMs * share), () => (guard.reset(), run(isChecked)));
-    };
-    const ran = within(CHECKED_SHARE, true);
-    return ran.kind === 'stopped' && ran.why === 'time' ? within(1 - CHECKED_SHARE, false) : ran;
+    this.#isChecked = true;
+    const ran = asApp(call, Math.ceil(limitMs * CHECKED_SHARE), () => (guard.reset(), run(true)));
+    if (!isTooSlow(ran)) return ran;
+    this.#isChecked = false;
+    const leftMs = Math.ceil(limitMs * (1 - CHECKED_SHARE));
+    return this.#unchecked(call, leftMs, () => (guard.reset(), run(false)));
+  }
+
+  /**
+   * Such a run gets copies of the rows that it reads, which must not get it stopped either. If they
+   * can have taken half of its time, it runs once more, with time for them on top of the limit.
+   */
+  #unchecked<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
+    const { asApp = plainly } = this.#parts;
+    const copiedBefore = copiedValues;
+    const ran = asApp(call, limitMs, () => run(false));
+    const copyMs = Math.ceil((copiedValues - copiedBefore) * COPY_MS_PER_VALUE);
+    if (!isTooSlow(ran) || this.isVoid || copyMs < limitMs / 2) return ran;
+    return asApp(call, limitMs + Math.min(copyMs, COPY_MS_MAX), () => run(false));
   }
 
   #stopped(call: AppCall, stopped: Stopped): void {
