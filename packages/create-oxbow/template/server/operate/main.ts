@@ -1,4 +1,4 @@
-/** `npm run backup`, `npm run restore` and `npm run admin`. See operate/hosting.md in the manual. */
+/** `npm run backup`, `npm run restore` and `npm run admin`. See the manual's operate/hosting.md. */
 import { parseArgs } from 'node:util';
 import { ENGINE } from '../settings.ts';
 import { backUp } from './backup.ts';
