@@ -32,7 +32,7 @@ describe('a store that cannot be opened', () => {
     const fail = (): never => {
       throw new Error('database is not open');
     };
-    return sqlite({ prepare: fail, exec: fail });
+    return sqlite({ prepare: fail });
   };
 
   test.each([
