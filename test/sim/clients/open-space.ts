@@ -3,9 +3,8 @@
  * commits that the servers chose.
  */
 import { realHistory, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
-import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { whenCurrent } from '../../../packages/sdk/src/replica/links/reads.js';
+import { whenCurrent, type ReadingMachine } from '../../../packages/sdk/src/replica/links/reads.js';
 import {
   checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, migratedRows, rowsAfter, SessionChecker,
   Violation, type RowsByTable, type Truth,
@@ -65,7 +64,7 @@ export class OpenSpace {
   }
 
   /** Makes a linearizable read, and records what it shows. */
-  read(machine: Pick<ReplicaMachine, 'read'>, process: Process, done?: () => void): void {
+  read(machine: ReadingMachine, process: Process, done?: () => void): void {
     const { name, replica } = this;
     const { orders, moments } = this.#setting;
     const answered = orders.get(name)?.read(process.name);

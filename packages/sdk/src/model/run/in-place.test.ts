@@ -94,7 +94,7 @@ it('an access rule cannot change them either', () => {
 describe('the copy of a row with long lists', () => {
   const app = defineApp({ name: 'a', version: 1, tables, mutations: {} });
   function copyOfEvent(): Event {
-    const run = observeCopies(app, rowsOf(app), (tx) => (tx as EventTx).event.get('e'), false);
+    const run = observeCopies(app, rowsOf(app), (tx: object) => (tx as EventTx).event.get('e'), false);
     if (!run.ok || run.result === undefined) throw new Error('The event was not found.');
     return run.result;
   }
@@ -144,7 +144,7 @@ describe('an app with pureReads', () => {
   });
 
   it('is held to its promise in development', () => {
-    const run = observe(app, rowsOf(app), (tx) => spoil((tx as EventTx).event.get('e') as Event), true);
+    const run = observe(app, rowsOf(app), (tx: object) => spoil((tx as EventTx).event.get('e') as Event), true);
     expect(run).toMatchObject({ ok: false, error: expect.any(TypeError) });
   });
 });

@@ -92,7 +92,7 @@ test('a live query runs again exactly if a row that it has read is another one',
         one.commit({ ...putBy([++csn, 'bob', csn], { id: '', shelf: '', rank: 0 }), effects });
       };
       for (const step of taken) {
-        if (step.kind === 'write') check(() => one.mutate(...step.call));
+        if (step.kind === 'write') check(() => one.mutate(step.call[0], step.call[1]));
         else if (step.kind === 'commits') check(() => one.commit(...step.rows.map((row) => putBy([++csn, 'bob', csn], row))));
         else if (step.kind === 'elsewhere') check(() => Array.from({ length: 12 }, elsewhere));
         else if (step.kind === 'close') watched.splice(step.at % watched.length, 1)[0]?.live.close();
