@@ -4,7 +4,8 @@
 // All other arguments go to Vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
@@ -33,7 +34,7 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // With this cache, Node 22 and later start the many workers, servers and commands faster. Each run
 // begins with an empty one, because it would keep the code of temporary files forever.
 process.env.NODE_COMPILE_CACHE = `${root}/.tmp/compile-cache`;
-rmSync(process.env.NODE_COMPILE_CACHE, { recursive: true, force: true });
+await rm(process.env.NODE_COMPILE_CACHE, { recursive: true, force: true });
 // These only compute, and no delay changes their results. So they get a low priority, and use the
 // time in which the installation of the browsers and the other tests wait.
 const computing = isSideBySide ? vitest('computing', projects('simulation', 'pure'), { node: node24, isBehind: true }) : [];

@@ -3,6 +3,7 @@
  * has been read back, and older ones are deleted only after that.
  */
 import * as fs from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
 import { ACCOUNTS, ADMIN_TOKEN_FILE, RESTORE_MARK, SECRET_FILE, SYNC } from '../data-folder.ts';
@@ -46,7 +47,7 @@ export async function backUp(): Promise<void> {
   const unfinished = join(BACKUPS, 'unfinished');
   let name = timeAsName();
   try {
-    fs.rmSync(unfinished, { recursive: true, force: true });
+    await rm(unfinished, { recursive: true, force: true });
     fs.mkdirSync(unfinished);
     // The rows come first, so that each of their authors has an account in the backup.
     const saved = await saveRows(unfinished, isAppStopped);
@@ -56,7 +57,7 @@ export async function backUp(): Promise<void> {
     fs.renameSync(unfinished, join(BACKUPS, name));
     flush(BACKUPS);
   } finally {
-    fs.rmSync(unfinished, { recursive: true, force: true });
+    await rm(unfinished, { recursive: true, force: true });
   }
 
   await deleteOldBackups(name);
@@ -103,7 +104,7 @@ async function deleteOldBackups(latest: string): Promise<void> {
     const newestFirst = others.filter(isWhole).reverse();
     old.push(...newestFirst.slice(Number(BACKUPS_KEPT) - 1));
   }
-  for (const name of old) fs.rmSync(join(BACKUPS, name), { recursive: true });
+  for (const name of old) await rm(join(BACKUPS, name), { recursive: true });
 
   const kept = listBackups().map((name) => join(BACKUPS, name, ROWS));
   await oxbow(['backup', 'prune', ...kept, '--files', FILES], { isQuiet: true }).catch(() => {

@@ -4,6 +4,7 @@
  * folder itself, which may be a mounted volume.
  */
 import * as fs from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ACCOUNTS, ADMIN_URL_FILE, RESTORE_MARK, SYNC } from '../data-folder.ts';
 import { tryLock } from '../folder-lock.ts';
@@ -47,13 +48,13 @@ export async function restore(asked: string | undefined, options: { acceptsDamag
 
   const staged = join(DATA, 'restoring');
   try {
-    fs.rmSync(staged, { recursive: true, force: true });
+    await rm(staged, { recursive: true, force: true });
     await stage(backup, staged, options.acceptsDamage).catch((error: Error) => {
       throw new Error(`${error.message}\nYour data is unchanged. ${howToChoose()}`);
     });
     swapIn(staged);
   } finally {
-    fs.rmSync(staged, { recursive: true, force: true });
+    await rm(staged, { recursive: true, force: true });
   }
   console.log(`Restored ${backup}\n${DECISIONS}`);
 }
@@ -116,5 +117,5 @@ function swapIn(staged: string): void {
   }
   for (const name of RESTORED) fs.renameSync(join(staged, name), join(DATA, name));
   flush(DATA);
-  fs.rmSync(join(DATA, RESTORE_MARK));
+  fs.unlinkSync(join(DATA, RESTORE_MARK));
 }
