@@ -25,8 +25,10 @@ export function buildPackages({ checksTypes }) {
 /** Needs no other build, because the page takes the SDK from its source. */
 export function buildCalendar() {
   console.error('Building the calendar and the demo …');
+  // Under Vitest, NODE_ENV is `test`, and the page would be built for development.
+  const env = { ...process.env, NODE_ENV: undefined };
   // On Windows npm is a script, and Node can start a script only through a shell.
-  step('calendar', 'npm run build -w packages/examples/calendar --silent', [], { shell: true });
+  step('calendar', 'npm run build -w packages/examples/calendar --silent', [], { shell: true, env });
 }
 
 function step(name, command, args, options = {}) {
