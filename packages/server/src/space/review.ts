@@ -15,6 +15,7 @@ import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { Author } from './ledger/author.js';
 import { begunMs } from './ledger/history-ids.js';
 import type { RecoveredRow } from './ledger/recovered.js';
+import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';
 import { Overtaken, type Position } from './shown/overtaken.js';
@@ -66,8 +67,8 @@ export class Review {
   #ofNotRun<N extends Named>(update: Update, given: Decision<N>): Decision<N> {
     const { was, isUnsure } = update.context;
     const isOtherRun = isUnsure && was?.outcome && given.outcome.kind !== 'rejected';
-    const isUntold = isOtherRun && !this.#parts.rows.row(OUTCOME_TABLE, remarkKey(update));
-    return isUntold ? adding(given, [this.#remarking(update, 'unverified')]) : given;
+    const isUntold = isOtherRun && !this.#hasRemark(update);
+    return isUntold ? adding(given, this.#remarking(update, 'unverified')) : given;
   }
 
   /** True if people may have seen the update, or those before it, in another order. */
@@ -91,7 +92,7 @@ export class Review {
     if (given.outcome.kind === 'rejected' || this.#isText(update)) return adding(given, skipping);
 
     // A pending update may have had a commit in a gap without its author having heard of it.
-    const byId = this.#lateIds(update);
+    const byId = this.#lateIds(asClaimed(update));
     const byPlace = this.#isUnplaced(update)
       ? this.#overtaken.skippedAfter(calledAt(update)) : this.#latePlaces(places);
     const late = [...byId, ...byPlace];
@@ -115,13 +116,23 @@ export class Review {
     const isFirstResult = result === 'same' && was?.later === undefined;
     const reads = isFirstResult || seen.length === 0 ? undefined : given.reads;
     const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
-    if (remark !== undefined && remark !== 'same') rows.push(this.#remarking(update, remark));
+    if (remark !== undefined && remark !== 'same') rows.push(...this.#remarking(update, remark));
     return adding(given, rows);
   }
 
-  #remarking(update: Update, remark: Remark): Effect {
+  /**
+   * The author looks for the remark under the first id that it knows. If that id is unproved, the
+   * remark must not replace one that its real owner has yet to see.
+   */
+  #remarking(update: Update, remark: Remark): Effect[] {
+    const claimed = asClaimed(update);
+    if (claimed !== update && this.#hasRemark(update)) return [];
     const row = { csn: this.#parts.nextCsn(), replica: update.id.replica, remark };
-    return { table: OUTCOME_TABLE, key: remarkKey(update), row };
+    return [{ table: OUTCOME_TABLE, key: remarkKey(claimed), row }];
+  }
+
+  #hasRemark(update: Update): boolean {
+    return this.#parts.rows.row(OUTCOME_TABLE, remarkKey(asClaimed(update))) !== undefined;
   }
 
   /** See `NewWork.madeIn`. */

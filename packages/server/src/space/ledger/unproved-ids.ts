@@ -22,3 +22,10 @@ export function twinOf(update: Update): Update | undefined {
   const formerly = withVersion(first, '8');
   return isOfKey(formerly.replica) ? { ...update, formerly } : undefined;
 }
+
+/**
+ * The update with the first id that its author has named. That is unproved, so use it only where a
+ * false id cannot take anything from its real owner.
+ */
+export const asClaimed = (update: Update): Update =>
+  (update.formerly?.replica[14] === 'u' ? twinOf(update) ?? update : update);
