@@ -3,6 +3,7 @@ import { files } from '@oxbow/sdk/files';
 import { file, memory, openReplica, server, tabs, type Transport } from '@oxbow/sdk/node';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { app as cards } from '../spaces/cards-app.js';
 import { Stage } from '../stage/stage.js';
 import { addTasks, app, idsOnServer } from './task-app.js';
 
@@ -127,6 +128,17 @@ describe('sync', () => {
     await addTasks(ann, 'home', 'milk');
     await expect(ann.sync()).rejects.toMatchObject(incomplete('forbidden', '1 update.'));
     expect(await idsOnServer(stage, 'home')).toEqual(['milk']);
+  });
+
+  test('goes on until a file that may not follow its row is reported', async () => {
+    const stage = await Stage.start(cards, { rightsOf: () => ({ home: 'rw', inbox: 'w' }) });
+    const ann = await stage.device('ann');
+    const home = await ann.open('home');
+    home.mutate.put({ id: 'report', title: await files(home).add(new Blob(['a photo'])) });
+    await ann.sync();
+    home.mutate.move({ id: 'report', to: 'inbox' });
+    expect(await ann.sync()).toEqual({ rejected: [] });
+    expect(stage.reports.map(({ error }) => error.code)).toContain('file-not-moved');
   });
 
   test('ends with its signal, its timeout or the replica while the server does not answer', async () => {

@@ -119,6 +119,8 @@ export interface PeersExtension extends Extension {
 export interface FilesExtension extends Extension {
   /** True while it may have files to send to such spaces. */
   isUploading(isMeant: (space: SpaceId) => boolean): boolean;
+  /** True while a file still tries to follow its row into or out of this space. */
+  isMoving(space: SpaceId): boolean;
   health(space?: SpaceId): FilesHealth | undefined;
   /** Deletes the files of an open space that the server does not have. */
   discard(space: SpaceId): void;

@@ -124,8 +124,10 @@ export class Obstacles<A extends AppDefinition> {
     if (!machine.links.some(({ state }) => state === 'live')) return undefined;
     let first: Stall | undefined;
     for (const space of spaces) {
-      const areFilesRefused = !updating.includes(space)
-        && !files?.isUploading((one) => one === space);
+      const hasOnlyFiles = !updating.includes(space);
+      // A refused move is given up after a few attempts, which each run of a program starts anew.
+      if (hasOnlyFiles && files?.isMoving(space) === true) return undefined;
+      const areFilesRefused = hasOnlyFiles && !files?.isUploading((one) => one === space);
       const refusal = this.#refusalOf(space) ?? (areFilesRefused ? files?.uploadError : undefined);
       if (refusal === undefined) return undefined;
       first ??= refusal;

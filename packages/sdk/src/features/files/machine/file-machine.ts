@@ -398,6 +398,10 @@ export class FileMachine implements FilesExtension {
       && !this.#cache.waitsForUpdate(copy));
   }
 
+  isMoving(space: SpaceId): boolean {
+    return this.#moves.isUnderWay((one) => one === space);
+  }
+
   onOpened(): void {
     this.#wake();
   }
