@@ -94,7 +94,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     const page = await open(stage.url, `localStorage.setItem('oxbow-app-user', '${ANN}')`);
     await job(page, 'Hall').waitFor();
     const mustEndWith = (row: object) => expect.poll(() => other.read((tx) => tx.job.get('hall')), PATIENT).toMatchObject(row);
-    return { page, other, home, id, mustEndWith };
+    return { stage, replica, page, other, home, id, mustEndWith };
   }
 
   test('keeps a change to another field, and asks about one to the same field', async () => {
@@ -146,6 +146,75 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     const newest = () => other.read((tx) => tx.job.all().find((one) => one.title === 'Second cake'));
     await expect.poll(newest, PATIENT).toMatchObject({ due: '2030-05-01', helper: 'ann' });
     expect(await notices(page).count()).toBe(0);
+  });
+
+  test('keeps the newest typing if an older edit of the row is tried again and refused again', async () => {
+    const { page, other } = await start();
+    await setOffline(page, true);
+    await page.evaluate("void team.mutate.create({ id: 'new', from: {}, to: { title: 'Cake' } })");
+    await click(page, 'Cake', 'Edit');
+    await title(page).fill('Second cake');
+    await page.getByLabel('Helper').selectOption('ann');
+    await press(page, 'Save');
+    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('committed');
+    await setOffline(page, false);
+    await mustShow(page, 'Ann · Online');
+
+    await page.evaluate('void (window.first = team.conflicts[0].id.seq)');
+    await notices(page).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Try again' }).click();
+    await page.waitForFunction('team.conflicts.length === 2 && team.conflicts.every(({ id }) => id.seq !== first)');
+    const ofEdit = notices(page).filter({ hasText: 'The job was removed.' });
+    await ofEdit.getByText('What you entered').click();
+    expect(await ofEdit.locator('details p').textContent()).toBe('title: Second cake, helper: Ann');
+    await ofEdit.getByRole('button', { name: 'Edit again' }).click();
+    expect(await title(page).inputValue()).toBe('Second cake');
+  });
+
+  test('asks about the typing in a form when another tab signs out', async () => {
+    const { page } = await start();
+    const second = await page.context().newPage();
+    await second.goto(pages.url);
+    await job(second, 'Hall').waitFor();
+    await click(page, 'Hall', 'Edit');
+    await title(page).fill('Typed');
+    page.on('dialog', (dialog) => void dialog.dismiss());
+    await Promise.all([page.waitForEvent('dialog'), press(second, 'Sign out')]);
+    await page.getByRole('alert').getByText('title: Typed').waitFor();
+  });
+
+  test('shows the typing of a form when the server has lost the account', async () => {
+    const { page } = await start();
+    await click(page, 'Hall', 'Edit');
+    await title(page).fill('Typed');
+    await page.evaluate("localStorage.setItem('oxbow-app-account-missing', 'lost'); dispatchEvent(new StorageEvent('storage'))");
+    await page.getByRole('heading', { name: 'The server has lost your account' }).waitFor();
+    await page.getByRole('alert').getByText('title: Typed').waitFor();
+  });
+
+  test('explains a change that a recovery has saved with another result, and offers no retry of an ended link', async () => {
+    const { stage, replica, page, other } = await start();
+    const backup = await stage.backUp();
+    await other.mutate.add({ id: 'ice', title: 'Ice' }).until('committed');
+    await job(page, 'Ice').waitFor();
+    // This job is placed behind one that never comes back, so it gets another rank.
+    await add(page, 'Cake');
+    await press(page, 'Make a link');
+    await press(page, 'Revoke');
+    await page.waitForFunction('team.pending().length === 0');
+    await mustShow(page, 'Ann · Online');
+    replica.goOffline();
+    await setOffline(page, true);
+    await stage.restore(backup, '--recover');
+    await stage.oxbow('recovery', 'end', ...stage.accessFlags);
+    await setOffline(page, false);
+
+    const cameBack = notices(page).filter({ hasText: 'has saved 1 change of yours again' });
+    await cameBack.getByText('What you entered').click();
+    await cameBack.getByText('title: Cake').waitFor();
+    const ended = notices(page).filter({ hasText: 'has ended your link' });
+    await ended.waitFor();
+    expect(await ended.getByRole('button').allTextContents()).toEqual(['Discard the change']);
+    expect(await notices(page).count()).toBe(2);
   });
 
   test('asks before it leaves a form with typing', async () => {

@@ -5,6 +5,7 @@ import { useAccountMissing } from '../account/missing.ts';
 import { MissingAccount } from '../account/MissingAccount.tsx';
 import { isSignInScreen } from '../account/SignIn.tsx';
 import { client, signOut, type Session } from '../session.ts';
+import { ClosedForms } from './ClosedForms.tsx';
 import { Card } from './Form.tsx';
 import { mayLeave, navigate, useHash } from './hash.ts';
 import { Outdated } from './NewVersion.tsx';
@@ -20,8 +21,23 @@ export function Frame({ session, children }: { session: Session; children: React
   const isOutdated = useHealth(session.home, (health) => health.reloadRequired);
   const askAndSignOut = () => mayLeave() && signOut(session.user);
 
-  if (replica === undefined) return <Card title="Signing out…" />;
-  if (missing && !isSigningIn) return <MissingAccount user={session.user} missing={missing} />;
+  // Both screens can replace an open form, for example when another tab signs out.
+  if (replica === undefined) {
+    return (
+      <>
+        <ClosedForms />
+        <Card title="Signing out…" />
+      </>
+    );
+  }
+  if (missing && !isSigningIn) {
+    return (
+      <>
+        <ClosedForms />
+        <MissingAccount user={session.user} missing={missing} />
+      </>
+    );
+  }
   return (
     <>
       {/* Its button to sign out doesn't know that even synced work is now only on this device. */}

@@ -1,39 +1,73 @@
 /** Shows one notice for each reason why changes were not saved, however many they are. */
+import type { Conflict } from '@oxbow/sdk';
 import { unsavedEdits } from '@oxbow/sdk/forms';
 import { useHealth } from '@oxbow/sdk/react';
-import { useState } from 'react';
-import type { Space } from '../session.ts';
+import type { ReactNode } from 'react';
+import type { Session, Space } from '../session.ts';
 import { isEdit, openForm } from './draft.ts';
+import { Entered } from './Entered.tsx';
 import { countOf } from './Notice.tsx';
-import { fieldsInWords, reasonOf } from './reasons.ts';
+import { reasonOf } from './reasons.ts';
 import { codeOf, isConflict, useRefused, type Refused } from './refused.ts';
 import { retryAll } from './RestoredWork.tsx';
 
 /**
  * A faulty release can reject a change with any code, so the user may try again after all but
- * these, for which that would be pointless or would overwrite good data.
+ * these, for which that would be pointless, overwrite good data, or revive a revoked link.
  */
-const FINAL = ['app-outdated', 'space-deleted', 'too-late'];
+const FINAL = ['app-outdated', 'link-ended', 'merged', 'space-deleted', 'too-late'];
 
-export function Refusals({ space, isLost }: { space: Space; isLost: boolean }) {
+interface RefusalsProps {
+  replica: Session['replica'];
+  space: Space;
+  isLost: boolean;
+}
+
+export function Refusals({ replica, space, isLost }: RefusalsProps) {
   const { refused, discard } = useRefused(space, isLost);
   return [...new Set(refused.map(codeOf))].map((code) => {
     const changes = refused.filter((change) => codeOf(change) === code);
-    return <Refusal key={code} space={space} code={code} changes={changes} onDiscard={discard} />;
+    return (
+      <Refusal
+        key={code}
+        space={space}
+        code={code}
+        changes={changes}
+        onRetry={(chosen) => retryAll(withEditsOfSameRows(chosen, refused))}
+        onDiscard={discard}
+      >
+        <Entered replica={replica} space={space} changes={changes} />
+      </Refusal>
+    );
   });
+}
+
+/**
+ * The edits of a row must stay in order, even if they were refused for different reasons. If an
+ * older one were refused again on its own, its typing would replace the newer typing in the form.
+ */
+function withEditsOfSameRows(chosen: readonly Conflict[], refused: readonly Refused[]) {
+  const all = refused.filter(isConflict).filter((one) => !FINAL.includes(codeOf(one)));
+  const wanted = new Set(chosen);
+  for (const { conflicts } of unsavedEdits(all.filter(isEdit))) {
+    if (conflicts.some((one) => wanted.has(one))) conflicts.forEach((one) => wanted.add(one));
+  }
+  return all.filter((one) => wanted.has(one));
 }
 
 interface RefusalProps {
   space: Space;
   code: string;
   changes: readonly Refused[];
+  onRetry: (changes: readonly Conflict[]) => void;
   onDiscard: (changes: readonly Refused[]) => void;
+  children: ReactNode;
 }
 
-function Refusal({ space, code, changes, onDiscard }: RefusalProps) {
+function Refusal({ space, code, changes, onRetry, onDiscard, children }: RefusalProps) {
   const isOnline = useHealth(space, (health) => health.online);
   const conflicts = changes.filter(isConflict);
-  const isFinal = code === 'merged' || FINAL.includes(code);
+  const isFinal = FINAL.includes(code);
   const [edit] = isFinal ? [] : unsavedEdits(conflicts.filter(isEdit));
   // Sent again, an edit of a field that has changed would only be refused again.
   const retriable = isFinal ? [] : conflicts.filter((one) => !isEdit(one) || code !== 'changed');
@@ -53,9 +87,9 @@ function Refusal({ space, code, changes, onDiscard }: RefusalProps) {
         {!isOnline && conflicts.length === 0 && ' The server has the last word once you sync.'}
       </span>
       {edit && <button onClick={() => openForm(space, edit.id)}>Edit again</button>}
-      {retriable.length > 0 && <button onClick={() => retryAll(retriable)}>Try again</button>}
+      {retriable.length > 0 && <button onClick={() => onRetry(retriable)}>Try again</button>}
       <button onClick={discard}>{isOne ? 'Discard the change' : `Discard ${count}`}</button>
-      <Entered changes={changes} />
+      {children}
     </div>
   );
 }
@@ -63,24 +97,4 @@ function Refusal({ space, code, changes, onDiscard }: RefusalProps) {
 function explain({ outcome }: Refused): string {
   if (outcome.kind === 'rejected') return reasonOf(outcome);
   return 'It was combined with somebody else’s, so a part of it may be missing.';
-}
-
-/** A refused change may hold the only copy of what the user wrote, so they can copy it here. */
-function Entered({ changes }: { changes: readonly Refused[] }) {
-  const [isOpen, setOpen] = useState(false);
-  if (changes.every((change) => enteredIn(change).length === 0)) return null;
-  return (
-    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>What you entered</summary>
-      {isOpen && changes.map((change, index) => <p key={index}>{enteredIn(change).join(', ')}</p>)}
-    </details>
-  );
-}
-
-function enteredIn(change: Refused): string[] {
-  const [edit] = isEdit(change) ? unsavedEdits([change]) : [];
-  const entered = edit?.to ?? change.args;
-  if (entered === undefined || entered === null) return [];
-  if (typeof entered !== 'object') return [String(entered)];
-  return fieldsInWords(entered);
 }

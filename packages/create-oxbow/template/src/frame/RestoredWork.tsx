@@ -1,5 +1,6 @@
 /** Tells the user about changes that a server has lost because it was restored from a backup. */
-import type { FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
+import type { Conflict, FinalOutcome, UnfinishedSpace } from '@oxbow/sdk';
+import type { ReactNode } from 'react';
 import { countOf, Notice } from './Notice.tsx';
 
 interface Change {
@@ -31,6 +32,25 @@ export function RolledBack({ changes }: { changes: readonly Change[] }) {
       <button onClick={() => retryAll(changes)}>Send again</button>
       <button onClick={discard}>Discard</button>
     </p>
+  );
+}
+
+export const cameBackChanged = ({ changed }: Pick<Conflict, 'changed'>) =>
+  changed === 'result' || changed === 'order';
+
+/** These changes have taken effect, but ran on other rows than they did the first time. */
+export function CameBack(props: { changes: readonly Change[]; children: ReactNode }) {
+  const { changes, children } = props;
+  if (changes.length === 0) return null;
+  return (
+    <div role="alert" className="wrapping">
+      <span>
+        The server was restored from a backup, and has saved {countOf(changes.length, 'change')} of
+        yours again. The result may be different now, so please check it.
+      </span>
+      <button onClick={() => changes.forEach((change) => change.dismiss())}>OK</button>
+      {children}
+    </div>
   );
 }
 

@@ -7,9 +7,11 @@ import { teamSpace } from '../base.ts';
 import type { Session } from '../session.ts';
 import { useShownWorkspace } from '../workspaces/shown.ts';
 import { ClosedForms } from './ClosedForms.tsx';
+import { Entered } from './Entered.tsx';
 import { countOf, Notice } from './Notice.tsx';
 import { Refusals } from './Refusals.tsx';
-import { isRecovering, isUncertain, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
+import { cameBackChanged, isRecovering, isUncertain } from './RestoredWork.tsx';
+import { CameBack, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
 
 type Replica = Session['replica'];
 
@@ -45,16 +47,21 @@ function Conflicts({ replica, name, isLost }: { replica: Replica; name: string; 
   const space = useSpace(replica, name);
   const conflicts = useConflicts(space);
   const gotAnother = conflicts.filter(({ outcome }) => outcome.kind === 'alternative');
+  const cameBack = conflicts.filter(cameBackChanged);
+  const uncertain = conflicts.filter((one) => isUncertain(one.outcome) && !cameBackChanged(one));
   return (
     <>
       <RolledBack changes={conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back')} />
-      <Uncertain changes={conflicts.filter(({ outcome }) => isUncertain(outcome))} />
+      <CameBack changes={cameBack}>
+        <Entered replica={replica} space={space} changes={cameBack} />
+      </CameBack>
+      <Uncertain changes={uncertain} />
       {gotAnother.length > 0 && (
         <Notice onClick={() => gotAnother.forEach((change) => change.dismiss())}>
           Your first choice was taken, so you got another.
         </Notice>
       )}
-      <Refusals space={space} isLost={isLost} />
+      <Refusals replica={replica} space={space} isLost={isLost} />
     </>
   );
 }

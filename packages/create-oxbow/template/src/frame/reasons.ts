@@ -33,15 +33,20 @@ export function mutateOrThrow<Name extends MutationName<typeof app>>(
   return result.receipt;
 }
 
-export function fieldsInWords(fields: object): string[] {
+/** The names of users by their IDs. */
+export type Names = ReadonlyMap<string, string>;
+
+export function fieldsInWords(fields: object, names?: Names): string[] {
   return Object.entries(fields)
     .filter(([field]) => field !== 'id')
-    .map(([field, value]) => `${field}: ${textOf(value)}`);
+    .map(([field, value]) => `${field}: ${textOf(value, names)}`);
 }
 
-function textOf(value: unknown): string {
+function textOf(value: unknown, names?: Names): string {
+  if (typeof value === 'string') return names?.get(value) ?? value;
   if (value instanceof Date) return value.toLocaleString();
   if (typeof value !== 'object' || value === null) return String(value ?? 'empty');
   const isCollection = value instanceof Set || value instanceof Map;
-  return (isCollection ? [...value] : Object.values(value)).map(textOf).join(' ');
+  const parts = isCollection ? [...value] : Object.values(value);
+  return parts.map((part) => textOf(part, names)).join(' ');
 }

@@ -85,7 +85,13 @@ export function GuestWork({ session }: { session: Session }) {
   useEffect(() => void keep(), [session]);
 
   if (state === 'idle') return null;
-  if (state === 'copying') return <p role="alert">Adding your work as a guest to this account…</p>;
+  if (state === 'copying') {
+    return (
+      <p role="alert">
+        Adding your work as a guest to this account… If another tab still shows it, close that tab.
+      </p>
+    );
+  }
   if (state === 'copied') {
     return (
       <Notice onClick={() => setState('idle')}>
