@@ -12,6 +12,7 @@ import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
 import { measureCommand } from './command.js';
 import { measureCore } from './core.js';
+import { measureCosts } from './costs.js';
 import { measureEndToEnd } from './end-to-end.js';
 import { measureEngines } from './engines.js';
 import { measureFallback } from './fallback.js';
@@ -33,7 +34,9 @@ import { partsOfSearch } from './search.js';
 import { measureQueries } from './queries.js';
 import { measureQueue } from './queue.js';
 import { documented } from './server-docs.js';
+import { measureStart } from './start.js';
 import { measureStorm } from './storm.js';
+import { measureTeammate } from './teammate.js';
 import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
 import { measureTransfers } from './transfers.js';
@@ -95,6 +98,9 @@ const benches: Readonly<Record<string, Bench>> = {
   checkouts: measureCheckouts,
   client: measureClient,
   large: (flags) => documented('large', (options) => measureLarge({ ...flags, ...options }))(flags),
+  start: (flags) => documented('start', (options) => measureStart({ ...flags, ...options }))(flags),
+  costs: (flags) => documented('costs', (options) => measureCosts({ ...flags, ...options }))(flags),
+  teammate: documented('teammate', measureTeammate),
   peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
   'peer-writes': measurePeerWrites,
   phone: measurePhone,
@@ -125,14 +131,16 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, command, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, command, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search, teammate and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:
   --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus
   --profile DIR    write a CPU profile of Oxbow's server during the measured writes
-large takes both, too, and:
+large and start take both, too, and:
   --peers a,b      some of oxbow, dexie and replicache
+  --before COMMIT  also measure the SDK of this commit
+costs takes both, too, and:
   --before COMMIT  also measure the SDK of this commit
 storm takes both, too, and:
   --metrics a,b    some of young, old, cluster, postgres, users, busy, loads and loads_before

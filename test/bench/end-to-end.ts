@@ -69,7 +69,7 @@ export async function measureEndToEnd({ isQuick, peers, profile }: Options): Pro
   return metrics;
 }
 
-async function runClients(order: Order): Promise<Figures> {
+export async function runClients(order: Order): Promise<Figures> {
   const child = fork(new URL('end-to-end/clients.ts', import.meta.url), [JSON.stringify(order)], {
     execArgv: [...process.execArgv, '--max-old-space-size=3072'],
   });

@@ -3,8 +3,6 @@
  * length of a task is the processor time of the page's main thread in Chromium's own trace, which
  * other programs on the machine change far less than they change the elapsed time.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { memory, openReplica, server, type Space } from '@oxbow/sdk/node';
@@ -14,6 +12,7 @@ import { fetchedPackages } from '../install/fetched-packages.js';
 import { pageScript } from './client/bundles.js';
 import { versionOf } from './client/fetched-peers.js';
 import { Sessions } from './client/sessions.js';
+import { sdkOf } from './earlier-sdk.js';
 import { CountingProxy } from './end-to-end/counting-proxy.js';
 import { app } from './large/app.js';
 import { REPEATS, type Chunk, type Step } from './large/page.js';
@@ -141,15 +140,6 @@ export async function measureLarge({ isQuick, peers, before }: Options): Promise
 const scriptOf = (library: string, modules: string, plugins?: Plugin[]): Promise<string> =>
   pageScript(`import './${library}.js';`, join(root, 'test/bench/large'), modules, plugins);
 
-/** Unpacks the SDK's source at that commit, and makes a bundle use it. */
-function sdkOf(commit: string, folder: string): Plugin {
-  mkdirSync(folder);
-  const input = execFileSync('git', ['archive', commit, 'packages/sdk', 'tsconfig.base.json'], { cwd: root, maxBuffer: Infinity });
-  execFileSync('tar', ['-x'], { cwd: folder, input });
-  const path = join(folder, 'packages/sdk/src/index.ts');
-  return { name: 'earlier SDK', setup: (build) => build.onResolve({ filter: /^@oxbow\/sdk$/ }, () => ({ path })) };
-}
-
 /** Offers the rows in key order, as Oxbow's server does. */
 function serveRows(sessions: Sessions, count: number): void {
   const sorted = <R extends { id: string }>(rowOf: (n: number) => R): R[] =>
@@ -206,7 +196,7 @@ async function tasksDuring(page: Page, act: () => Promise<void>): Promise<number
   return events.filter(({ pid, tid }) => pid === mark?.['pid'] && tid === mark?.['tid']).map(({ tdur = 0 }) => Number(tdur) / 1_000);
 }
 
-async function throttle(page: Page): Promise<void> {
+export async function throttle(page: Page): Promise<void> {
   const session = await page.context().newCDPSession(page);
   await session.send('Emulation.setCPUThrottlingRate', { rate: PHONE_SLOWDOWN });
 }

@@ -96,6 +96,27 @@ export const TABLES = {
     ofLarge('download of 5,000 missed commits', 'catch_up_mb'),
     ofLarge('written to disk for them', 'catch_up_written_mb'),
   ]],
+  start: [[
+    ['until the first screen, ms', 'Oxbow', 'Dexie', 'Replicache'],
+    ofLarge('a cold start', 'start_ms'),
+    ofLarge('the same when throttled like a phone', 'phone_ms'),
+    ofLarge('a second tab', 'tab_ms'),
+    ofLarge('a cold start, 3,500 commits after the first load', 'aged_ms'),
+  ]],
+  costs: [[
+    ['processor time of the main thread', 'Oxbow'],
+    ['a check that scans 5,000 nested rows, ms', 'oxbow.scan_ms'],
+    ['the same with `pureReads`, ms', 'oxbow.pure_scan_ms'],
+    ['editing all rows of a grid with 200 rows, ms', 'oxbow.grid_200_ms'],
+    ['the same with 2,000 rows, ms', 'oxbow.grid_2000_ms'],
+    ['a write under a live list, µs', 'oxbow.write_us'],
+    ['a keystroke with an update of its own, µs', 'oxbow.key_us'],
+    ['1,000 commits make 1,000 pending updates run again, ms', 'oxbow.rebase_ms'],
+  ]],
+  teammate: [[
+    ['100 clients and 5 writes a second', 'Oxbow', 'Hocuspocus', 'Hocuspocus with a sync'],
+    ['until a teammate sees a write, median, ms', ...['oxbow', 'hocuspocus', 'synced'].map((name) => `${name}.delay_p50_ms`)],
+  ]],
   'end-to-end': [[
     ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
     ofAll('from a write until a teammate sees it, median, ms', 'delay_p50_ms'),

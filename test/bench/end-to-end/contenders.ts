@@ -60,6 +60,10 @@ export const contenders: Readonly<Record<string, Start>> = {
   hocuspocus: (folder) => withPostgres(folder, [], hocuspocus),
 };
 
+/** Hocuspocus, with a hook that makes it wait for the disk as Oxbow does. */
+export const syncedHocuspocus: Start = (folder) =>
+  withPostgres(folder, [], (url) => hocuspocus(url, { SYNCED_LOG: join(folder, 'hocuspocus.log') }));
+
 async function oxbow(folder: string, profile: string | undefined, engine?: string): Promise<Running> {
   const app = await bundle('bench-app.ts', scratch);
   const profiler = ['--import', new URL('profiler.mjs', import.meta.url).href];
@@ -98,10 +102,10 @@ async function zero(folder: string, database: string): Promise<Running> {
   ]);
 }
 
-async function hocuspocus(database: string): Promise<Running> {
+async function hocuspocus(database: string, env: NodeJS.ProcessEnv = {}): Promise<Running> {
   const [port = 0] = await freePorts(1);
   return rival('hocuspocus-client.mjs', `ws://127.0.0.1:${port}`,
-    [{ file: 'hocuspocus-server.mjs', port, env: { PORT: String(port), DATABASE_URL: database } }]);
+    [{ file: 'hocuspocus-server.mjs', port, env: { ...env, PORT: String(port), DATABASE_URL: database } }]);
 }
 
 interface Program {

@@ -32,6 +32,14 @@ const idsOf = (rows: readonly ({ id: string } | undefined)[]): string => rows.ma
 /** Short timers and the ends of transactions count as events. */
 const activity = { events: 0, transactions: 0, writtenBytes: 0 };
 
+/** Waits until the library has stopped writing and setting short timers. */
+export async function rest(): Promise<void> {
+  for (let before = -1; before < activity.events || activity.transactions > 0;) {
+    before = activity.events;
+    await pause(QUIET_MS);
+  }
+}
+
 const stepsOf = (library: Library) => ({
   open: (url: string) => library.open(url),
   sync: () => library.sync(),
@@ -48,13 +56,7 @@ const stepsOf = (library: Library) => ({
   async repeated() {
     for (let n = 0; n < REPEATS; n++) await library.commentCounts(LISTED);
   },
-  /** Waits until the library has stopped writing and setting short timers. */
-  async rest() {
-    for (let before = -1; before < activity.events || activity.transactions > 0;) {
-      before = activity.events;
-      await pause(QUIET_MS);
-    }
-  },
+  rest,
   close: () => library.close(),
 });
 
@@ -67,6 +69,11 @@ declare global {
 }
 
 export function install(library: Library): void {
+  installSteps(stepsOf(library));
+}
+
+/** Also for other benchmarks, which have only some of these steps. */
+export function installSteps(steps: Partial<Record<Step, (url: string) => Promise<unknown>>>): void {
   const { put } = IDBObjectStore.prototype;
   IDBObjectStore.prototype.put = function counted(value: { length?: number }, key) {
     activity.writtenBytes += value.length ?? 0;
@@ -88,12 +95,11 @@ export function install(library: Library): void {
     if (ms < 10) activity.events += 1;
     return setTimer(task, ms);
   };
-  const steps = stepsOf(library);
   window.runStep = async (step, url) => {
     // Code that the debugger calls is not part of any task in the trace.
     await pause();
     const { startTime } = performance.mark('step');
-    const result = await steps[step](url);
+    const result = await steps[step]?.(url);
     const ms = performance.now() - startTime;
     await pause();
     return { result, ms, writtenBytes: activity.writtenBytes };

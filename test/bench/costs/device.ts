@@ -1,0 +1,174 @@
+/**
+ * The work of costs.ts, in one process and only through the public API, so that it also runs with
+ * an earlier SDK. It prints the processor time of the main thread for each kind of work.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { defineApp, memory, mutation, openReplica, table, unchecked, type Space } from '@oxbow/sdk';
+import { openText, textMutation, textTable } from '@oxbow/sdk/text';
+import { eventOf, type Event } from '../client/document.js';
+import { Origin } from '../client/origin.js';
+import { processorTime } from '../processor-time.js';
+import { median } from '../statistics.js';
+
+type Task = { id: string; parent: string; isDone: boolean };
+type Order = ReturnType<typeof orderOf>;
+
+const isQuick = process.argv.includes('--quick');
+const ORDERS = 5_000;
+const EVENTS = 2_000;
+const PENDING = 1_000;
+/** As many runs before these are not counted, because the engine is still compiling. */
+const RUNS = isQuick ? 1 : 3;
+
+const list = <T>(length: number, of: (n: number) => T): T[] => Array.from({ length }, (_, n) => of(n));
+
+const orderOf = (n: number) => ({
+  id: `o${n}`, customer: `c${n % 500}`, total: n, placed: new Date(n), due: new Date(n), address: { city: 'Ulm', zip: n },
+  lines: list(10, (line) => ({ sku: `s${line}`, count: line, cents: n + line })),
+});
+
+const tables = {
+  event: table<Event>()({ key: 'id', indexes: { byStart: ['start'] } }),
+  order: table<Order>()({ key: 'id' }),
+  task: table<Task>()({ key: 'id', indexes: { byParent: ['parent'] } }),
+  body: textTable(),
+};
+
+const appWith = (pureReads: boolean) => defineApp({
+  name: 'costs', version: 1, pureReads, tables,
+  mutations: {
+    put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event) }),
+    retitle: mutation({
+      args: unchecked<{ id: string; title: string }>(),
+      apply: (tx, { id, title }) => tx.event.update(id, { title }),
+    }),
+    addOrders: mutation({ args: unchecked<Order[]>(), apply: (tx, orders) => orders.forEach((order) => tx.order.put(order)) }),
+    checkOrders: mutation({ check: (tx) => tx.order.all().every(({ total }) => total >= 0), apply: () => undefined }),
+    addTasks: mutation({ args: unchecked<Task[]>(), apply: (tx, tasks) => tasks.forEach((task) => tx.task.put(task)) }),
+    finish: mutation({
+      args: unchecked<string[]>(),
+      apply: (tx, ids) => ids.forEach((id) => tx.task.update(id, { isDone: true })),
+    }),
+    write: textMutation<typeof tables>()({ table: 'body', allow: () => true }),
+  },
+});
+
+type Team = Space<ReturnType<typeof appWith>>;
+
+function mainMs(): number {
+  // The kernel updates a thread's time when the clock of its process is read.
+  process.cpuUsage();
+  return processorTime(process.pid).mainUs / 1_000;
+}
+
+/** Includes the end of the turn, in which live queries run and changes are saved. */
+async function timed(work: () => unknown): Promise<number> {
+  const startMs = mainMs();
+  await work();
+  await nextTurn();
+  return mainMs() - startMs;
+}
+
+/** Runs `work` on a new device. It is offline, unless it has `events` to load first. */
+async function inSpace(
+  work: (space: Team, origin: Origin) => Promise<number>, { pureReads = false, events = 0 } = {},
+): Promise<number> {
+  const origin = new Origin('team');
+  const replica = await openReplica({
+    app: appWith(pureReads), storage: memory(), dev: false, offline: true, sync: [origin.transport],
+  });
+  const space = await replica.open('team');
+  if (events > 0) {
+    origin.prepareBase(list(events, eventOf));
+    replica.goOnline();
+    while (space.summary().csn < 1) await nextTurn();
+  }
+  globalThis.gc?.();
+  const result = await work(space, origin);
+  replica.goOffline();
+  await replica.close();
+  return result;
+}
+
+async function medianOf(run: () => Promise<number>): Promise<number> {
+  const times: number[] = [];
+  while (times.length < 2 * RUNS) times.push(await run());
+  return median(times.slice(RUNS));
+}
+
+function check(isRight: boolean, what: string): void {
+  if (!isRight) throw new Error(`The result of ${what} is wrong.`);
+}
+
+async function scan(space: Team): Promise<number> {
+  for (let from = 0; from < ORDERS; from += 500) {
+    await space.mutate.addOrders(list(500, (n) => orderOf(from + n))).until('saved');
+  }
+  return medianOf(() => timed(() => check(space.mutate.checkOrders().outcome.kind === 'applied', 'the scan')));
+}
+
+/** Each row of the grid has a live query for itself, and one that counts its subtasks. */
+async function finishGrid(space: Team, rows: number): Promise<number> {
+  const ids = list(rows, (n) => `t${n}`);
+  await space.mutate.addTasks(ids.map((id, n) => ({ id, parent: `t${n >> 2}`, isDone: false }))).until('saved');
+  const cells = ids.map((id) => space.live((tx) => tx.task.get(id)));
+  const counts = ids.map((id) => space.live((tx) => tx.task.index('byParent').get(id).count()));
+  for (const live of [...cells, ...counts]) live.subscribe(() => undefined);
+  const ms = await timed(() => space.mutate.finish(ids));
+  check(cells.every((cell) => cell.get()?.isDone), 'the grid');
+  return ms;
+}
+
+/** Returns the mean time of a step in µs. */
+async function eachUs(steps: number, step: (n: number) => unknown): Promise<number> {
+  const ms = await timed(async () => {
+    for (let n = 0; n < steps; n++) {
+      step(n);
+      await nextTurn();
+    }
+  });
+  return 1_000 * ms / steps;
+}
+
+function write(space: Team): Promise<number> {
+  const events = list(2_000, eventOf);
+  space.live((tx) => tx.event.index('byStart').reverse().limit(50).all()).subscribe(() => undefined);
+  return eachUs(events.length, (n) => space.mutate.put(events[n] ?? eventOf(n)));
+}
+
+async function type(space: Team): Promise<number> {
+  const text = openText(space, 'write', 'page');
+  text.splice(0, 0, 'Some words. '.repeat(1_000));
+  const us = await eachUs(500, (n) => {
+    text.splice((n >> 3) * 70 + n % 8, 0, 'x');
+    text.flush();
+  });
+  text.close();
+  return us;
+}
+
+/** A teammate's commits have changed each row that a pending update has changed. */
+async function rebase(space: Team, origin: Origin): Promise<number> {
+  const events = list(PENDING, eventOf);
+  const receipts = events.map(({ id }) => space.mutate.retitle({ id, title: 'Mine' }));
+  await receipts.at(-1)?.until('saved');
+  const frames = origin.prepareCommits(events.map((event) => ({ ...event, room: 'Theirs' })), 1);
+  const ms = await timed(async () => {
+    origin.say(frames);
+    while (space.summary().csn <= PENDING) await nextTurn();
+  });
+  const last = space.query((tx) => tx.event.get(eventOf(PENDING - 1).id));
+  check(last?.title === 'Mine' && last.room === 'Theirs', 'the rebase');
+  return ms;
+}
+
+console.log(JSON.stringify({
+  write_us: await medianOf(() => inSpace(write)),
+  key_us: await medianOf(() => inSpace(type)),
+  rebase_ms: await medianOf(() => inSpace(rebase, { events: EVENTS })),
+  scan_ms: await inSpace(scan),
+  pure_scan_ms: await inSpace(scan, { pureReads: true }),
+  grid_200_ms: await medianOf(() => inSpace((space) => finishGrid(space, 200))),
+  // Once is enough, because the engine is warm, and a quadratic SDK takes seconds.
+  grid_2000_ms: await inSpace((space) => finishGrid(space, 2_000)),
+}));

@@ -1,0 +1,31 @@
+/** The app of 20 tables in Oxbow. */
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
+import type { Comment, Issue } from '../large/tracker.js';
+import { CHILDREN, rowOf, type AppRow, type Person } from './rows.js';
+
+const child = () => table<Comment>()({ key: 'id', indexes: { byIssue: ['issue', 'at'] } });
+
+export const app = defineApp({
+  name: 'tables', version: 1,
+  tables: {
+    issue: table<Issue>()({
+      key: 'id',
+      indexes: { byModified: ['modified'], byNumber: ['number'], byAssignee: ['assignee', 'modified'], byState: ['state', 'modified'] },
+    }),
+    person: table<Person>()({ key: 'id' }),
+    ...Object.fromEntries(CHILDREN.map((name) => [name, child()])) as object,
+  },
+  mutations: {
+    fill: mutation({
+      args: unchecked<{ name: string; from: number; to: number }>(),
+      apply(tx, { name, from, to }) {
+        const rows: { put(row: AppRow): void } = Reflect.get(tx, name);
+        for (let n = from; n < to; n++) rows.put(rowOf(name, n));
+      },
+    }),
+    rename: mutation({
+      args: unchecked<{ id: string; title: string }>(),
+      apply: (tx, { id, title }) => void tx.issue.update(id, { title }),
+    }),
+  },
+});

@@ -1,0 +1,48 @@
+/** The start of the app with Replicache. As in large/, each index has a field of its own. */
+import { Replicache, type PatchOperation } from 'replicache';
+import { installSteps, rest } from '../large/page.js';
+import type { Issue } from '../large/tracker.js';
+import { CHILDREN, LISTED, rowsOf, screenOf, SIZES, USER, type AppRow, type Person } from './rows.js';
+
+let replica: Replicache<Record<string, never>>;
+let patch: PatchOperation[] = [];
+
+function valueOf(row: AppRow) {
+  if ('name' in row) return row;
+  const created = String(row.created);
+  if ('issue' in row) return { ...row, created, byIssue: row.issue + row.at };
+  const byAge = String(9e12 - row.modified);
+  return { ...row, created, byAge, byNumber: String(1e6 + row.number), byAssignee: row.assignee + byAge, byState: row.state + byAge };
+}
+
+const indexes = Object.fromEntries([
+  ...['byAge', 'byNumber', 'byAssignee', 'byState'].map((name) => [name, { prefix: 'issue/', jsonPointer: `/${name}` }]),
+  ...CHILDREN.map((name) => [name, { prefix: `${name}/`, jsonPointer: '/byIssue' }]),
+]);
+
+installSteps({
+  open() {
+    replica = new Replicache({
+      name: 'tables', mutators: {}, indexes, logLevel: 'error', pullInterval: null, pushDelay: 60_000,
+      async puller({ cookie }) {
+        const response = { cookie: Number(cookie) + Math.sign(patch.length), lastMutationIDChanges: {}, patch: patch.splice(0) };
+        return { response, httpRequestInfo: { httpStatusCode: 200, errorMessage: '' } };
+      },
+      pusher: () => Promise.reject(new Error('offline')),
+    });
+    return replica.query(async (tx) => {
+      const [newest, own] = await Promise.all([
+        tx.scan<Issue>({ indexName: 'byAge', limit: LISTED }).values().toArray(),
+        tx.scan<Issue>({ indexName: 'byAssignee', prefix: USER }).values().toArray(),
+      ]);
+      return screenOf(newest, await Promise.all(newest.map(({ assignee }) => tx.get<Person>(`person/${assignee}`))), own.length);
+    });
+  },
+  async sync() {
+    patch = Object.keys(SIZES).flatMap((name) =>
+      rowsOf(name).map((row): PatchOperation => ({ op: 'put', key: `${name}/${row.id}`, value: valueOf(row) })));
+    while (patch.length > 0) await replica.pull({ now: true });
+  },
+  rest,
+  close: () => replica.close(),
+});
