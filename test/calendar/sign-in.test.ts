@@ -2,6 +2,7 @@
 import { decodeJwt } from 'jose';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TEAM } from '../../packages/examples/calendar/src/rights.js';
+import { readEnvFile } from '../../packages/examples/calendar/src/server/env-file.js';
 import { mayEnter, settingsOf } from '../../packages/examples/calendar/src/server/settings.js';
 import { bookingAt, settle } from '../../packages/examples/calendar/src/testing/team.js';
 import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
@@ -31,6 +32,32 @@ describe('the settings', () => {
     const welcome = ['ben@example.com', 'kim@example.org', 'ann@example.net'];
     const others = ['ben@example.org', 'ben@sub.example.com', 'ben@notexample.com', 'ben@example.com.example.org', 'a@example.org@example.com', '@example.com'];
     expect([...welcome, ...others].filter((address) => mayEnter(settingsOf(complete), address))).toEqual(welcome);
+  });
+});
+
+describe('the file .env', () => {
+  const lines = ['# Our office', '  ORIGIN = https://rooms.example.com  # checked', ' ', 'export OIDC_CLIENT_SECRET="a#b c"', "CALENDAR_NAME=Ann's mill", 'HOST=', "OXBOW_URL='http://127.0.0.1:8787'"];
+
+  it.each([
+    ['in UTF-8', Buffer.from(lines.join('\n'))],
+    ['with a byte order mark and CRLF', Buffer.from(`\ufeff${lines.join('\r\n')}`)],
+    ['in UTF-16', Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le')],
+    ['in big-endian UTF-16 with CR', Buffer.from(`\ufeff${lines.join('\r')}`, 'utf16le').swap16()],
+  ])('is read %s', (_, bytes) => {
+    expect(readEnvFile(bytes)).toEqual({
+      ORIGIN: 'https://rooms.example.com', OIDC_CLIENT_SECRET: 'a#b c', CALENDAR_NAME: "Ann's mill", HOST: '', OXBOW_URL: 'http://127.0.0.1:8787',
+    });
+  });
+
+  it.each([
+    ['DATA_DIR=/srv/data', 'has an unknown name'],
+    ['DATA: /srv/data', 'cannot be read'],
+    ['ALLOWED="kim@example.org","@example.com"', 'cannot be read'],
+    ['OIDC_CLIENT_SECRET=a#b', 'cannot be read'],
+    ['OIDC_CLIENT_SECRET="ab', 'cannot be read'],
+    ['ADMINS=ben@example.com', 'sets ADMINS a second time'],
+  ])('is refused for the line %s', (line, problem) => {
+    expect(() => readEnvFile(Buffer.from(`ADMINS=ann@example.com\n\n${line}\n`))).toThrow(`Line 3 ${problem}. `);
   });
 });
 

@@ -4,7 +4,6 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { parseEnv } from 'node:util';
 import { servePage } from './serve.mjs';
 
 /** A proxy reuses idle connections for ten minutes, and would fail on one that we are closing. */
@@ -21,23 +20,17 @@ function fail(error) {
   process.exit(1);
 }
 
-/** Windows PowerShell saves a file as UTF-16, and some editors add a byte order mark. */
-function savedSettings() {
-  if (!existsSync('.env')) return {};
-  const bytes = readFileSync('.env');
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]] ?? 'utf-8';
-  return parseEnv(new TextDecoder(encoding).decode(bytes).replace(/\r\n?/g, '\n'));
-}
-
 function notBuilt(error) {
   if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
   throw new Error(`It is not built. Run "npm run build" in the repository's root folder. (${error.message})`);
 }
 
 try {
-  const { settingsOf, startCalendar } = await import('./dist-app/server.js').catch(notBuilt);
+  const { readEnvFile, settingsOf, startCalendar } =
+    await import('./dist-app/server.js').catch(notBuilt);
   const { createLogger } = await import('@oxbow/server');
-  const settings = settingsOf({ ...savedSettings(), ...process.env });
+  const saved = existsSync('.env') ? readEnvFile(readFileSync('.env')) : {};
+  const settings = settingsOf({ ...saved, ...process.env });
   const logger = createLogger({ level: 'warn' });
   const sync = await startCalendar(settings, { logger, onFailure: fail });
   process.once('SIGTERM', () => void sync.close().then(() => process.exit(), fail));

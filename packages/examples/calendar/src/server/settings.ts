@@ -4,6 +4,15 @@
  */
 import { CALLBACK_PATH } from '../addresses.js';
 
+export const SETTING_NAMES = [
+  'ORIGIN', 'OIDC_ISSUER', 'OIDC_CLIENT_ID', 'OIDC_CLIENT_SECRET', 'ALLOWED', 'ADMINS',
+  'CALENDAR_NAME', 'DATA', 'HOST', 'PORT', 'ADMIN_TOKEN', 'ADMIN_PORT',
+] as const;
+
+type SettingName = (typeof SETTING_NAMES)[number];
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 export interface Settings {
   readonly name: string;
   readonly origin: URL;
@@ -57,10 +66,10 @@ const portIn = (text: string): number | undefined =>
   (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
 
 /** Throws an error that lists every problem. */
-export function settingsOf(env: Readonly<Record<string, string | undefined>>): Settings {
+export function settingsOf(env: Environment): Settings {
   const problems: string[] = [];
-  const given = (name: string): string | undefined => env[name]?.trim() || undefined;
-  function read<T>(name: string, parse: (text: string) => T | undefined, cure: string) {
+  const given = (name: SettingName): string | undefined => env[name]?.trim() || undefined;
+  function read<T>(name: SettingName, parse: (text: string) => T | undefined, cure: string) {
     const text = given(name);
     const value = text === undefined ? undefined : parse(text);
     const fault = text === undefined ? 'is not set' : `cannot be "${text}"`;
@@ -80,7 +89,7 @@ export function settingsOf(env: Readonly<Record<string, string | undefined>>): S
     'List the domains and addresses that may enter, such as @example.com,guest@example.org.');
   const admins = read('ADMINS', (text) => listIn(text, (one) => ENTRY.test(one) && ADDRESS.test(one)),
     'List the addresses of the first administrators, such as ann@example.com.');
-  const readPort = (name: string, usual: number): number | undefined =>
+  const readPort = (name: SettingName, usual: number): number | undefined =>
     (given(name) === undefined ? usual : read(name, portIn, 'Set it to a number from 1 to 65535.'));
   const port = readPort('PORT', 3000);
   const adminPort = readPort('ADMIN_PORT', 8787);

@@ -16,6 +16,7 @@ import { discover } from './provider.js';
 import type { Settings } from './settings.js';
 import { SignIn, type Answer } from './sign-in.js';
 
+export { readEnvFile } from './env-file.js';
 export { settingsOf } from './settings.js';
 
 export interface Running extends Pick<OxbowServer, 'handleUpgrade' | 'close'> {
