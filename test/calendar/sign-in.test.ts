@@ -86,6 +86,7 @@ describe('signing in', () => {
     expect(await refusalOf('eve', { email: 'ann@example.com', email_verified: 'false' })).toEqual(['unverified', 401]);
     expect(await refusalOf('')).toEqual(['interrupted', 401]);
     expect(await refusalOf('ben@example.com', { email_verified: undefined, xms_edov: true })).toEqual([null, 200]);
+    expect(await refusalOf('cleo@example.com', { email_verified: 'true' })).toEqual([null, 200]);
   });
 
   it('must end in the browser in which it began', async () => {
@@ -106,6 +107,14 @@ describe('signing in', () => {
       expect(office.warnings.at(-1)).toContain(name);
       expect((await ann.visitor.askForToken()).status).toBe(200);
     }
+  });
+
+  it('tells the operator the right issuer if the setting differs from it', async () => {
+    const office = await startOffice();
+    const issuer = office.provider.env['OIDC_ISSUER'];
+    await office.restart({ OIDC_ISSUER: `${issuer}/?tenant=office` });
+    expect((await new Visitor(office.origin).signIn('ben@example.com')).search).toBe('?refused=provider');
+    expect(office.warnings.at(-1)).toContain(`The provider's issuer is "${issuer}"`);
   });
 
   it('is the only way in: development tokens and the cookie of a session open nothing', async () => {

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import * as oidc from 'openid-client';
+import { z } from 'zod';
 import { CALLBACK_PATH } from '../addresses.js';
 import { normalAddress, type Settings } from './settings.js';
 
@@ -24,6 +25,18 @@ export interface Identity {
 
 const TIMEOUT_S = 10;
 
+/** The cause that openid-client gives if the provider calls itself by another issuer. */
+const ISSUER_MISMATCH = z.object({
+  attribute: z.literal('issuer'), body: z.object({ issuer: z.string() }),
+});
+
+/** The difference is often only a slash at the end, and the library's message doesn't show it. */
+function explainMismatch(error: unknown): never {
+  const mismatch = ISSUER_MISMATCH.safeParse(error instanceof Error ? error.cause : undefined);
+  if (!mismatch.success) throw error;
+  throw new Error(`The provider's issuer is "${mismatch.data.body.issuer}", and the setting must be exactly the same.`);
+}
+
 export function discover(settings: Settings): Promise<oidc.Configuration> {
   const { issuer, clientId, clientSecret } = settings;
   // Not every provider decodes the escapes of Basic authentication, so that is the second choice.
@@ -33,7 +46,8 @@ export function discover(settings: Settings): Promise<oidc.Configuration> {
   };
   // The settings allow http only on this machine.
   const execute = issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : [];
-  return oidc.discovery(issuer, clientId, undefined, authenticate, { execute, timeout: TIMEOUT_S });
+  return oidc.discovery(issuer, clientId, undefined, authenticate, { execute, timeout: TIMEOUT_S })
+    .catch(explainMismatch);
 }
 
 export const newAttempt = (): Attempt => ({
@@ -74,10 +88,14 @@ export async function identify(
   return { user: userOf(idToken), name, email: verifiedAddress(claims) };
 }
 
-/** Microsoft Entra ID has no `email_verified`, and says the same in `xms_edov`. */
+/**
+ * Microsoft Entra ID has no `email_verified`, and says the same in `xms_edov`. Amazon Cognito can
+ * send the value as a string.
+ */
 function verifiedAddress(claims: Readonly<Record<string, unknown>>): string | undefined {
-  const { email, email_verified: isVerified = claims['xms_edov'] } = claims;
-  return isVerified === true && typeof email === 'string' ? normalAddress(email) : undefined;
+  const { email, email_verified: verified = claims['xms_edov'] } = claims;
+  const isVerified = verified === true || verified === 'true';
+  return isVerified && typeof email === 'string' ? normalAddress(email) : undefined;
 }
 
 /**
