@@ -36,7 +36,7 @@ function boostDocument(id, term, { title, titles }) {
     if (/[-_]/.test(term) && /\/(errors|server-errors|flags|metrics)\.html/.test(id)) return 10;
   }
   const isForContributors = /\/(source|internals|decisions)\//.test(id);
-  const isListOfLinks = /^(API reference|Next steps)$/.test(title);
+  const isListOfLinks = title === 'Next steps';
   if (id.includes('/api/') || isForContributors || isListOfLinks) return 0.2;
   if (/\/(README|errors|(examples|reference)\/[\w/-]+)\.html/.test(id)) return isPageTitle ? 0.6 : 0.2;
   return isPageTitle ? 1.5 : 1;
