@@ -90,10 +90,10 @@ async function inSpace(
   return result;
 }
 
-async function medianOf(run: () => Promise<number>): Promise<number> {
+async function medianOf(run: () => Promise<number>, runs = RUNS): Promise<number> {
   const times: number[] = [];
-  while (times.length < 2 * RUNS) times.push(await run());
-  return median(times.slice(RUNS));
+  while (times.length < 2 * runs) times.push(await run());
+  return median(times.slice(runs));
 }
 
 function check(isRight: boolean, what: string): void {
@@ -165,7 +165,8 @@ async function rebase(space: Team, origin: Origin): Promise<number> {
 console.log(JSON.stringify({
   write_us: await medianOf(() => inSpace(write)),
   key_us: await medianOf(() => inSpace(type)),
-  rebase_ms: await medianOf(() => inSpace(rebase, { events: EVENTS })),
+  // A run has only one rebase, so the engine needs more runs to compile it.
+  rebase_ms: await medianOf(() => inSpace(rebase, { events: EVENTS }), 2 * RUNS),
   scan_ms: await inSpace(scan),
   pure_scan_ms: await inSpace(scan, { pureReads: true }),
   grid_200_ms: await medianOf(() => inSpace((space) => finishGrid(space, 200))),
