@@ -99,6 +99,7 @@ describe('a rollback', () => {
     const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }]);
     await stage.stop();
     first.team.mutate.save([{ id: 'b' }]);
+    first.replica.goOffline();
     await first.replica.close();
     const { team, jobs } = await deploy(stage, older, first.storage);
     expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
