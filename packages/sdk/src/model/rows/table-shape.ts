@@ -3,7 +3,7 @@
  * index key of a row. Client and server share this code.
  */
 import { OxbowError } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/error.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { afterPlace, fieldText, indexKey, keyText, partText } from '../values/key.js';

@@ -7,7 +7,7 @@
  * not count.
  */
 import { OxbowError } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/error.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';

@@ -4,7 +4,7 @@
  */
 import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/error.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import type { Effect, Outcome, Row, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';

@@ -26,10 +26,6 @@ export class OxbowError extends Error {
   }
 }
 
-/** Adds a cure from `explain` to a cause that a page for production must name too. */
-export const withCure = (cause: string, cure: string | undefined): string =>
-  (cure === undefined ? cause : `${cause} ${cure}`);
-
 /**
  * The message of anything that was thrown. Some values even throw when they are turned into text.
  */

@@ -7,7 +7,8 @@ import {
   BadField, fieldsOf, integer, keyString, list, name, replicaId, spaceId, text, vector, within,
   type Fields,
 } from '../data/check.js';
-import { OxbowError, withCure } from '../data/error.js';
+import { OxbowError } from '../data/error.js';
+import { withCure } from '../data/with-cure.js';
 import type { ReplicaId, UpdateId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';

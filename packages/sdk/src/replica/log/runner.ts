@@ -11,7 +11,7 @@ import type {
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/error.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';

@@ -7,7 +7,7 @@ import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/error.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
