@@ -70,7 +70,10 @@ describe('the context of a mutation', () => {
     receipts[1]?.undo();
     expect(new Set(seen.map(([part]) => part)))
       .toEqual(new Set(['spaces', 'check', 'apply', 'alternatives', 'merge', 'inverse']));
-    for (const [part, context] of seen) expect(context, part).toStrictEqual({ space: 'team' });
+    for (const [part, context] of seen) {
+      const ofMerge = part === 'merge' && { rejection: expect.objectContaining({ code: 'check-failed' }) };
+      expect(context, part).toStrictEqual({ space: 'team', ...ofMerge });
+    }
     seen.length = 0;
     archive.mutate.file('b');
     expect(seen).toContainEqual(['apply', { space: 'team/archive' }]);
