@@ -112,8 +112,10 @@ describe('the comparison', () => {
 
   test("is silent when Oxbow's own tables and mutations appear, but not when they go", () => {
     const was = defineApp({ name: base.name, version: 1, tables: {}, mutations: {} });
-    const { setMemberName: _, ...mutations } = base.mutations;
-    const is = defineApp({ ...base, mutations, version: 1 });
+    // The starter's own parts are not Oxbow's.
+    const { setMemberName: _, createShareLink: _create, revokeShareLink: _revoke, ...mutations } = base.mutations;
+    const { shareLink: _links, ...tables } = base.tables;
+    const is = defineApp({ name: base.name, version: 1, files: base.files, tables, mutations });
     expect([...problemsBetween(was, is), ...describeRelease(is).gaps, ...unrecordedParts(recorded(was), described(is))]).toEqual([]);
     expect(problemsBetween(is, was)).toContain("The table 'member' is gone.");
   });
