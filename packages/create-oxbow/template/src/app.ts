@@ -127,7 +127,8 @@ export default defineApp({
       inverse: ({ id }) => ({ name: 'restore', args: { id } }),
     }),
 
-    // A removed job can't be done. If your lock can cover a removed row, check it here too.
+    // A removed job can't be done. If your lock can cover a removed row, check
+    // it here too.
     restore: mutation({
       args: z.object({ id }),
       check: (tx, { id }) => tx.job.has(id),
