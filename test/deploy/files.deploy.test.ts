@@ -73,7 +73,7 @@ test('the chart passes on an account, labels and annotations, and keeps the labe
 
 test.each([undefined, 'cluster.conf', 'postgres.conf'])('systemd accepts the units, with the drop-in %s', async (dropIn) => {
   const units = mkdtempSync(join(folder, 'units-'));
-  const names = readdirSync(join(DEPLOY, 'systemd')).filter((name) => !name.endsWith('.conf'));
+  const names = readdirSync(join(DEPLOY, 'systemd')).filter((name) => /\.(service|timer)$/.test(name));
   // systemd checks that the programs exist.
   const read = (name: string): string => readFileSync(join(DEPLOY, 'systemd', name), 'utf8')
     .replaceAll('/srv/oxbow/node_modules/.bin/oxbow', join(ROOT, 'packages/server/bin/oxbow.js'));
