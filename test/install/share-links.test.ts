@@ -2,7 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, test } from 'vitest';
-import { endAllLinks, endAllLinksInFolder, visitorOf } from '../../packages/create-oxbow/template/server/share-links.js';
+import { endAllLinks, endAllLinksInFolder } from '../../packages/create-oxbow/template/server/share-links.js';
+import { visitorOf } from '../../packages/create-oxbow/template/src/sharing/visitor.js';
 import app from '../../packages/create-oxbow/template/src/app.js';
 import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
 import { visitorId } from '../../packages/create-oxbow/template/src/sharing/code.js';

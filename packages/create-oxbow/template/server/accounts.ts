@@ -5,11 +5,11 @@ import { getMigrations } from 'better-auth/db/migration';
 import { jwt } from 'better-auth/plugins/jwt';
 import { createLocalJWKSet, jwtVerify } from 'jose';
 import { rightsOf } from '../src/base.ts';
+import { visitorOf } from '../src/sharing/visitor.ts';
 import type { AccountStore } from './account-store.ts';
 import { guestHooks } from './guests.ts';
 import { lostAccounts, recordDeletion } from './lost-accounts.ts';
 import { MAILS, type SendMail } from './mail.ts';
-import { visitorOf } from './share-links.ts';
 
 export interface AccountsOptions {
   baseURL: BetterAuthOptions['baseURL'];

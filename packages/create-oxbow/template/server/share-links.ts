@@ -1,24 +1,11 @@
-/** The server's part of the share links in src/sharing/. */
+/** Ends the share links of src/sharing/ after a restore. */
 import { randomUUID } from 'node:crypto';
 import type { ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import { membersSpaceOf, workspaceSpace } from '@oxbow/sdk/workspaces';
+import { membersSpaceOf } from '@oxbow/sdk/workspaces';
 import { createLogger, createServer } from '@oxbow/server';
 import app from '../src/app.ts';
-import { teamSpace } from '../src/base.ts';
-import { readCode, TOKEN_PREFIX } from '../src/sharing/code.ts';
 import { limits } from './limits.ts';
-
-/** Returns undefined for other tokens. The app's `access` rule decides whether the link works. */
-export function visitorOf(token: string) {
-  const link = token.startsWith(TOKEN_PREFIX) && readCode(token.slice(TOKEN_PREFIX.length));
-  if (!link) return undefined;
-  const spaces: Record<string, 'ask'> = {
-    [workspaceSpace(link.workspace)]: 'ask',
-    [teamSpace(link.workspace)]: 'ask',
-  };
-  return { user: link.visitor, spaces };
-}
 
 /** A backup has links that were revoked later, so a restore ends them all. Returns their number. */
 export async function endAllLinks({ url, token }: ServerAccess): Promise<number> {
