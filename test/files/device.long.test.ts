@@ -362,5 +362,7 @@ test.concurrent('each tab adds, reads and keeps files, and the next leader tab g
   expect(world.requests).toEqual(['POST list', 'POST 3', 'POST list']);
   expect(await bytesOf(bobs.blob(video))).toEqual(bytes);
   await until(() => expect(here(third, [kept, video])).toEqual([true, false]));
-  expect([leaderTab, second, third].flatMap(({ reports }) => reports)).toEqual([]);
+  // A replica in memory can't know that these tabs share its store, and its upload was hanging.
+  expect(leaderTab.reports).toEqual(['close-unsaved']);
+  expect([...second.reports, ...third.reports]).toEqual([]);
 });
