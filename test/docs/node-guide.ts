@@ -48,7 +48,7 @@ export async function followGuide() {
     const reader = await stage.device('reader');
     const team = await reader.open('team');
     await reader.sync();
-    const tasks = team.query((tx) => (tx as { task: { all(): { title: string }[] } }).task.all());
+    const tasks = team.query((tx) => (tx as unknown as { task: { all(): { title: string }[] } }).task.all());
     return tasks.map(({ title }) => title).sort();
   }
 

@@ -48,7 +48,7 @@ test('the newest packages export everything that the manual and the SDK import',
   });
 });
 
-test.each([
+test.each<readonly [file: string, names: string]>([
   ...TESTS_OF_PEERS,
   ['test/docs/testing.test.ts', 'one owner|the fuzzer prints'],
   ['test/text/tiptap.test.ts', '.'],
