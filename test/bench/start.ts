@@ -18,7 +18,7 @@ import type { Step } from './large/page.js';
 import { issueId, issueOf, pick, prose } from './large/tracker.js';
 import { scratch, withServer } from './own-server.js';
 import { app } from './start/app.js';
-import { ISSUES, LISTED, rowsOf, screenOf, SIZES, USER, type Person } from './start/rows.js';
+import { ISSUES, LISTED_ISSUES, LISTED_NOTICES, noticeOf, NOTICES, screenOf, SIZES, USER } from './start/rows.js';
 import { median } from './statistics.js';
 
 type Figures = Record<string, number>;
@@ -100,10 +100,8 @@ export async function measureStart({ isQuick, peers, before }: Options): Promise
 
 function expectedScreen(): string {
   const issues = Array.from({ length: ISSUES }, (_, n) => issueOf(n)).sort((a, b) => b.modified - a.modified);
-  const people = rowsOf('person').filter((row): row is Person => 'name' in row);
-  const newest = issues.slice(0, LISTED);
-  const assignees = newest.map(({ assignee }) => people.find(({ id }) => id === assignee));
-  return screenOf(newest, assignees, issues.filter(({ assignee }) => assignee === USER).length);
+  const notices = Array.from({ length: NOTICES }, (_, n) => noticeOf(n)).filter(({ user }) => user === USER).reverse();
+  return screenOf(issues.slice(0, LISTED_ISSUES), notices.slice(0, LISTED_NOTICES));
 }
 
 async function asTeammate(url: string, use: (space: Space<typeof app>) => Promise<void>): Promise<void> {

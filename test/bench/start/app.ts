@@ -1,7 +1,7 @@
 /** The app of 20 tables in Oxbow. */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import type { Comment, Issue } from '../large/tracker.js';
-import { CHILDREN, rowOf, type AppRow, type Person } from './rows.js';
+import { CHILDREN, rowOf, type AppRow, type Notice } from './rows.js';
 
 const child = () => table<Comment>()({ key: 'id', indexes: { byIssue: ['issue', 'at'] } });
 
@@ -12,7 +12,7 @@ export const app = defineApp({
       key: 'id',
       indexes: { byModified: ['modified'], byNumber: ['number'], byAssignee: ['assignee', 'modified'], byState: ['state', 'modified'] },
     }),
-    person: table<Person>()({ key: 'id' }),
+    notice: table<Notice>()({ key: 'id', indexes: { byUser: ['user', 'at'] } }),
     ...Object.fromEntries(CHILDREN.map((name) => [name, child()])) as object,
   },
   mutations: {

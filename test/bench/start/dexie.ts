@@ -2,23 +2,23 @@
 import { Dexie } from 'dexie';
 import { installSteps, rest } from '../large/page.js';
 import type { Issue } from '../large/tracker.js';
-import { CHILDREN, LISTED, rowsOf, screenOf, SIZES, USER, type Person } from './rows.js';
+import { CHILDREN, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type Notice } from './rows.js';
 
 const database = new Dexie('tables');
 database.version(1).stores({
-  issue: 'id,modified,number,[assignee+modified],[state+modified]', person: 'id',
+  issue: 'id,modified,number,[assignee+modified],[state+modified]', notice: 'id,[user+at]',
   ...Object.fromEntries(CHILDREN.map((name) => [name, 'id,[issue+at]'])),
 });
 const issues = database.table<Issue>('issue');
-const people = database.table<Person>('person');
+const notices = database.table<Notice>('notice');
 
 installSteps({
   async open() {
-    const [newest, own] = await Promise.all([
-      issues.orderBy('modified').reverse().limit(LISTED).toArray(),
-      issues.where('[assignee+modified]').between([USER, 0], [USER, Infinity], true, false).count(),
-    ]);
-    return screenOf(newest, await Promise.all(newest.map(({ assignee }) => people.get(assignee))), own);
+    const own = notices.where('[user+at]').between([USER, Dexie.minKey], [USER, Dexie.maxKey]);
+    return screenOf(...await Promise.all([
+      issues.orderBy('modified').reverse().limit(LISTED_ISSUES).toArray(),
+      own.reverse().limit(LISTED_NOTICES).toArray(),
+    ]));
   },
   async sync() {
     for (const name of Object.keys(SIZES)) await database.table(name).bulkPut(rowsOf(name));

@@ -2,7 +2,7 @@
 import { indexedDb, openReplica, server, tabs, type Replica, type Space } from '@oxbow/sdk';
 import { installSteps, rest } from '../large/page.js';
 import { app } from './app.js';
-import { LISTED, screenOf, USER } from './rows.js';
+import { LISTED_ISSUES, LISTED_NOTICES, screenOf, USER } from './rows.js';
 
 let replica: Replica<typeof app>;
 let space: Space<typeof app>;
@@ -11,11 +11,10 @@ installSteps({
   async open(url) {
     replica = await openReplica({ app, user: 'ann', dev: false, offline: true, storage: indexedDb('tables'), sync: [server(url, { token: 'dev:ann' }), tabs()] });
     space = await replica.open('team');
-    return space.query((tx) => {
-      const issues = tx.issue.index('byModified').reverse().limit(LISTED).all();
-      const people = issues.map(({ assignee }) => tx.person.get(assignee));
-      return screenOf(issues, people, tx.issue.index('byAssignee').get(USER).count());
-    });
+    return space.query((tx) => screenOf(
+      tx.issue.index('byModified').reverse().limit(LISTED_ISSUES).all(),
+      tx.notice.index('byUser').get(USER).reverse().limit(LISTED_NOTICES).all(),
+    ));
   },
   async sync() {
     replica.goOnline();

@@ -1,14 +1,13 @@
 /** The start of the app with Replicache. As in large/, each index has a field of its own. */
 import { Replicache, type PatchOperation } from 'replicache';
 import { installSteps, rest } from '../large/page.js';
-import type { Issue } from '../large/tracker.js';
-import { CHILDREN, LISTED, rowsOf, screenOf, SIZES, USER, type AppRow, type Person } from './rows.js';
+import { CHILDREN, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type AppRow, type Listed } from './rows.js';
 
 let replica: Replicache<Record<string, never>>;
 let patch: PatchOperation[] = [];
 
 function valueOf(row: AppRow) {
-  if ('name' in row) return row;
+  if ('user' in row) return { ...row, at: row.at.getTime(), byUser: row.user + String(9e12 - row.at.getTime()) };
   const created = String(row.created);
   if ('issue' in row) return { ...row, created, byIssue: row.issue + row.at };
   const byAge = String(9e12 - row.modified);
@@ -17,6 +16,7 @@ function valueOf(row: AppRow) {
 
 const indexes = Object.fromEntries([
   ...['byAge', 'byNumber', 'byAssignee', 'byState'].map((name) => [name, { prefix: 'issue/', jsonPointer: `/${name}` }]),
+  ['byUser', { prefix: 'notice/', jsonPointer: '/byUser' }],
   ...CHILDREN.map((name) => [name, { prefix: `${name}/`, jsonPointer: '/byIssue' }]),
 ]);
 
@@ -30,13 +30,10 @@ installSteps({
       },
       pusher: () => Promise.reject(new Error('offline')),
     });
-    return replica.query(async (tx) => {
-      const [newest, own] = await Promise.all([
-        tx.scan<Issue>({ indexName: 'byAge', limit: LISTED }).values().toArray(),
-        tx.scan<Issue>({ indexName: 'byAssignee', prefix: USER }).values().toArray(),
-      ]);
-      return screenOf(newest, await Promise.all(newest.map(({ assignee }) => tx.get<Person>(`person/${assignee}`))), own.length);
-    });
+    return replica.query(async (tx) => screenOf(...await Promise.all([
+      tx.scan<Listed>({ indexName: 'byAge', limit: LISTED_ISSUES }).values().toArray(),
+      tx.scan<Listed>({ indexName: 'byUser', prefix: USER, limit: LISTED_NOTICES }).values().toArray(),
+    ])));
   },
   async sync() {
     patch = Object.keys(SIZES).flatMap((name) =>

@@ -1,29 +1,37 @@
-/** An app with 50,000 rows: issues, people, and 18 tables whose rows belong to issues. */
-import { commentOf, issueOf, prose, type Comment, type Issue } from '../large/tracker.js';
+/** An app with 50,000 rows: issues, notices, and 18 tables whose rows belong to issues. */
+import { commentOf, issueId, issueOf, pick, type Comment, type Issue } from '../large/tracker.js';
 
-export type Person = { id: string; name: string };
-export type AppRow = Issue | Person | Comment;
+export type Notice = { id: string; user: string; issue: string; isRead: boolean; at: Date };
+export type AppRow = Issue | Notice | Comment;
+export type Listed = { id: string };
 
-export const ISSUES = 5_000;
-/** The user whose issues the first screen counts. */
-export const USER = 'user120';
-export const LISTED = 50;
+export const ISSUES = 4_000;
+export const NOTICES = 10_000;
+/** The user whose notices the first screen shows. */
+export const USER = 'user107';
+export const LISTED_ISSUES = 50;
+export const LISTED_NOTICES = 20;
 
-const CHILD_ROWS = [15_000, 10_000, 5_000, 4_000, 3_000, 2_000, 1_500, 1_000, 1_000, 800, 500, 300, 200, 200, 100, 100, 50, 50];
+const CHILD_ROWS = [15_000, 5_000, 4_000, 3_000, 2_000, 1_500, 1_200, 1_000, 1_000, 800, 500, 300, 200, 200, 100, 100, 50, 50];
 export const CHILDREN = CHILD_ROWS.map((_, at) => `child${at}`);
 
 export const SIZES: Readonly<Record<string, number>> = {
-  issue: ISSUES, person: 200, ...Object.fromEntries(CHILD_ROWS.map((size, at) => [`child${at}`, size])),
+  issue: ISSUES, notice: NOTICES, ...Object.fromEntries(CHILD_ROWS.map((size, at) => [`child${at}`, size])),
 };
+
+export const noticeOf = (n: number): Notice => ({
+  id: issueId(1_000_000 + n), user: `user${100 + pick(n, 20)}`, issue: issueId(n % ISSUES), isRead: n < 9_000,
+  at: new Date(1.7e12 + n * 1e5),
+});
 
 export function rowOf(table: string, n: number): AppRow {
   if (table === 'issue') return issueOf(n);
-  if (table === 'person') return { id: `user${100 + n}`, name: prose(n, 2) };
+  if (table === 'notice') return noticeOf(n);
   return commentOf(n + 20_000 * CHILDREN.indexOf(table));
 }
 
 export const rowsOf = (table: string): AppRow[] => Array.from({ length: SIZES[table] ?? 0 }, (_, n) => rowOf(table, n));
 
-/** The newest issues with the names of their assignees, and the number of the user's own issues. */
-export const screenOf = (issues: readonly Issue[], people: readonly (Person | undefined)[], own: number): string =>
-  [...issues.map(({ id }, at) => `${id} ${people[at]?.name}`), own].join();
+/** The newest issues, and the user's newest notices. */
+export const screenOf = (issues: readonly Listed[], notices: readonly Listed[]): string =>
+  [...issues, ...notices].map(({ id }) => id).join();
