@@ -2,8 +2,9 @@
  * The work of costs.ts, in one process and only through the public API, so that it also runs with
  * an earlier SDK. It prints the processor time of the main thread for each kind of work.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { defineApp, memory, mutation, openReplica, table, unchecked, type Space } from '@oxbow/sdk';
+import { limits } from '@oxbow/sdk/protocol';
 import { openText, textMutation, textTable } from '@oxbow/sdk/text';
 import { eventOf, type Event } from '../client/document.js';
 import { Origin } from '../client/origin.js';
@@ -69,6 +70,9 @@ async function timed(work: () => unknown): Promise<number> {
   return mainMs() - startMs;
 }
 
+/** A device saves what it has received only after a timer. The wait costs no processor time. */
+const untilReceivedIsSaved = (): Promise<void> => sleep(3 * limits.receivedSaveMs);
+
 /** Runs `work` on a new device. It is offline, unless it has `events` to load first. */
 async function inSpace(
   work: (space: Team, origin: Origin) => Promise<number>, { pureReads = false, events = 0 } = {},
@@ -82,6 +86,7 @@ async function inSpace(
     origin.prepareBase(list(events, eventOf));
     replica.goOnline();
     while (space.summary().csn < 1) await nextTurn();
+    await untilReceivedIsSaved();
   }
   globalThis.gc?.();
   const result = await work(space, origin);
@@ -156,6 +161,7 @@ async function rebase(space: Team, origin: Origin): Promise<number> {
   const ms = await timed(async () => {
     origin.say(frames);
     while (space.summary().csn <= PENDING) await nextTurn();
+    await untilReceivedIsSaved();
   });
   const last = space.query((tx) => tx.event.get(eventOf(PENDING - 1).id));
   check(last?.title === 'Mine' && last.room === 'Theirs', 'the rebase');
