@@ -86,9 +86,9 @@ export class Touches {
 
   /**
    * Keeps the present state of the row. Must be called before the first change of the row in this
-   * batch. `oldBase`: the committed row before the batch.
+   * batch. `committed`: the committed row before the batch, if the caller knows it.
    */
-  touch(table: string, key: KeyText, oldBase = this.#base.row(table, key)): Touch {
+  touch(table: string, key: KeyText, committed?: Row): Touch {
     let touches = this.#byTable.get(table);
     if (touches === undefined) {
       touches = new Map();
@@ -96,6 +96,7 @@ export class Touches {
     }
     const known = touches.get(key);
     if (known !== undefined) return known;
+    const oldBase = committed ?? this.#base.row(table, key);
     const old = this.#overlay.written(table, key)?.copy();
     const touch = { table, key, oldBase, base: oldBase, old };
     touches.set(key, touch);
