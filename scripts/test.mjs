@@ -2,7 +2,7 @@
 // many tests have passed. By default it runs the quick tests, briefly. --gate, --extended and --all
 // run those sets of test/sets.ts at length, and a NAME after the first two selects a part or a piece.
 // All other arguments go to Vitest.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -17,6 +17,7 @@ import { ensureInstalled } from './setup.mjs';
 import { printDurations, printLeftOut } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const VITEST = 'node_modules/vitest/vitest.mjs';
 // The preparations block this thread, and some of them print nothing for minutes.
 const signOfLife = new Worker(
   "setInterval(() => require('node:fs').writeSync(2, 'Still preparing the tests …\\n'), 20_000)", { eval: true },
@@ -35,9 +36,11 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // begins with an empty one, because it would keep the code of temporary files forever.
 process.env.NODE_COMPILE_CACHE = `${root}/.tmp/compile-cache`;
 await rm(process.env.NODE_COMPILE_CACHE, { recursive: true, force: true });
+const environment = { ...process.env, OXBOW_SET: set, ...(isAtLength && { OXBOW_TESTS: 'all' }) };
+const projectsWithTests = isSideBySide ? listProjects() : [];
 // These only compute, and no delay changes their results. So they get a low priority, and use the
 // time in which the installation of the browsers and the other tests wait.
-const computing = isSideBySide ? vitest('computing', projects('simulation', 'pure'), { node: node24, isBehind: true }) : [];
+const computing = isSideBySide ? runProjects('computing', ['simulation', 'pure'], { node: node24, isBehind: true }) : [];
 build({ checksTypes: false });
 const absent = [...(isQuick ? ensureChromium() : ensureBrowsers()), ...needsOf(filesOf(set)).filter(isMissing)];
 if (node24 === undefined && !isQuick) absent.push('Node 24');
@@ -74,9 +77,15 @@ function readArguments(all) {
   return { set: flag.slice(2), isAtLength: true, args: all.slice(1) };
 }
 
-function projects(...names) {
-  // A part of a set has no tests in some projects. test/house/sets.test.ts checks that none is lost.
-  return [...names.map((name) => `--project=${name}`), '--passWithNoTests'];
+function listProjects() {
+  const listed = execFileSync(process.execPath, [VITEST, 'list', '--filesOnly', '--json'], { cwd: root, env: environment });
+  return JSON.parse(listed.toString()).map(({ projectName }) => projectName);
+}
+
+/** A part of a set has no tests in some projects, for which Vitest would print all excluded files. */
+async function runProjects(name, projects, options) {
+  const flags = projects.filter((one) => projectsWithTests.includes(one)).map((one) => `--project=${one}`);
+  return flags.length === 0 ? [] : await vitest(name, flags, options);
 }
 
 /**
@@ -86,22 +95,22 @@ function projects(...names) {
  */
 async function runSideBySide() {
   const browsersThenIsolated = async () => [
-    ...await vitest('browsers', projects('browsers'), { node: node24 }),
+    ...await runProjects('browsers', ['browsers'], { node: node24 }),
     // In CI, the present Node is the oldest that Oxbow supports.
-    ...await vitest('isolated', projects('node', 'fuzzers')),
+    ...await runProjects('isolated', ['node', 'fuzzers']),
   ];
-  const runs = await Promise.all([vitest('waiting', projects('long', 'shared'), { node: node24 }), browsersThenIsolated()]);
-  return [...runs.flat(), ...await vitest('last', projects('last'), { node: node24 })];
+  const runs = await Promise.all([runProjects('waiting', ['long', 'shared'], { node: node24 }), browsersThenIsolated()]);
+  return [...runs.flat(), ...await runProjects('last', ['last'], { node: node24 })];
 }
 
 /** Runs Vitest to its end, and returns a `FileReport` for each test file. */
 async function vitest(name, flags, { isBehind = false, node = process.execPath } = {}) {
   const report = `${root}/.tmp/${name}-report.jsonl`;
   writeFileSync(report, '');
-  const env = { ...process.env, OXBOW_REPORT: report, OXBOW_SET: set, ...(isAtLength && { OXBOW_TESTS: 'all' }) };
+  const env = { ...environment, OXBOW_REPORT: report };
   const child = spawn(
     node,
-    ['node_modules/vitest/vitest.mjs', 'run', `--reporter=${isQuick ? 'dot' : 'default'}`, '--reporter=./scripts/test-report.mjs', ...flags],
+    [VITEST, 'run', `--reporter=${isQuick ? 'dot' : 'default'}`, '--reporter=./scripts/test-report.mjs', ...flags],
     // In a terminal, each Vitest would redraw the last lines of the others.
     { cwd: root, stdio: ['ignore', isAtLength ? 'pipe' : 'inherit', 'inherit'], env },
   );
