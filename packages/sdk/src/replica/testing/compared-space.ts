@@ -2,6 +2,7 @@
  * For tests: a replica together with a simple model of it (oracle.ts). Each action is done to both,
  * and then everything that an app can see is compared.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
 import { runQuery, sameValue } from '../../model/index.js';
 import type { AppDefinition, Reader } from '../../model/index.js';
@@ -155,11 +156,15 @@ export class ComparedSpace {
       const { query, view, live, shown } = watched;
       const fresh = outcomeOf(() => this.space.query(query, { view }));
       const now = outcomeOf(() => live.get());
-      expect(now).toEqual(fresh);
+      // `expect` is too slow for a million comparisons, so it only describes the differences.
+      if (!isDeepStrictEqual(now, fresh)) expect(now).toEqual(fresh);
+      const hasChanged = !sameValue(fresh, shown);
+      if (hasChanged && watched.told !== 1) expect(watched.told).toBe(1);
       // An error is a new object each time.
-      if (sameValue(fresh, shown)) expect(watched.told === 0 || isFailure(fresh)).toBe(true);
-      else expect(watched.told).toBe(1);
-      if (!isFailure(fresh) && sameValue(fresh, shown)) expect(now).toBe(shown);
+      if (!hasChanged && !isFailure(fresh) && (watched.told !== 0 || now !== shown)) {
+        expect(watched.told).toBe(0);
+        expect(now).toBe(shown);
+      }
       watched.told = 0;
       watched.shown = now;
     }

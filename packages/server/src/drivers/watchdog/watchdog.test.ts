@@ -34,7 +34,8 @@ function start(before: string, after: string, data = mkdtempSync(join(folder, 'd
       console.log(ran.why ?? ran.result);
     };
     const interrupt = () => process.kill(process.pid, 'SIGINT');
-    const work = (ms) => { for (const from = process.cpuUsage(); process.cpuUsage(from).user < ms * 1000;); };
+    const usedMs = ({ user, system } = process.cpuUsage()) => (user + system) / 1000;
+    const work = (ms) => { for (const end = usedMs() + ms; usedMs() < end;); };
     ${after}`]);
   let out = '';
   child.stdout.on('data', (chunk: Buffer) => { out += chunk.toString(); });
@@ -213,7 +214,7 @@ describe('a long turn', () => {
   test('that does not end loses its pulses, and is logged with the last call', async () => {
     const { ended } = start(COUNT_PULSES, `
       run(() => 'done');
-      work(6_000);
+      work(7_000);
       console.log(pulses() > 0);
       work(500);
       console.log(pulses());
