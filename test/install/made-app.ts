@@ -246,7 +246,7 @@ async function mustServeWell(origin: string): Promise<void> {
   const statusOf = async (path: string) => (await fetch(origin + path)).status;
   expect(await Promise.all(['/healthz', '/metrics', '/api/auth/token'].map(statusOf))).toEqual([200, 404, 401]);
   const { headers } = await fetch(`${origin}/api/auth/token`);
-  expect(Object.fromEntries(headers)).toMatchObject({ 'cache-control': 'no-store', 'keep-alive': 'timeout=620' });
+  expect(Object.fromEntries(headers)).toMatchObject({ 'cache-control': 'no-store', 'keep-alive': 'timeout=920' });
 }
 
 /**
