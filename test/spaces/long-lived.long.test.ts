@@ -50,6 +50,7 @@ const callsOfReplica = (replica: Replica<typeof app>): Calls => ({
   spaces: () => replica.spaces('*', waiting),
   wake: () => replica.wake(),
   flush: () => replica.flush(),
+  sync: () => replica.sync(waiting),
   keepStorage: () => replica.keepStorage(),
   exportUnsynced: () => replica.exportUnsynced(),
   importUnsynced: async () => replica.importUnsynced(await replica.exportUnsynced(), waiting),
