@@ -34,6 +34,8 @@ export function fillIfUnused(
     if (!isUnused()) return;
     setFilling(true);
     import('./week.js').then(({ fillPresent }) => fillPresent(space, urls, clock))
+      // Other replicas write the sample, and may be done before this one has received it.
+      .then(() => team.read(() => undefined))
       .finally(() => setFilling(false)).catch(reportError);
   };
   const stop = team.health.subscribe(fill);
