@@ -58,8 +58,10 @@ describe.runIf(chromium !== undefined)('people who share a calendar', () => {
     await ann.inSync();
     expect(await ann.at('agenda-text').getAttribute('contenteditable')).toBe('false');
     await ben.goOnline();
-    // His invitation counts as one notice, too, until he learns of the cancellation.
-    await expect.poll(() => ben.isTold(1)).toMatchObject([{ headline: 'Your words are not in the agenda of “Launch”' }]);
+    // His invitation counts as a notice, too, until he learns of the cancellation.
+    await expect.poll(() => ben.isTold(2)).toMatchObject([
+      { headline: 'Ann has cancelled “Launch”' }, { headline: 'Your words are not in the agenda of “Launch”' },
+    ]);
     await ann.page.getByLabel('Close the agenda').press('Control+z');
     await ben.at('notice-repeat').click();
     await ann.readsAgenda('h3 Goals', 'p Dates.', 'p We need testers.', 'p Budget.');
