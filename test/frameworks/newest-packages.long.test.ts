@@ -18,7 +18,9 @@ const pages = writtenPages().filter((page) => !/\/(nextjs|nuxt|react-router|svel
 const installed = pages.flatMap((page) => [...page.matchAll(/npm install ([^`\n]+)/g)])
   .flatMap(([, words = '']) => words.split(' '))
   .filter((word) => /^(@[\w-]+\/)?\w[\w-]*$/.test(word));
-const names = [...new Set([...installed, ...Object.keys(OLDEST)])].sort();
+/** Tests import this directly. A second copy beside Tiptap's would get another key for its plugin. */
+const OF_TIPTAP = 'prosemirror-history';
+const names = [...new Set([...installed, ...Object.keys(OLDEST), OF_TIPTAP])].sort();
 
 beforeAll(() => {
   rmSync(folder, { recursive: true, force: true });
@@ -34,7 +36,7 @@ test('the newest packages export everything that the manual and the SDK import',
   const imports = [...examples, ...sources]
     .flatMap((code) => [...code.matchAll(/^import (?!type |\*)([^;']+) from '([^']+)';/gm)])
     .filter(([, , from]) => names.some((name) => `${from}/`.startsWith(`${name}/`)));
-  expect(imports.map(([, , from]) => from)).toEqual(expect.arrayContaining(['react-hook-form', 'uqr']));
+  expect(imports.map(([, , from]) => from)).toEqual(expect.arrayContaining(['@tiptap/react', 'uqr']));
   const exports = imports.flatMap(([, what = '', from]) => {
     const named = /\{(.*)\}/s.exec(what)?.[1]?.split(',').map((name) => name.trim()) ?? [];
     const values = named.filter((name) => name !== '' && !name.startsWith('type '));
@@ -44,7 +46,7 @@ test('the newest packages export everything that the manual and the SDK import',
   const contents = exports.map(({ name, from }, i) => `export { ${name} as e${i} } from '${from}';`).join('\n');
   await build({
     stdin: { contents, resolveDir: folder }, bundle: true, write: false, format: 'esm', platform: 'node',
-    logLevel: 'silent', external: ['*.node'],
+    logLevel: 'silent', external: ['*.node'], loader: { '.wasm': 'base64' },
   });
 });
 
