@@ -1,12 +1,10 @@
 // Makes a package complete with as little work as possible, because somebody is waiting for an
 // installation. Types are not checked: `npm run check` has done that.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { cp, rm } from 'node:fs/promises';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isDeepStrictEqual } from 'node:util';
-import { bundleCommand } from './bundle-command.mjs';
+import { bundleCommand, writeFolder } from './bundle-command.mjs';
 import { bundleSdk } from './bundle-sdk.mjs';
 import { forwardingPage, MOVED_PAGES } from './moved-pages.mjs';
 import { isInstalled } from './setup.mjs';
@@ -28,20 +26,12 @@ export async function buildPackage(folder) {
   bundleSdk();
   if (basename(folder) === 'server') bundleCommand();
   const [docs, copy] = [join(root, 'docs'), join(folder, 'docs')];
-const wanted = contentOf(docs);
-  for (const [path, target] of Object.entries(MOVED_PAGES)) wanted.set(path, Buffer.from(forwardingPage(target)));
-  // Leave a good copy alone: another process may be packing it.
-  if (existsSync(copy) && isDeepStrictEqual(wanted, contentOf(copy))) return;
-  await rm(copy, { recursive: true, force: true });
-  await cp(docs, copy, { recursive: true });
-  for (const [path, target] of Object.entries(MOVED_PAGES)) writeFileSync(join(copy, path), forwardingPage(target));
-}
-
-/** @param {string} folder */
-function contentOf(folder) {
-  return new Map(readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => statSync(join(folder, file)).isFile())
-    .map((file) => [file, readFileSync(join(folder, file))]));
+  const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' })
+    .filter((file) => statSync(join(docs, file)).isFile())
+    .map((file) => ({ path: join(copy, file), contents: readFileSync(join(docs, file)) }));
+  const forwards = Object.entries(MOVED_PAGES)
+    .map(([file, target]) => ({ path: join(copy, file), contents: forwardingPage(target) }));
+  writeFolder(copy, [...pages, ...forwards]);
 }
 
 /** @param {string} command @param {string[]} args @param {boolean} shell */

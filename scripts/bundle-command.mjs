@@ -2,7 +2,7 @@
 // server's hundreds of modules one by one than the server needs to start. Packages stay outside, so
 // that the command shares the SDK with the app, and an update of a library reaches it.
 import {
-  existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync,
+  existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -31,20 +31,29 @@ export function writeBundle(root, folder, options) {
     ...options, absWorkingDir: root, outdir, write: false,
     bundle: true, splitting: true, packages: 'external', platform: 'node', format: 'esm', target: 'node20',
   });
-  for (const { path, text } of outputFiles) writeIfChanged(path, text);
-  for (const name of readdirSync(outdir, { recursive: true, encoding: 'utf8' })) {
-    const file = join(outdir, name);
-    if (statSync(file).isFile() && !outputFiles.some(({ path }) => path === file)) unlinkSync(file);
+  writeFolder(outdir, outputFiles);
+}
+
+/**
+ * Makes the folder hold exactly these files. Several processes may do that at the same time.
+ * @param {string} folder @param {{ path: string, contents: string | Uint8Array }[]} files
+ */
+export function writeFolder(folder, files) {
+  for (const { path, contents } of files) writeIfChanged(path, contents);
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const file = join(folder, name);
+    if (files.some(({ path }) => path === file)) continue;
+    if (statSync(file, { throwIfNoEntry: false })?.isFile()) rmSync(file, { force: true });
   }
 }
 
 /**
- * Leaves a good file alone: another process may be loading it.
- * @param {string} path @param {string} text
+ * Leaves a good file alone: another process may be loading or packing it.
+ * @param {string} path @param {string | Uint8Array} contents
  */
-export function writeIfChanged(path, text) {
+export function writeIfChanged(path, contents) {
   mkdirSync(dirname(path), { recursive: true });
-  if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
+  if (!existsSync(path) || !readFileSync(path).equals(Buffer.from(contents))) writeFileSync(path, contents);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) bundleCommand();
