@@ -21,6 +21,7 @@ import { startCluster, statusOf } from './servers.js';
 const VERSIONS: Readonly<Record<string, string>> = {
   '4166b556': '0\\.1\\.0', c37881b0: '0\\.3\\.0\\+\\w+', '1311e094': '0\\.4\\.0\\+\\w+',
   b80b8e0f: '0\\.5\\.0\\+\\w+', '1de86d7b': '0\\.6\\.0\\+\\w+', a936a331: '0\\.7\\.0\\+\\w+',
+  a6fa1693: '0\\.8\\.0\\+\\w+',
 };
 
 /** What `oxbow cluster doctor` prints about the first node, whatever its exit code is. */

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { restoreData } from '../../packages/server/src/backup/backup-data.js';
+import { buildsWith } from './accounts-scene.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { builds } from './builds.js';
@@ -67,6 +68,7 @@ describe.each(builds)('build %s and a cluster with partitions:', (build) => {
     }
   });
 
+  if (!buildsWith('node.backup').includes(build)) return;
   test('a backup of that build is restored, and then divided while it is served', async () => {
     await restoreData(join(import.meta.dirname, build, 'node.backup'), join(folder, 'a'));
     const servers = await running(startCluster(folder, true, ['a']));
