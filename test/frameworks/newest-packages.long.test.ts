@@ -18,7 +18,7 @@ const pages = writtenPages().filter((page) => !/\/(nextjs|nuxt|react-router|svel
 const installed = pages.flatMap((page) => [...page.matchAll(/npm install ([^`\n]+)/g)])
   .flatMap(([, words = '']) => words.split(' '))
   .filter((word) => /^(@[\w-]+\/)?\w[\w-]*$/.test(word));
-/** Tests import this directly. A second copy beside Tiptap's would get another key for its plugin. */
+/** Tests import this directly. A second copy beside Tiptap's would have another plugin key. */
 const OF_TIPTAP = 'prosemirror-history';
 const names = [...new Set([...installed, ...Object.keys(OLDEST), OF_TIPTAP])].sort();
 
