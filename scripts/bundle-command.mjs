@@ -2,7 +2,7 @@
 // server's hundreds of modules one by one than the server needs to start. Packages stay outside, so
 // that the command shares the SDK with the app, and an update of a library reaches it.
 import {
-  existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync,
+  existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -43,7 +43,7 @@ export function writeFolder(folder, files) {
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     const file = join(folder, name);
     if (files.some(({ path }) => path === file)) continue;
-    if (statSync(file, { throwIfNoEntry: false })?.isFile()) rmSync(file, { force: true });
+    if (statSync(file, { throwIfNoEntry: false })?.isFile()) unlinkSync(file);
   }
 }
 
