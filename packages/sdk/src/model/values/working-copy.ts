@@ -24,7 +24,12 @@ export function workingCopy(value: unknown, isLazy?: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
     copiedValues += value.length;
-    return value.map((item) => workingCopy(item, isLazy));
+    // With a closure for `map`, V8 would allocate this function's variables in every call.
+    const copy: unknown[] = value.slice();
+    for (let at = 0; at < copy.length; at++) {
+      if (typeof copy[at] === 'object') copy[at] = workingCopy(copy[at], isLazy);
+    }
+    return copy;
   }
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype) {
