@@ -60,6 +60,12 @@ describe.each([
     }
   });
 
+  it('has the same text in a store as on the wire, also if only its arguments have that value', () => {
+    for (const entry of [commit, { ...commit, effects: completeCommit('text').effects }]) {
+      expect(entryTextAlone(entry)).toBe(encodeEntry(entry));
+    }
+  });
+
   it('keeps all its fields in the copies that a server makes', () => {
     expect({ ...new MadeEntry(commit) }).toEqual(withBody);
     expect({ ...bareEntry(new MadeEntry(commit)) }).toEqual(bare);

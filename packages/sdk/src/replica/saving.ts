@@ -14,6 +14,7 @@ import { Backoff } from '../protocol/data/backoff.js';
 import type { OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { Identity } from './identity/identity.js';
+import { flatMapped } from './primitives/flat-mapped.js';
 import type { Change, ReplicaOutputs, Token, WriteAhead } from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
@@ -242,7 +243,7 @@ export class Saving {
     if (!this.#isIdle) return;
     this.#batch = this.#gather(isLast);
     // Moved out of the batch, so that each write is freed when it is on disk.
-    this.#ahead = this.#batch.flatMap(({ ahead }) => ahead?.splice(0) ?? []);
+    this.#ahead = flatMapped(this.#batch, ({ ahead }) => ahead?.splice(0) ?? []);
     if (!this.#isIdle) this.#write();
   }
 
@@ -250,7 +251,7 @@ export class Saving {
     this.#retryAtMs = Infinity;
     this.#token = this.#config.nextNumber();
     if (this.#ahead[0]) return this.#config.out.persist(this.#ahead[0](), this.#token);
-    this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);
+    this.#config.out.persist(flatMapped(this.#batch, (change) => change.ops), this.#token);
   }
 
   /**

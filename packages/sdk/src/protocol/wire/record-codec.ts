@@ -170,7 +170,7 @@ const entryText = (entry: CommitEntry): string =>
 
 /** Makes the text without remembering it, like `updateText`. */
 export const entryTextAlone = (entry: CommitEntry & { readonly [OWN_TEXT]?: string }): string =>
-  entry[OWN_TEXT] ?? withBody(entry.body, bareText(entry, entry.madeAt ?? entry.body?.at));
+  entry[OWN_TEXT] ?? commitText(entry, entry.madeAt ?? entry.body?.at, entry.body);
 
 export const withBody = (body: UpdateBody | undefined, bare: string): string =>
   body === undefined ? bare : `${bare.slice(0, -1)},"body":${bodyText(body)}}`;
@@ -180,27 +180,32 @@ const bodyText = (body: UpdateBody): string =>
 
 type BareFields = Omit<CommitEntry, 'body' | 'madeAt'> & { readonly madeAt?: number | undefined };
 
+/** Makes the text of a commit without the update itself (the body). */
+export const bareText = (fields: BareFields, madeAt = fields.madeAt): string =>
+  commitText(fields, madeAt);
+
 /**
- * Makes the text of a commit without the update itself (the body). The fields always have the same
- * order, whatever their order in the object is, because entry-text.ts relies on it.
+ * The fields always have the same order, whatever their order in the object is, because
+ * entry-text.ts relies on it.
  *
  * The timestamp is written into the outcome. Older servers keep that part of the text as it is. A
  * field of its own would be dropped by them, and the nodes of a cluster would have different data.
  */
-export function bareText(fields: BareFields, madeAt = fields.madeAt): string {
+function commitText(fields: BareFields, madeAt: number | undefined, body?: UpdateBody): string {
   const { csn, at, id, lamport, user, outcome, effects, parts, of } = fields;
   const us = fields.timestampUs;
-  if (isPlainOutcome(outcome) && effects.every(({ row }) => isPlain(row))) {
+  if (isPlainOutcome(outcome) && isPlain(body?.args) && effects.every(({ row }) => isPlain(row))) {
     return JSON.stringify({
       csn, at, id: idOf(id), lamport, user, outcome: { us, ...outcomeOf(outcome) },
-      effects: effects.map(effectOf), madeAt, parts, of,
+      effects: effects.map(effectOf), madeAt, parts, of, body: body && bodyOf(body),
     });
   }
   const rest = JSON.stringify({ madeAt, parts, of }).slice(1);
   const timed = us === undefined ? '' : `"us":${us},`;
-  return `{"csn":${csn},"at":${at},"id":${idText(id)},"lamport":${lamport},` +
+  const bare = `{"csn":${csn},"at":${at},"id":${idText(id)},"lamport":${lamport},` +
     `"user":${JSON.stringify(user)},"outcome":{${timed}${outcomeText(outcome).slice(1)},` +
     `"effects":[${effects.map(effectText).join(',')}]${rest === '}' ? '' : ','}${rest}`;
+  return withBody(body, bare);
 }
 
 const isPlainOutcome = (outcome: Outcome): boolean =>

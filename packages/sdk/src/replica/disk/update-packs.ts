@@ -77,32 +77,31 @@ export class UpdatePacks {
       this.#added = this.#added.filter(isLeft);
       this.#removed.clear();
     }
+    const added = this.#added.map((update) => [updateKey(update.id), update] as const);
     // If another tab wrote to this store before, it may have stored some of these updates already.
-    for (const { id } of this.#added) this.#tear(updateKey(id));
+    for (const [key] of added) this.#tear(key);
     const updates = new Map<string, Update>();
     for (const torn of this.#torn) {
       records.set(torn.key, undefined);
       for (const [key, update] of torn.updates) updates.set(key, update);
     }
-    for (const update of this.#added) updates.set(updateKey(update.id), update);
-    let pack: Update[] = [];
-    let text = '';
+    for (const [key, update] of added) updates.set(key, update);
+    let open: { readonly pack: Pack; readonly replica: ReplicaId; text: string } | undefined;
     const close = (): void => {
-      const [first] = pack;
-      if (first === undefined) return;
-      const key = updateRecordKey(this.#space, first.id);
-      const line = JSON.stringify({ own: isTabOf(profile, first.id.replica) });
-      records.set(key, sealed(line + text));
-      this.found(key, pack);
-      pack = [];
-      text = '';
+      if (open === undefined) return;
+      records.set(open.pack.key, sealed(`{"own":${isTabOf(profile, open.replica)}}${open.text}`));
     };
-    for (const update of updates.values()) {
+    for (const [key, update] of updates) {
+      const { id } = update;
       const next = `\n${updateText(update)}`;
-      const isOther = pack[0]?.id.replica !== update.id.replica;
-      if (isOther || text.length + next.length > packCharsMax) close();
-      pack.push(update);
-      text += next;
+      if (open?.replica !== id.replica || open.text.length + next.length > packCharsMax) {
+        close();
+        const pack = { key: updateRecordKey(this.#space, id), updates: new Map() };
+        open = { pack, replica: id.replica, text: '' };
+      }
+      open.text += next;
+      open.pack.updates.set(key, update);
+      this.#packOf.set(key, open.pack);
     }
     close();
     this.#added = [];

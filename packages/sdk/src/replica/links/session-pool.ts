@@ -5,6 +5,7 @@
  * (replica/identity/identity.ts).
  */
 import type { ReplicaId } from '../../protocol/index.js';
+import { flatMapped } from '../primitives/flat-mapped.js';
 import type { LinkId } from '../primitives/outputs.js';
 import {
   Session, type LinkHealth, type SessionConfig, type SessionOwner, type Way,
@@ -63,8 +64,8 @@ export class SessionPool {
   health(of?: ReplicaId): readonly LinkHealth[] {
     const sessions = this.#sessions.filter(({ replica }) => of === undefined || replica === of);
     return sessions.map(({ health, transport }) => {
-      const leaderless = sessions.flatMap((one) =>
-        (one.transport === transport ? [...one.leaderless.keys()] : []));
+      const leaderless = flatMapped(sessions, (one) =>
+        (one.transport === transport ? one.leaderless.keys() : []));
       return leaderless.length > 0 ? { ...health, leaderless } : health;
     });
   }

@@ -7,6 +7,7 @@
 import type { AppDefinition } from '../../model/index.js';
 import { byReplica, type UpdateId, type VersionVector } from '../../protocol/index.js';
 import type { LogEntry, Reached } from '../log/log.js';
+import { flatMapped } from '../primitives/flat-mapped.js';
 import type { SpaceState } from './state.js';
 
 interface StagesConfig<A extends AppDefinition> {
@@ -51,7 +52,7 @@ export class OwnStages<A extends AppDefinition> {
     const { log } = this.#state.layers;
     const ours = newest.filter(({ replica }) => this.#state.ids.isOurs(replica));
     if (this.#hasLeftUnsaved) for (const id of ours) this.#savedLate(id);
-    const entries = ours.flatMap(({ replica, seq }) => log.unreleased(replica, seq));
+    const entries = flatMapped(ours, ({ replica, seq }) => log.unreleased(replica, seq));
     if (entries.length === 0) return;
     if (ours.length > 1) entries.sort((a, b) => a.rank - b.rank);
     for (const entry of entries) {
