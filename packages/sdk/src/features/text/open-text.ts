@@ -89,9 +89,13 @@ export function openText<A extends AppDefinition>(
   }
 
   // A space that was never readable may be waiting for the update that makes the user a member.
-  let hadRight = space.right !== undefined;
-  const isReader = (): boolean => space.right === 'r' || space.health.reloadRequired
-    || (hadRight && space.health.stalled?.code === 'access-ended');
+  let hadRight = false;
+  const isReader = (): boolean => {
+    const { right, health } = space;
+    hadRight ||= right !== undefined;
+    return right === 'r' || health.reloadRequired
+      || (hadRight && health.stalled?.code === 'access-ended');
+  };
   const text = new SharedText({
     id, editor, clock, report, cursors, isReader, onRest: options.onRest,
     isOnline: () => space.health.online,
@@ -109,7 +113,6 @@ export function openText<A extends AppDefinition>(
   closing.drafts.add(text.rest);
   let wasReader = isReader();
   const stopWatching = space.health.subscribe(() => {
-    hadRight ||= space.right !== undefined;
     if (isReader() === wasReader) return;
     wasReader = !wasReader;
     text.refresh();

@@ -185,12 +185,13 @@ const CONTEXT: Readonly<Record<string, (value: unknown) => boolean>> = {
   was: isAtom,
   sets: Number.isInteger,
 };
+const CONTEXT_CHECKS = Object.entries(CONTEXT);
 
 /** The name of the first wrong field. */
 function mistakeIn(op: unknown): string | undefined {
   if (!isFields(op) || !isCharId(op['id'])) return 'id';
   const { id, add, after, drop, count, marks, set, revive } = op;
-  const wrong = Object.entries(CONTEXT)
+  const wrong = CONTEXT_CHECKS
     .find(([name, isValid]) => op[name] !== undefined && !isValid(op[name]));
   if (wrong !== undefined) return wrong[0];
   const room = BUNCH_CHARS_MAX - offsetOf(id);

@@ -115,7 +115,8 @@ export const ROW_CHARS_MAX = 64;
 export const BUNCH_CHARS_MAX = 36 ** 3;
 
 /** The start of all keys of a text. No such start begins with another one. */
-export const prefixOf = (text: string): string => `${text.replace(/[%/]/g, encodeURIComponent)}/`;
+export const prefixOf = (text: string): string =>
+  `${text.replaceAll('%', '%25').replaceAll('/', '%2F')}/`;
 
 export const idAt = (bunch: string, offset: number): CharId =>
   `${bunch}/${offset.toString(36).padStart(3, '0')}`;
