@@ -158,6 +158,8 @@ async function rebase(space: Team, origin: Origin): Promise<number> {
   const receipts = events.map(({ id }) => space.mutate.retitle({ id, title: 'Mine' }));
   await receipts.at(-1)?.until('saved');
   const frames = origin.prepareCommits(events.map((event) => ({ ...event, room: 'Theirs' })), 1);
+  // Otherwise the garbage of these preparations decides whether a collection falls into the rebase.
+  globalThis.gc?.();
   const ms = await timed(async () => {
     origin.say(frames);
     while (space.summary().csn <= PENDING) await nextTurn();
