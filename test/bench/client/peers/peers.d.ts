@@ -10,7 +10,7 @@ declare module 'dexie' {
     bulkPut(rows: readonly T[]): Promise<unknown>;
     toArray(): Promise<T[]>;
     where(index: string): {
-      between(from: IDBValidKey, to: IDBValidKey, withFrom: boolean, withTo: boolean): Collection<T>;
+      between(from: IDBValidKey, to: IDBValidKey, withFrom?: boolean, withTo?: boolean): Collection<T>;
     };
     get(key: string): Promise<T | undefined>;
     orderBy(index: string): Collection<T>;
@@ -22,6 +22,8 @@ declare module 'dexie' {
     count(): Promise<number>;
   }
   export class Dexie {
+    static readonly minKey: IDBValidKey;
+    static readonly maxKey: IDBValidKey;
     constructor(name: string);
     version(version: number): { stores(schema: Record<string, string>): void };
     open(): Promise<unknown>;
