@@ -7,6 +7,7 @@
  */
 import { BadField } from '../data/check.js';
 import { explain } from '../data/explain.js';
+import { withCure } from '../data/with-cure.js';
 import type { HolderSink, HolderSource, Reception } from '../wire/holder.js';
 import { byReplica, type ReplicaId, type SpaceId, type Summary } from '../data/ids.js';
 import * as limits from '../data/limits.js';
@@ -282,9 +283,13 @@ export class ExchangeReceiver {
       case 'malformed':
         return this.#refuse('bad-message', explain('Cannot read the ledger in a page. Update the sender.'));
       case 'damaged':
-        return this.#refuse('page-damaged', 'A page does not match its hash. Send it again.');
+        return this.#refuse(
+          'page-damaged', withCure('A page does not match its hash.', explain('Send it again.')),
+        );
       case 'too-large':
-        return this.#refuse('transfer-too-large', 'Cannot hold so large a base. Split the space.');
+        return this.#refuse(
+          'transfer-too-large', withCure('Cannot hold so large a base.', explain('Split the space.')),
+        );
     }
   }
 
