@@ -165,7 +165,7 @@ export function lay(layers: Layers, entry: LogEntry, above: Touches, rerun: Exec
   const effects = rerun.effects.map((effect) => {
     const { table, key } = effect;
     const written = overlay.written(table, key)?.writtenBy(entry);
-    const below = overlay.rowBelow(table, key, entry.rank);
+    const below = overlay.rowBelow(table, key, entry.rank, above.get(table, key)?.base);
     const row = steadyRow(effect.row, written, below);
     const laid = withRow(effect, row);
     if (row !== written) {

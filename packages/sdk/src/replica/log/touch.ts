@@ -79,6 +79,11 @@ export class Touches {
     return this.#byTable.size === 0;
   }
 
+  /** Undefined if the batch has not touched the row. */
+  get(table: string, key: KeyText): Touch | undefined {
+    return this.#byTable.get(table)?.get(key);
+  }
+
   /** True if no row of any other table was touched. */
   isOnlyIn(table: string): boolean {
     return this.#byTable.size === (this.#byTable.has(table) ? 1 : 0);
@@ -134,7 +139,7 @@ export class Touches {
 
   /** True if a reader at that rank would now get other rows for the same reads. */
   meets(reads: ReadSet, rank: number): boolean {
-    if (this.#byTable.size === 0) return false;
+    if (this.isEmpty) return false;
     for (const [table, keys] of reads.keys) {
       for (const key of keys) if (this.meetsRow(table, key, rank)) return true;
     }
@@ -147,7 +152,7 @@ export class Touches {
 
   /** True if a reader at that rank now sees another version of this row. */
   meetsRow(table: string, key: KeyText, rank: number): boolean {
-    const touch = this.#byTable.get(table)?.get(key);
+    const touch = this.get(table, key);
     return touch !== undefined && this.before(touch, rank) !== this.now(touch, rank);
   }
 
