@@ -129,8 +129,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a receipt says saved when the write has only been started',
     breaks: 'no saved update is lost',
     file: `${sdk}/replica/saving.ts`,
-    find: '    this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);',
-    put: `    this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);
+    find: '    this.#config.out.persist(flatMapped(this.#batch, (change) => change.ops), this.#token);',
+    put: `    this.#config.out.persist(flatMapped(this.#batch, (change) => change.ops), this.#token);
     for (const change of this.#batch) change.saved?.();`,
   },
   {
