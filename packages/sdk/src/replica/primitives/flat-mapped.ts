@@ -1,6 +1,8 @@
-/** A quick `flatMap`, for the few places that every write passes. */
+/**
+ * A quick `flatMap`, for the few places that every write passes. V8's own takes about a microsecond
+ * even for one item.
+ */
 
-/** V8's own `flatMap` takes about a microsecond even for one item, which is many times as long. */
 export function flatMapped<T, Part>(
   items: readonly T[], partsOf: (item: T) => Iterable<Part>,
 ): Part[] {
