@@ -67,12 +67,12 @@ function sameContents(a: object, b: object, walk: Walk | undefined): boolean {
 }
 
 function sameRecord(a: object, b: object, walk: Walk | undefined): boolean {
-  if (walk && !sameItems(Object.keys(a), Object.keys(b), undefined)) return false;
   // reason: plain objects; every property is compared as unknown.
   const left = a as Readonly<Record<string, unknown>>;
   // reason: a plain object, like `left`.
   const right = b as Readonly<Record<string, unknown>>;
   for (const key in left) if (!isSame(left[key], right[key], walk)) return false;
+  if (walk) return sameItems(Object.keys(a), Object.keys(b), undefined);
   // Look for properties that only `right` has. `left[key] === undefined` would miss some of them,
   // because every object inherits properties such as `toString`.
   for (const key in right) {

@@ -164,7 +164,7 @@ function onlyReadOf({ reads: { keys, ranges } }: Execution): LogEntry['onlyRead'
 function sameEffects(a: readonly Effect[], b: readonly Effect[]): boolean {
   return a.length === b.length && a.every(({ table, key, row }, i) => {
     const other = b[i];
-    return other?.key === key && other.table === table && sameValue(other.row, row);
+    return other?.key === key && other.table === table && sameValue(other.row, row, true);
   });
 }
 

@@ -171,14 +171,15 @@ class Versions {
 /**
  * Returns `row`, or an older object that equals it: the one that the same update wrote before
  * (`written`), or the one that the update saw (`below`). So equal rows are the same object, and can
- * be compared quickly.
+ * be compared quickly. The order of fields counts, because the server keeps the order that was
+ * written, and an app can see it.
  */
 export function steadyRow(
   row: Row | null, written: Row | null | undefined, below: Row | undefined,
 ): Row | null {
   if (row === null) return null;
-  if (written && sameValue(written, row)) return written;
-  return below !== undefined && sameValue(below, row) ? below : row;
+  if (written && sameValue(written, row, true)) return written;
+  return below !== undefined && sameValue(below, row, true) ? below : row;
 }
 
 /** Index of the first version at that rank or above. */
