@@ -1,7 +1,8 @@
 // npm run release -- VERSION: sets the version and commits it, writes the fixtures with which later
-// builds prove that they can open this version's data, and packs the packages. It publishes nothing.
+// builds prove that they can open this version's data, and packs the packages. It publishes nothing,
+// and starts only after a clean sweep of the simulation.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const PUBLISHED = ['packages/sdk', 'packages/server', 'packages/create-oxbow'];
 const PACKED = '.tmp/release';
+const SWEEP = { seeds: 10_000, seedsPerWorld: 50 };
 
 /** @type {(...args: string[]) => string} */
 const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
@@ -56,6 +58,30 @@ export function withVersion(folder, version) {
   return texts;
 }
 
+/**
+ * Throws unless a large sweep of all worlds has run at this commit. A failure in any sweep of the
+ * commit counts, because a second sweep that happens to pass doesn't make the fault go away.
+ * @param {string} folder where `npm run sim -- --for` writes its reports
+ * @param {string} commit
+ */
+export function requireCleanSweep(folder, commit) {
+  const reports = (existsSync(folder) ? readdirSync(folder) : [])
+    .filter((name) => name.endsWith('.json'))
+    .map((name) => ({ name, ...JSON.parse(readFileSync(join(folder, name), 'utf8')) }))
+    .filter((report) => report.commit === commit);
+  const failing = reports.find(({ failed }) => failed > 0);
+  if (failing !== undefined) {
+    const file = join(folder, failing.name);
+    throw new Error(`Seeds fail at this commit. Fix those in ${file}, and sweep again.`);
+  }
+  const isLargeEnough = reports.some(({ hasAllWorlds, seeds, seedsByWorld }) => hasAllWorlds
+    && seeds >= SWEEP.seeds && Math.min(...Object.values(seedsByWorld)) >= SWEEP.seedsPerWorld);
+  if (!isLargeEnough) {
+    const command = `npm run sim -- --for ${SWEEP.seeds}seeds`;
+    throw new Error(`A release needs a clean sweep of this commit. Run this first: ${command}`);
+  }
+}
+
 /** @param {string} version */
 async function release(version) {
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version) || process.env.npm_execpath === undefined) {
@@ -64,9 +90,12 @@ async function release(version) {
   if (git('status', '--porcelain') !== '') {
     throw new Error('The clone has uncommitted changes, but the fixtures are named after a commit. Commit them first.');
   }
+  const subject = `Set the version to ${version}`;
+  const swept = git('log', '-1', '--format=%s') === subject ? 'HEAD~' : 'HEAD';
+  requireCleanSweep(join(root, '.tmp/sweeps'), git('rev-parse', swept));
   for (const [file, text] of withVersion(root, version)) writeFileSync(join(root, file), text);
   // If a later step has failed, a second run finds the version set already.
-  if (git('status', '--porcelain') !== '') git('commit', '--all', '--message', `Set the version to ${version}`);
+  if (git('status', '--porcelain') !== '') git('commit', '--all', '--message', subject);
 
   npm('run', 'build');
   npm('run', 'fixtures');

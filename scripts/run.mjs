@@ -7,6 +7,8 @@ import { ensureInstalled } from './setup.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 ensureInstalled(root);
 const [entry, ...args] = process.argv.slice(2);
+// Ctrl-C reaches the program too, which may still have something to print.
+process.on('SIGINT', () => {});
 const result = spawnSync(
   process.execPath,
   ['--conditions=oxbow-source', '--import', 'tsx', '--expose-gc', entry, ...args],

@@ -23,6 +23,12 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run sim -- --for 20m
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: sweep
+          path: .tmp/sweeps
+          include-hidden-files: true
 
   extended:
     runs-on: ubuntu-latest

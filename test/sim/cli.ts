@@ -4,7 +4,10 @@
  * npm run sim -- --seeds A..B    runs these seeds. Prints how much the checks have examined, and
  *                                each seed that breaks a guarantee as a command
  * npm run sim -- --for 20m       runs fresh seeds of all worlds for that long, or those of --world.
- *                                It goes on after a failure, and prints each one as a command
+ *                                It uses all cores, goes on after a failure, and writes the
+ *                                failures to a file in .tmp/sweeps, grouped by symptom
+ * npm run sim -- --for 10000seeds
+ *                                the same for that many seeds, of which each world gets at least 50
  * npm run sim -- --planted [NAME ...]
  *                                searches for a seed that catches each planted bug, or those named,
  *                                and fails if a bug escapes. It uses all cores
@@ -69,22 +72,24 @@
  * --world serverless (--serverless 1), --world main (the seed draws everything).
  */
 import { randomInt } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS } from './bugs/all.js';
 import { endHunts } from './bugs/planted.js';
 import { searchFor } from './bugs/search.js';
-import { simulate } from './bundled.js';
+import { seedThreads, simulate } from './bundled.js';
 import { addCoverage, COUNTED_CHECKS, describeTally, emptyCoverage } from './checks/coverage.js';
 import { DATABASE_OUTAGES } from './database.js';
 import { OUTAGES } from './outage.js';
 import { STEPS } from './regrouping.js';
 import type { RunResult } from './run.js';
-import { durationMs, soak } from './soak.js';
+import { presentCommit, SoakReport } from './soak-report.js';
+import { extentOf, soak } from './soak.js';
 import type { Scene } from './swarm.js';
 import { WORLDS } from './worlds.js';
 
-const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --planted [NAME ...] ' +
+const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --for 10000seeds | --planted [NAME ...] ' +
   '[--calls N] [--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--text N] [--queries N] [--reads N] [--lean N] [--idle N] [--pageRows N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
@@ -242,24 +247,41 @@ function failed({ seed, violation }: RunResult): never {
 }
 
 /** Returns whether all seeds have held. */
-async function soakFor(duration: string): Promise<boolean> {
-  const ms = durationMs(duration) ?? misused(`--for is a time such as 90s, 20m or 8h, not '${duration}'.`);
+async function soakFor(text: string): Promise<boolean> {
+  const extent = extentOf(text)
+    ?? misused(`--for is a time such as 90s, 20m or 8h, or a number as in 500seeds, not '${text}'.`);
   if (values.seed !== undefined || values.seeds !== undefined) misused('--for draws its own seeds: leave out --seed and --seeds.');
   // The flags were checked against one world, and need not fit the others.
-  const isOneWorld = values.world !== undefined || Object.keys(given).length > 0;
-  const worlds = isOneWorld ? { [values.world ?? 'main']: scene } : WORLDS;
+  const hasAllWorlds = values.world === undefined && Object.keys(scene).length === 0;
+  const worlds = hasAllWorlds ? WORLDS : { [values.world ?? 'main']: scene };
   const firstSeed = randomInt(1_000_000, 2_000_000_000);
-  console.log(`Running seeds from ${firstSeed} on, for ${duration}.`);
-  const seeds = new Map(Object.keys(worlds).map((name) => [name, 0]));
-  const commands: string[] = [];
-  const run = async (seed: number, scene: Scene): Promise<string | undefined> => (await simulate(seed, { scene })).violation;
-  for await (const { world, seed, violation } of soak({ worlds, firstSeed, ms, run, nowMs: () => performance.now() })) {
-    seeds.set(world, (seeds.get(world) ?? 0) + 1);
-    if (violation !== undefined) commands.push(reportFailure(seed, world, violation));
+  const commit = presentCommit();
+  const bundle = await seedThreads();
+  const threads = availableParallelism();
+  const file = `.tmp/sweeps/${commit.slice(0, 9)}-${firstSeed}.json`;
+  const command = `npm run sim -- ${process.argv.slice(2).join(' ')}`;
+  const heading = { command, commit, node: process.version, firstSeed, hasAllWorlds };
+  const report = new SoakReport(file, heading, Object.keys(worlds));
+  console.log(`Running seeds from ${firstSeed} on, ${threads} at a time. The report is in ${file}.`);
+  for (const [signal, code] of [['SIGINT', 130], ['SIGTERM', 143]] as const) {
+    process.on(signal, () => {
+      console.log(`\nThe sweep was interrupted.\n${report.summary}`);
+      process.exit(code);
+    });
   }
-  const total = [...seeds.values()].reduce((sum, count) => sum + count, 0);
-  console.log(`seeds: ${[...seeds].map(([name, count]) => `${count} ${name}`).join(', ')}`);
-  return reportVerdict(total, commands);
+  await soak({
+    worlds, firstSeed, extent, threads,
+    nowMs: () => performance.now(),
+    run: async (seed, scene) => (await bundle.run(seed, { scene })).violation,
+    onSeed: (soaked) => {
+      const { seed, world, violation } = soaked;
+      report.add(soaked, replayCommand(seed, world));
+      if (violation !== undefined) reportFailure(seed, world, violation);
+      if (report.seeds % 500 === 0) console.log(`  ${report.seeds} seeds, ${report.failed} fail`);
+    },
+  });
+  console.log(report.summary);
+  return report.failed === 0;
 }
 
 /** Returns whether all bugs were caught. */

@@ -46,14 +46,14 @@ export async function mustCatch(bug: PlantedBug, seeds: readonly number[] = SEED
 }
 
 async function firstCatch(bug: PlantedBug, seeds: readonly number[]): Promise<Catch | undefined> {
-  const hunter = await inTurn(() => startThread(entryOf(bug.home), patchesOf(bug)));
+  const hunter = startThread(await inTurn(() => build(entryOf(bug.home), patchesOf(bug))));
   return ask(hunter, bug, seeds).finally(() => hunter.terminate());
 }
 
 /** All calls share one thread, because a new one would have to compile everything again. */
 const mustHoldWithout = ({ name, home }: PlantedBug, seed: number): Promise<void> => inTurn(async () => {
   const entry = entryOf(home);
-  const thread = unchanged.get(entry) ?? await startThread(entry, []);
+  const thread = unchanged.get(entry) ?? startThread(await build(entry, []));
   // A run that throws ends its thread.
   unchanged.delete(entry);
   const other = await ask(thread, { home }, [seed]);
@@ -70,8 +70,10 @@ function inTurn<T>(task: () => Promise<T>): Promise<T> {
 
 const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' : HUNTERS[home]);
 
-export async function startThread(entry: string, changes: readonly Patch[]): Promise<Worker> {
-  const file = await build(entry, changes);
+export function startThread(program: string): Worker {
+  mkdirSync(folder, { recursive: true });
+  const file = join(folder, `${process.pid}-${++threads}.mjs`);
+  writeFileSync(file, program);
   const remove = (): void => rmSync(file, { force: true });
   // A run makes much garbage that dies young, so a large young generation saves collections.
   return new Worker(file, { resourceLimits: { maxYoungGenerationSizeMb: 192 }, execArgv: [] })
@@ -105,19 +107,16 @@ const planted = new Set<Patch>();
 const contexts = new Map<string, Promise<BuildContext>>();
 /** The threads with the programs that have no planted bug, by their entry. */
 const unchanged = new Map<string, Worker>();
-let builds = 0;
+let threads = 0;
 
-/** Writes the changed program to a file, and returns its path. */
-async function build(entry: string, changes: readonly Patch[]): Promise<string> {
-  mkdirSync(folder, { recursive: true });
-  const outfile = join(folder, `${process.pid}-${++builds}.mjs`);
+/** Returns the text of the changed program. */
+export async function build(entry: string, changes: readonly Patch[]): Promise<string> {
   patches = new Map(changes.map((patch) => [join(root, patch.file), patch]));
   planted.clear();
   const { outputFiles = [] } = await (await builderOf(entry)).rebuild();
   const missing = changes.find((patch) => !planted.has(patch));
   if (missing !== undefined) throw new Error(`${missing.file} is not part of the simulation.`);
-  writeFileSync(outfile, outputFiles[0]?.contents ?? '');
-  return outfile;
+  return outputFiles[0]?.text ?? '';
 }
 
 /**
