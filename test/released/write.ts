@@ -19,6 +19,7 @@ import { packFolder } from './packed-folder.js';
 import type { ReleasedPage } from './released.page.js';
 import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
+import { writeBoard } from './write-board.js';
 import { writeCafe } from './write-cafe.js';
 import { writeDepot } from './write-depot.js';
 import { writeKiosk } from './write-kiosk.js';
@@ -141,7 +142,7 @@ async function writeClient(): Promise<void> {
         "export { shop } from './shop-app.ts';", "export { yard } from './yard-app.ts';",
         "export { lab } from './lab-app.ts';", "export { cafe, menus } from './cafe-app.ts';",
         "export * from '@oxbow/sdk/undo';", "export { depots } from './depot-app.ts';",
-        "export { kiosks } from './kiosk-app.ts';",
+        "export { kiosks } from './kiosk-app.ts';", "export { board } from './board-app.ts';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
@@ -191,6 +192,7 @@ try {
   await writeCafe(folder, into);
   await writeDepot(folder, into);
   await writeKiosk(folder, into);
+  await writeBoard(folder, into);
   await writeClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
