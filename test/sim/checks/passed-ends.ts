@@ -4,19 +4,24 @@
  * client waits for a leader that has forgotten it, or the leader keeps a client that is gone.
  */
 import { decodeForwarded } from '../../../packages/server/src/host/forwarding/forwarded-frame.js';
-import type { World } from '../world/world.js';
+import type { Process, World } from '../world/world.js';
 import { Violation } from './checkers.js';
 
-/** A node may be paused, or its link may be full. */
+/** A link may be full. */
 const LATE_MS = 15_000;
 
 export class PassedEnds {
   readonly #world: World;
   /** The ends of links that know of the end, by front, leader and number of the link. */
   readonly #known = new Map<string, Set<string>>();
+  readonly #nodes = new Map<string, Process>();
 
   constructor(world: World) {
     this.#world = world;
+  }
+
+  started(node: Process): void {
+    this.#nodes.set(node.name, node);
   }
 
   /** The node `from` has tried to send this frame to `to`. */
@@ -46,11 +51,14 @@ export class PassedEnds {
     if (known !== undefined) return who.forEach((end) => known.add(end));
     const ends = new Set(who);
     this.#known.set(key, ends);
-    this.#world.after(LATE_MS, () => {
+    const check = (): void => {
       // If the connection was cut meanwhile, both ends have noticed that.
       if (this.#known.get(key) !== ends) return;
-      if (ends.size < 2) throw new Violation('both ends of a passed link end', `${key} is only closed at ${who.join()}`);
-      this.#known.delete(key);
-    });
+      if (ends.size === 2) return void this.#known.delete(key);
+      // The frame may have arrived, and wait behind several long turns.
+      if (this.#nodes.get(to)?.isPaused === true) return void this.#world.after(LATE_MS, check);
+      throw new Violation('both ends of a passed link end', `${key} is only closed at ${who.join()}`);
+    };
+    this.#world.after(LATE_MS, check);
   }
 }

@@ -37,6 +37,7 @@ export class SimNodeLinks implements NodeLinks {
     const unlessStopped = (tell: () => void): void => {
       if (!this.#isStopped) tell();
     };
+    this.#passedEnds.started(this.#process);
     this.#process.pulse = () => unlessStopped(() => this.#network.pulse(this.#process.name, 'control'));
     this.#network.attach(this.#process, {
       busy: (peer) => unlessStopped(() => events.busy?.(peer)),
