@@ -28,10 +28,16 @@ export { MemoryDisk } from './memory-disk.js';
 /** Runs a task after the delay that a disk would need. After a crash, the task never runs. */
 export type Later = (task: () => void) => void;
 
+/**
+ * A real store writes all slots that wait in one transaction, so a slow disk does not let it fall
+ * behind without end. Up to this many tasks each get a delay, so that a crash can come between them.
+ */
+const BACKLOG_MAX = 64;
+
 export class MemoryStore implements StateStore {
   readonly #disk: MemoryDisk;
   readonly #later: Later;
-  /** Tasks run one after the other, each after its own delay. */
+  /** Tasks run one after the other. */
   readonly #tasks: (() => void)[] = [];
   readonly #marks = new SlotMarks();
   /** The last slot that was given to `apply`. */
@@ -215,9 +221,10 @@ export class MemoryStore implements StateStore {
 
   #next(): void {
     if (this.#isDead) return;
-    const task = this.#tasks[0];
-    task?.();
-    this.#tasks.shift();
+    do {
+      this.#tasks[0]?.();
+      this.#tasks.shift();
+    } while (this.#tasks.length > BACKLOG_MAX);
     if (this.#tasks.length > 0) this.#later(() => this.#next());
   }
 }
