@@ -1240,7 +1240,9 @@ export function payloadBytesMaxOf(
 ): number {
   // Renaming a workspace writes to the homes of its three users.
   const homes = hasFeature({ features: features ?? [] }, 'workspaces') ? 3 : 0;
-  const parts = homes + (gifts > 0 ? spaces.length - 1 : 0);
+  // An order also writes its job, in another space.
+  const jobs = backends ? 1 : 0;
+  const parts = homes + jobs + (gifts > 0 ? spaces.length - 1 : 0);
   // The whole map of the partitions is one commit, and so are the marks of all files.
   const filesBytes = 1_024 * (uploads?.contents ?? 0);
   // A commit of a lock may write a row for each ticket.
