@@ -45,10 +45,11 @@ export class Groups {
     return slotCount(this.#map?.rows ?? []) === this.#count;
   }
 
-  groupOf(space: string): number {
-    const map = this.#map;
+  /** Gives the group that has a space now, even after that group was split or merged. */
+  get presentGroupOf(): (space: string) => number {
+    const map = this.#map && new PartitionMap(this.#map);
     // reason: the simulation's spaces have valid names.
-    return map === undefined ? 0 : new PartitionMap(map).groupOf(space as SpaceId);
+    return (space) => map?.groupOf(space as SpaceId) ?? 0;
   }
 
   /**

@@ -18,7 +18,10 @@ export interface OutageParts {
   readonly nodes: readonly SimNode[];
   /** The other nodes. Those that run may relay between two members whose link is cut. */
   readonly outsiders: readonly SimNode[];
-  /** The voters of each group, by its number. */
+  /**
+   * The voters of each group when the outage begins, by its number. A group that is split off or
+   * merged later has the voters of its sources.
+   */
   readonly configurations: ReadonlyMap<number, Configuration>;
   readonly groupOf: (space: string) => number;
   readonly clients: readonly string[];

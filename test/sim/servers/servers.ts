@@ -287,7 +287,7 @@ export class Servers implements Part {
       setting: this.#setting, links: this.#links, nodes, clients: this.#clients(),
       outsiders: this.#nodes.filter((node) => !nodes.includes(node)),
       configurations: new Map([[0, zero], ...this.#groups.configurations]),
-      groupOf: (space) => this.#groups.groupOf(space),
+      groupOf: this.#groups.presentGroupOf,
     });
   }
 
