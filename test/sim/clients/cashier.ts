@@ -48,6 +48,8 @@ export class Cashier {
   /** How many of the swaps that `repeat` has started are not answered yet. */
   #left = 0;
   readonly #pastRandom: Random;
+  /** The calls that are under way, for each start of the program. */
+  readonly #calls = new WeakMap<object, Set<object>>();
 
   constructor(parts: CashierParts) {
     this.#parts = parts;
@@ -64,6 +66,7 @@ export class Cashier {
     const { swarm, moments } = setting;
     const parts = this.#momentOf(host, swarm.spaces);
     const asked = moments.asked(process.name);
+    const release = this.#keepOpen(host);
     const stop = whenTogether(parts, process.bound(({ rows, csns }: Moment) => {
       const found = queryRows(parts, rows, (tx) => swarm.spaces.map((space) =>
         ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
@@ -72,8 +75,9 @@ export class Cashier {
         lists: new Map(found.map(({ space, values }) => [space, values])),
         shown: new Map(Array.from(csns, ([space, csn]) => [space, { ...shownIn(setting, space, parts.replicaOf(space)), csn }])),
       });
+      release();
     }));
-    process.clock.after(PATIENCE_MS, stop);
+    this.#giveUpLater(stop, release);
     if (swarm.servers.historyMs > 0) this.#lookBack(host);
   }
 
@@ -90,6 +94,7 @@ export class Cashier {
     const asked = moments.askedPast(process.name, atMs);
     const { machine } = host;
     let history = '';
+    const release = this.#keepOpen(host);
     const read = new PastRead({
       ...parts, clock: process.clock,
       askPast: (space, question, answered) => askPast(machine, space, question, process.bound((answer) => {
@@ -106,8 +111,10 @@ export class Cashier {
           ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
         if (timestamps.areAllBound) checkSum(found.map(({ euros }) => euros));
         asked.answered({ history, lists: new Map(found.map(({ space, values }) => [space, values])), isSure: timestamps.areAllBound });
+        release();
       },
       failed: (error) => {
+        release();
         // This server keeps less, or has lost what it had.
         if (error.code === 'history-missing') return asked.refused();
         // Wrong clocks can put the time of the servers ahead. Then they refuse dates.
@@ -116,14 +123,14 @@ export class Cashier {
       },
     });
     read.begin();
-    process.clock.after(PATIENCE_MS, () => read.stop());
+    this.#giveUpLater(() => read.stop(), release);
   }
 
   /** Swaps the money of two spaces, under one of the ids at random. */
   swap(host: ReplicaHost<typeof app>): void {
-    const { random, process } = this.#parts;
-    const number = random.int(0, IDS);
-    process.clock.after(PATIENCE_MS, this.#swap(host, number, () => undefined));
+    const number = this.#parts.random.int(0, IDS);
+    const release = this.#keepOpen(host);
+    this.#giveUpLater(this.#swap(host, number, release), release);
   }
 
   /**
@@ -171,6 +178,29 @@ export class Cashier {
         if (error instanceof OxbowError && error.code === 'app-outdated') return done(error.code);
         throw new Violation('the work of `transact` is done', `${id} at ${process.name}: ${String(error)}`);
       }),
+    });
+  }
+
+  /**
+   * Keeps the spaces open for a call even if the app closes them, as `withSpaces` does. Returns a
+   * function that ends this, and may be called twice.
+   */
+  #keepOpen(host: ReplicaHost<typeof app>): () => void {
+    const { spaces } = this.#parts.setting.swarm;
+    const calls = this.#calls.get(host) ?? new Set();
+    const call = {};
+    this.#calls.set(host, calls.add(call));
+    for (const space of spaces) host.open(space, () => undefined, 'call');
+    return () => {
+      if (!calls.delete(call) || calls.size > 0) return;
+      for (const space of spaces) host.closeSpace(spaceId(space), 'call');
+    };
+  }
+
+  #giveUpLater(stop: () => void, release: () => void): void {
+    this.#parts.process.clock.after(PATIENCE_MS, () => {
+      stop();
+      release();
     });
   }
 
