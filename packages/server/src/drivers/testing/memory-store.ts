@@ -30,7 +30,7 @@ export type Later = (task: () => void) => void;
 
 /**
  * A real store writes all slots that wait in one transaction, so a slow disk does not let it fall
- * behind without end. Up to this many tasks each get a delay, so that a crash can come between them.
+ * behind without end. Up to this many tasks get a delay each, so that a crash can part them.
  */
 const BACKLOG_MAX = 64;
 
