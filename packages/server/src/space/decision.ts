@@ -360,9 +360,13 @@ export class Decider<N extends Neighbour> {
 /** A call that is repeated after a restore has another id, but its jobs must keep their keys. */
 function withJobNames(invocation: Invocation, space: SpaceId, { call }: Author): Invocation {
   if (call?.key === undefined) return invocation;
-  const drawn = new Set<string>();
-  const nameJob = jobNames(space, `${call.key.id} ${call.key.digest}`, drawn);
-  return Object.assign(invocation, { drawn, nameJob });
+  const id = `${call.key.id} ${call.key.digest}`;
+  const startNames = (): Invocation => {
+    const drawn = new Set<string>();
+    const nameJob = jobNames(space, id, drawn);
+    return Object.assign(invocation, { drawn, nameJob, onWritesDropped: startNames });
+  };
+  return startNames();
 }
 
 const idWithin = (space: SpaceId, { replica, seq }: UpdateId): UpdateId =>

@@ -3,10 +3,14 @@
  * checks the whole definition at once and names each mistake. Otherwise a mistake would show only
  * when the first update fails.
  */
-import { isReserved, OxbowError } from '../../protocol/index.js';
+import { isReserved } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { must, mustBeRecord } from './bad-app.js';
+import { constraintsOf, NEEDS_CONSTRAINTS, type Constraint } from './constraints.js';
 import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
-import type { AnyTable, App, MutationOf, QueryOf, ReadTx, ReportOf } from './inference.js';
+import type {
+  App, ConstraintsOf, MutationOf, QueryOf, ReadTx, ReportOf, TableAmong,
+} from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
@@ -41,7 +45,7 @@ type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
  * ```
  */
 export function defineApp<
-  const T extends Record<keyof T, AnyTable>, M extends Record<string, unknown>,
+  const T extends Record<keyof T, TableAmong<keyof T>>, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
   Q = unknown,
 >(options: {
@@ -57,6 +61,11 @@ export function defineApp<
   readonly minVersion?: number | undefined;
   /** The app's tables by name, each created with {@link table}. */
   readonly tables: T;
+  /**
+   * Rules that hold whichever mutation writes. A table's function is asked about each row that an
+   * update has written or deleted there, and answers as a `check` does. See docs/build/app.md.
+   */
+  readonly constraints?: ConstraintsOf<NoInfer<T>>;
   /** Lets the server accept files. `bytesMax` limits the size of one file (default: 1 GiB). */
   readonly files?: { readonly bytesMax?: number };
   /** The app's mutations by name, each created with {@link mutation}. */
@@ -124,10 +133,17 @@ export function defineApp<
   const queries = options.queries ?? {} as Queries<T, Q>;
   mustBeMadeBy('report', reports);
   mustBeMadeBy('query', queries);
+  // reason: the `tx` of this app has a getter for each of its tables.
+  const constraints = (options.constraints ?? {}) as Record<string, Constraint>;
+  // reason: `shapeOf` has checked each table.
+  const checked = tables as object as Record<string, TableDefinition>;
+  const constraintsByTable = constraintsOf(checked, constraints, shapes, definitions);
   return Object.freeze({
-    access, presence, reports, queries,
+    access, presence, reports, queries, constraints, constraintsByTable,
     name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values(), pureReads),
-    files, pureReads, needsServerRules: options.needsServerRules,
+    files, pureReads,
+    needsServerRules: constraintsByTable
+      ? options.needsServerRules || NEEDS_CONSTRAINTS : options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.
     schemas: schemas as M,
@@ -264,13 +280,4 @@ function mustBeSchema(schema: AnySchema, where: string): void {
   // unknown.
   const found = schema as { readonly '~standard'?: { readonly validate?: unknown } } | null;
   must(typeof found?.['~standard']?.validate === 'function', explain(() => `${where} must be a Standard Schema`));
-}
-
-function mustBeRecord(value: object, where: string, max: number): void {
-  must(typeof value === 'object' && value !== null && !Array.isArray(value), explain(() => `${where} must be an object`));
-  must(Object.keys(value).length <= max, explain(() => `${where} has more than ${max} entries`));
-}
-
-function must(condition: boolean, sentence: string): asserts condition {
-  if (!condition) throw new OxbowError('bad-app', explain(() => `Cannot define the app: ${sentence}.`));
 }

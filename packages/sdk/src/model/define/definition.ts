@@ -3,6 +3,7 @@
  * any app. The types that the author of an app sees are in inference.ts.
  */
 import type { FileOptions, Needs, Outcome, Value } from '../../protocol/index.js';
+import type { TableConstraints } from './constraints.js';
 import type { Rejection } from './rejection.js';
 import type { AnySchema } from '../values/schema.js';
 import type { Shapes } from '../rows/table-shape.js';
@@ -39,8 +40,8 @@ export interface MutationContext {
 /** The last parameter of a mutation's `merge`. */
 export interface MergeContext extends MutationContext {
   /**
-   * Why the original arguments failed `check` or `server.check`. Its code is `check-failed` if the
-   * check returned `false`. Return it unless your `merge` was written for this code.
+   * Why the original arguments failed `check`, `server.check` or a constraint. Its code is
+   * `check-failed` if that returned `false`. Return it unless your `merge` is meant for this code.
    */
   readonly rejection: Rejection;
 }
@@ -120,6 +121,8 @@ export interface MutationDefinition {
    * @hidden
    */
   readonly endsAccessTo?: (other: string, args: Value, home: string) => boolean;
+  /** Only for `textMutation`: the table of its texts. @hidden */
+  readonly text?: { readonly table: string };
   readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
   readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];
@@ -168,12 +171,17 @@ export interface AppDefinition extends Shapes {
   /** Pages of a lower version may not write once they have received migrated rows. */
   readonly minVersion?: number | undefined;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;
+  /** Has only the tables that a constraint guards. Undefined if there are none. @hidden */
+  readonly constraintsByTable?: ReadonlyMap<string, TableConstraints> | undefined;
   readonly Tx: TxClass;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
   /** True if code that only reads gets the stored rows instead of copies. */
   readonly pureReads?: boolean | undefined;
-  /** True until `withServerRules` has added the rules that the app has declared. */
+  /**
+   * True until `withServerRules` has added the rules that the app has declared. An app with
+   * constraints has another truthy value otherwise, so that older servers refuse it.
+   */
   readonly needsServerRules?: boolean | undefined;
   /** Set by `group()`: the space to which only the right `all` writes. */
   readonly backendsSpace?: string;

@@ -6,6 +6,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type {
   AppDefinition, Deed, Inverse, MergeContext, MutationContext, RefusalPolicy, ServerContext,
 } from './definition.js';
+import type { ConstraintContext, RowWrite } from './constraints.js';
 import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
 import type { Steps } from './step-types.js';
@@ -47,6 +48,11 @@ export interface TableOf<R, In, K, I> {
 }
 
 export type AnyTable = TableOf<object, unknown, string, unknown>;
+
+/** A table whose `references` name only these tables. */
+export interface TableAmong<Names> extends AnyTable {
+  readonly references?: { readonly [field: string]: Names };
+}
 export type AnyTables = { readonly [name: string]: AnyTable };
 
 /** One part of an index prefix: a value of the field, or null if the field is optional. */
@@ -175,6 +181,13 @@ export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
    */
   put(row: In): void;
   /**
+   * Like `put`, but never replaces a row. If the key is in use, the mutation stops there with
+   * `key-in-use`, which counts as a failed check, so the alternatives and `merge` are tried next.
+   *
+   * Errors: those of `put`.
+   */
+  insert(row: In): void;
+  /**
    * Changes some fields of a row. Set a field to undefined to remove it.
    *
    * A mutation's arguments cannot contain undefined, so a patch that arrives in the arguments
@@ -267,12 +280,21 @@ interface Hints {
   write: Rejection & { hint?: 'Return nothing or reject(). A mutation cannot be async.' };
 }
 
+/** @hidden */
+export type ConstraintsOf<T> = {
+  readonly [N in keyof T]?: (
+    tx: ReadsOf<T> & UpdateFacts,
+    write: RowWrite<T[N] extends TableOf<infer R, unknown, unknown, unknown> ? Readonly<R> : never>,
+    context: ConstraintContext,
+  ) => boolean | Rejection | Hints['check'];
+};
+
 /**
  * The options of {@link mutation}. Only `apply` is required.
  *
  * An update first runs `check`, and then `apply` if the check passes. If it fails, each of the
- * `alternatives` is checked in turn, and if none of them passes, `merge` runs. See
- * docs/build/app.md.
+ * `alternatives` is checked in turn, and if none of them passes, `merge` runs. Writes that break a
+ * constraint are dropped, and count as a failed check. See docs/build/app.md.
  */
 export interface MutationOptions<T, S, Names = string, N = string> {
   /**
@@ -356,8 +378,8 @@ export interface MutationOptions<T, S, Names = string, N = string> {
    * Runs if the original arguments and all alternatives fail the check. By default, the update is
    * rejected with the reason that `check` gave, or with `check-failed`.
    *
-   * It runs whichever rule has failed, even one in `server.check`, and what it writes isn't checked
-   * again. So return `context.rejection` unless it has the code that you mean to resolve.
+   * It runs whichever rule has failed, even one in `server.check`, and only constraints check what
+   * it writes. So return `context.rejection` unless it has the code that you mean to resolve.
    */
   readonly merge?: (
     tx: TxOf<T>, args: ArgsOut<S>, context: MergeContext,
@@ -441,8 +463,8 @@ type SchemasIn<A> = A extends App<unknown, infer M> ? M : never;
  * The `tx` that `apply`, `merge` and `server.after` receive. `A` is an app or a record of tables,
  * so a function of your own can take a `Tx<typeof app>`. It has these members:
  *
- * - `tx.<table>` is a {@link TableTx}, with `get`, `has`, `all`, `scan`, `index`, `put`, `update`
- *   and `delete`.
+ * - `tx.<table>` is a {@link TableTx}, with `get`, `has`, `all`, `scan`, `index`, `insert`, `put`,
+ *   `update` and `delete`.
  * - `tx.now`, `tx.user`, `tx.id()` and `tx.random()` are the {@link UpdateFacts}.
  * - `tx.in(space)` returns the `tx` of another space, which the mutation's `spaces` option must
  *   name.
@@ -461,6 +483,12 @@ export type AcrossTx<A> = ReadTx<A> & { in(space: string): ReadTx<A> };
  * table is a read-only {@link TableReadTx}.
  */
 export type CheckTx<A> = CheckTxOf<TablesIn<A>>;
+
+/**
+ * The `constraints` option of {@link defineApp}, for writing it in a module of its own. `A` is a
+ * record of tables.
+ */
+export type Constraints<A> = ConstraintsOf<TablesIn<A>>;
 
 /** The names of the mutations of the app `A`. */
 export type MutationName<A> = keyof SchemasIn<A> & string;

@@ -6,31 +6,9 @@ import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Value } from '../../protocol/index.js';
+import { MARK, Rejection } from '../values/rejection.js';
 
-/**
- * The property by which a rejection is recognized. Its class would not do: a bundled app brings its
- * own copy of this package to the server, and the server must also recognize the rejections that
- * this copy makes.
- */
-export const MARK: unique symbol = Symbol.for('oxbow.rejection');
-
-/** The reason why an update is rejected. Create one with {@link reject}. */
-export class Rejection {
-  readonly [MARK] = true;
-  /** The code that you passed to `reject`. */
-  readonly code: string;
-  /** Extra information for the update's author. */
-  readonly detail: Value;
-
-  constructor(code: string, detail: Value) {
-    this.code = code;
-    this.detail = detail;
-  }
-
-  static [Symbol.hasInstance](value: unknown): value is Rejection {
-    return typeof value === 'object' && value !== null && MARK in value;
-  }
-}
+export { MARK, Rejection };
 
 /**
  * While a mutation runs on a server or in development, a function is stored here, and `reject`

@@ -3,7 +3,8 @@
  * a mutation, so rules in the shared module are sent to every browser.
  */
 import { OxbowError } from '../../protocol/index.js';
-import type { ServerRules } from './definition.js';
+import { NEEDS_CONSTRAINTS } from './constraints.js';
+import type { AppDefinition, ServerRules } from './definition.js';
 import type { App, ServerRulesOf } from './inference.js';
 import { mustBeApp } from './is-app.js';
 
@@ -45,8 +46,13 @@ export function withServerRules<T, M, A = App<T, M>>(
     }
     definitions.set(name, { ...definition, server: Object.fromEntries(server) });
   }
-  return Object.freeze({ ...app, definitions, needsServerRules: false });
+  const needsServerRules = app.constraintsByTable !== undefined && NEEDS_CONSTRAINTS;
+  return Object.freeze({ ...app, definitions, needsServerRules });
 }
+
+/** True if the app has declared `needsServerRules`, and they have not been added. */
+export const lacksServerRules = ({ needsServerRules }: AppDefinition): boolean =>
+  Boolean(needsServerRules) && needsServerRules !== NEEDS_CONSTRAINTS;
 
 function entriesOf(value: unknown, what: string): [string, unknown][] {
   if (typeof value === 'object' && value !== null) return Object.entries(value);

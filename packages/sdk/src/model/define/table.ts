@@ -21,6 +21,11 @@ export class TableDefinition {
   readonly schema: AnySchema | undefined;
   readonly migrate: Steps;
   readonly rewind: boolean | undefined;
+  readonly unique: readonly string[] | undefined;
+  /** For each field, the name of a table. */
+  readonly references: object | undefined;
+  /** Set by a feature whose own mutations write this table. */
+  declare readonly isBuiltIn?: boolean;
   /** See `TableShape`. */
   readonly writer: string | undefined;
 
@@ -30,6 +35,8 @@ export class TableDefinition {
     this.indexes = options.indexes ?? {};
     this.schema = options.schema;
     this.rewind = options.rewind;
+    this.unique = options.unique;
+    this.references = options.references;
     this.migrate = options.migrate ?? {};
   }
 }
@@ -43,7 +50,32 @@ interface RewindOption {
   readonly rewind?: boolean;
 }
 
+/** @inline */
+interface ConstraintOptions<R, IndexName, Target> {
+  /**
+   * The names of indexes in which no two rows may have the same values. A row with `null` or no
+   * value in one of the index's fields is exempt. Rejection: `not-unique`.
+   */
+  readonly unique?: readonly NoInfer<IndexName>[];
+  /**
+   * Fields that hold the key of another row, each with the name of that row's table. The field must
+   * be the key, or begin an index. Rejections: `reference-missing`, `still-referenced`.
+   */
+  readonly references?: { readonly [F in NoInfer<KeyField<R>>]?: Target };
+}
+
+/** The names of the indexes without `each()` and `words()`. */
+type PlainIndex<I> = keyof {
+  [N in keyof I as I[N] extends readonly string[] ? N : never]: true;
+} & string;
+
+/** Tells `defineApp` which tables the references name, so that it can check that they exist. */
+type Naming<Target> = string extends Target ? unknown
+  : { readonly references: { readonly [field: string]: Target } };
+
 interface LooseOptions extends RewindOption {
+  readonly unique?: readonly string[];
+  readonly references?: object;
   readonly key: string;
   readonly indexes?: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema?: AnySchema;
@@ -76,11 +108,12 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
   const K extends KeyField<R>,
   const I extends IndexFields<R> = NoIndexes,
   M extends Steps = Steps,
->(options: RewindOption & {
+  Target extends string = string,
+>(options: RewindOption & ConstraintOptions<R, PlainIndex<I>, Target> & {
   readonly key: K;
   readonly indexes?: I;
   readonly migrate?: StepsTo<M, R>;
-}) => TableOf<R, R, K, Named<I>>);
+}) => TableOf<R, R, K, Named<I>> & Naming<Target>);
 
 /**
  * Defines a table from a TypeScript type, without a schema.
@@ -97,10 +130,12 @@ export function table<R extends object>(): CurriedTable<R>;
 /**
  * Defines a table without a schema, in the short form `table<Booking>({ … })`. Once you give one
  * type argument, TypeScript infers no others. Index names and their parts are therefore checked
- * when you use them (`bad-query`) rather than at compile time, and the results of `migrate` are not
- * checked.
+ * when you use them (`bad-query`) rather than at compile time, the names in `unique` and
+ * `references` by `defineApp`, and the results of `migrate` are not checked.
  */
-export function table<R extends object>(options: RewindOption & {
+export function table<
+  R extends object,
+>(options: RewindOption & ConstraintOptions<R, string, string> & {
   /** The field that holds the primary key. */
   readonly key: KeyField<R>;
   /** The table's indexes by name. Each one lists the fields that it sorts by. */
@@ -129,7 +164,8 @@ export function table<
   const K extends KeyField<RowOut<S>>,
   const I extends IndexFields<RowOut<S>> = NoIndexes,
   M extends Steps = Steps,
->(options: {
+  Target extends string = string,
+>(options: ConstraintOptions<RowOut<S>, PlainIndex<I>, Target> & {
   /** Validates each row that is written. Any Standard Schema works, such as one from Zod. */
   readonly schema: S;
   /** The field that holds the primary key. */
@@ -146,7 +182,7 @@ export function table<
    * not come back, such as codes that work only once.
    */
   readonly rewind?: boolean;
-}): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
+}): TableOf<RowOut<S>, RowIn<S>, K, Named<I>> & Naming<Target>;
 export function table(options?: LooseOptions): unknown {
   if (options === undefined) return (later: LooseOptions) => new TableDefinition(later);
   if (typeof options === 'object' && options !== null) return new TableDefinition(options);

@@ -5,6 +5,7 @@ import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
+import { KeyInUse } from '../values/rejection.js';
 import { PRIMARY } from './reader.js';
 import { Scan, type ScanIndex } from './scan.js';
 import { sameValue } from '../values/same.js';
@@ -41,6 +42,11 @@ export class TableAccess {
   put(row: object): void {
     this.#stepToWrite();
     this.#store(row);
+  }
+
+  insert(row: object): void {
+    this.#stepToWrite();
+    this.#store(row, undefined, true);
   }
 
   update(key: Value, patch: object): void {
@@ -94,11 +100,12 @@ export class TableAccess {
     throw new OxbowError('table-mirrored', explain(() => `Cannot write to '${name}': a database owns it. Write there.`));
   }
 
-  #store(input: object, edit?: Edit): void {
+  #store(input: object, edit?: Edit, mustBeNew?: boolean): void {
     const { shape, transaction } = this.#part;
     const row = asRow(copyValue(this.#valid(input, edit), transaction.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
+    if (mustBeNew && this.#part.row(key)) throw new KeyInUse(shape.name);
     checkIndexed(shape, row, () => this.#part.row(key));
     if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);

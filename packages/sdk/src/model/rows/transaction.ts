@@ -28,6 +28,8 @@ export interface Call {
   readonly nameJob?: (kind: string, args: unknown) => string;
   /** Set with `nameJob`: collects the results of `tx.id()`. */
   readonly drawn?: Set<string>;
+  /** Set with `nameJob`, whose names must not depend on writes that were dropped. */
+  readonly onWritesDropped?: () => void;
 }
 
 /** Finds the transactions of other spaces that belong to the same execution. */
@@ -125,6 +127,11 @@ export class Transaction {
     return copy;
   }
 
+  /** From now on, the app gets new copies, without the changes that it has made in place. */
+  forgetCopies(): void {
+    this.#copies = undefined;
+  }
+
   /** The rows of this table that a `put` may move or copy. */
   rowsSeenIn(table: string): SeenRows {
     const all = (this.#home.#seen ??= new Map<string, SeenRows>());
@@ -176,7 +183,7 @@ export class Transaction {
     if (this.isWriting) return;
     throw new OxbowError(
       'tx-read-only',
-      explain('Cannot write in a query, check or authorize. Write in apply, merge or server.after.'),
+      explain('Cannot write in a query, check, constraint or authorize. Write in apply, merge or server.after.'),
     );
   }
 
@@ -249,6 +256,17 @@ export class Transaction {
    */
   end(): void {
     this.#phase = 'ended';
+  }
+
+  /**
+   * Drops the writes, but keeps the reads, on which the outcome still depends. A `tx` that has
+   * written remembers those rows, so go on with a new one.
+   */
+  dropWrites(): void {
+    this.#writes = undefined;
+    this.#seen = undefined;
+    this.#units = 0;
+    this.forgetCopies();
   }
 
   effects(): readonly Effect[] {

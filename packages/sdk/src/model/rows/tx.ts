@@ -52,7 +52,7 @@ export class TxCore {
     const transaction = this.#transaction.in(space);
     if (transaction === undefined) {
       throw new OxbowError(
-        'space-not-named', explain(() => `Cannot use tx.in('${space}'): \`spaces\` does not return that space.`),
+        'space-not-named', explain(() => `Cannot use tx.in('${space}'): \`spaces\` does not return that space, or this is a constraint, which sees only one.`),
       );
     }
     if (transaction === home.#transaction) return home;

@@ -1,7 +1,8 @@
 /**
  * Executes one update, as Bayou executes a write (Terry et al., SOSP'95 §4.3). First the mutation's
  * check runs. If it fails, each alternative is tried with the same check. If none of them passes,
- * the merge procedure runs.
+ * the merge procedure runs. Writes that break a constraint are dropped, and count as a failed
+ * check, except that nothing follows `merge`.
  *
  * Every replica runs these steps each time that it executes the update, on the rows that it has at
  * that time. A mutation that fails becomes a rejection without effects, and never blocks the
@@ -14,22 +15,31 @@ import { copyValue } from '../values/copy.js';
 import type {
   AppDefinition, MutationContext, MutationDefinition, ServerContext, ServerRules, Verdict,
 } from '../define/definition.js';
-import type { Execution, Invocation, NamedSpaces } from './execution.js';
+import { brokenConstraint } from './constraints.js';
+import type { BrokenConstraint, Execution, Invocation, NamedSpaces } from './execution.js';
 import { freezeValue } from '../values/freeze.js';
 import type { Guard } from './guard.js';
 import * as modelLimits from '../values/limits.js';
 import { parseArgs } from './parse-args.js';
 import type { Reader } from '../rows/reader.js';
 import { ear, MARK, Rejection } from '../define/rejection.js';
+import type { KeyInUse } from '../values/rejection.js';
 import { isPromise, mustBeDone } from '../values/synchronous.js';
 import { workingCopy } from '../values/working-copy.js';
 import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
+import { misbehaved, mustBeRejection, refusalIn } from './verdict.js';
 
 /** What the steps of one execution share. */
 interface Run {
+  readonly app: AppDefinition;
+  /** The name of the mutation. */
+  readonly name: string;
   readonly transaction: Transaction;
-  readonly tx: TxCore;
+  /** It is replaced whenever its writes are dropped. */
+  tx: TxCore;
+  /** See `Execution`. */
+  broken: BrokenConstraint | undefined;
   readonly definition: MutationDefinition;
   readonly context: MutationContext;
   /** The mutation's `server` rules. Undefined on a client, and if the mutation has none. */
@@ -98,21 +108,25 @@ function executeParsed(
   const others = definition.spaces && invocation.others;
   transaction.others = others;
   const tx = new app.Tx(transaction);
-  const run = { transaction, tx, definition, context: { space }, server, guard, others, onThrown };
+  const run: Run = {
+    app, name: invocation.update.name, transaction, tx, broken: undefined, definition,
+    context: { space }, server, guard, others, onThrown,
+  };
   let outcome = guard === undefined
     ? unguarded(run, args, invocation)
-    : guarded(guard, invocation.update.name, run, args);
+    : guarded(guard, run, args);
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
   const isRejected = outcome.kind === 'rejected';
   const effects = isRejected ? NO_EFFECTS : transaction.effects();
   const { steps, units } = transaction;
-  const execution = { outcome, effects, reads: transaction.reads(), opaque: false, steps, units };
+  const reads = transaction.reads();
+  const execution = { outcome, effects, reads, opaque: false, steps, units, broken: run.broken };
   return others === undefined ? execution : { ...execution, ...others.result(isRejected) };
 }
 
-const guarded = (guard: Guard, name: string, run: Run, args: Value): Outcome =>
-  guard.execute(name, run.transaction, () => outcomeOf(run, args));
+const guarded = (guard: Guard, run: Run, args: Value): Outcome =>
+  guard.execute(run.name, run.transaction, () => outcomeOf(run, args));
 
 function unguarded(run: Run, args: Value, { onUnusedRejection }: Invocation): Outcome {
   if (onUnusedRejection === undefined) return outcomeOf(run, args);
@@ -141,12 +155,6 @@ function outcomeOf(run: Run, args: Value): Outcome {
   }
 }
 
-/** A thrown rejection counts like a returned one. Any other error is thrown again. */
-function mustBeRejection(thrown: unknown): Rejection {
-  if (thrown instanceof Rejection) return thrown;
-  throw thrown;
-}
-
 /**
  * Makes the spaces available that the mutation names for these arguments. Returns a rejection if
  * the author may not use one of them. Call this before the mutation's check, because the check
@@ -159,8 +167,13 @@ const nameSpaces = (
 function decide(run: Run, args: Value): Outcome {
   const forbidden = nameSpaces(run, args) ?? serverRefusal(run, args, 'authorize');
   if (forbidden !== undefined) return rejectedBy(forbidden);
-  const misfit = misfitOf(run, args);
-  if (misfit === undefined) return apply(run, args, APPLIED);
+  let misfit = misfitOf(run, args);
+  if (misfit === undefined) {
+    const written = write(run, args, APPLIED);
+    if ('kind' in written) return written;
+    run.broken = written;
+    misfit = written.rejection;
+  }
   const { alternatives, merge } = run.definition;
   if (alternatives !== undefined) {
     const outcome = tryEach(run, alternativesIn(alternatives(args, run.context)));
@@ -170,8 +183,11 @@ function decide(run: Run, args: Value): Outcome {
   // `merge` gets the original arguments. The last alternative may have named other spaces, so name
   // those of the original arguments again.
   nameSpaces(run, args);
-  run.transaction.enter('writing');
-  return settle(run, args, MERGED, merge(run.tx, args, { ...run.context, rejection: misfit }));
+  const context = { ...run.context, rejection: misfit };
+  const merged = write(run, args, MERGED, () => merge(run.tx, args, context));
+  if ('kind' in merged) return merged;
+  run.broken = merged;
+  return rejectedBy(merged.rejection);
 }
 
 /**
@@ -183,7 +199,8 @@ function tryEach(run: Run, alternatives: readonly Value[]): Outcome | undefined 
     const args = alternatives[index];
     const forbidden = nameSpaces(run, args) ?? serverRefusal(run, args, 'authorize');
     if (forbidden !== undefined || misfitOf(run, args) !== undefined) continue;
-    return apply(run, args, { kind: 'alternative', index });
+    const written = write(run, args, { kind: 'alternative', index });
+    if ('kind' in written) return written;
   }
   return undefined;
 }
@@ -204,10 +221,35 @@ export function alternativesIn(result: readonly Value[]): readonly Value[] {
   return offered;
 }
 
-function apply(run: Run, args: Value, outcome: Outcome): Outcome {
-  run.transaction.enter('writing');
-  return settle(run, args, outcome, run.definition.apply(run.tx, args, run.context));
+/**
+ * Runs `apply`, or else `merge`, and checks its writes. If they break a constraint, it drops them
+ * and returns that constraint instead of an outcome.
+ */
+function write(
+  run: Run, args: Value, outcome: Outcome, merge?: () => unknown,
+): Outcome | BrokenConstraint {
+  const { app, transaction, others, context } = run;
+  let broken: BrokenConstraint | undefined;
+  transaction.enter('writing');
+  try {
+    const result = merge ? merge() : run.definition.apply(run.tx, args, context);
+    const settled = settle(run, args, outcome, result);
+    if (app.constraintsByTable === undefined || settled.kind === 'rejected') return settled;
+    broken = brokenConstraint(run, { ...context, mutation: run.name });
+    if (broken === undefined) return settled;
+  } catch (thrown) {
+    if (!isKeyInUse(thrown)) throw thrown;
+    broken = { table: thrown.insertedInto, rejection: thrown };
+  }
+  for (const one of [transaction, ...others?.transactions.values() ?? []]) one.dropWrites();
+  transaction.call?.onWritesDropped?.();
+  run.tx = new app.Tx(transaction);
+  return broken;
 }
+
+/** The class would not tell, because a bundled app has its own copy of it. */
+const isKeyInUse = (thrown: unknown): thrown is KeyInUse =>
+  thrown instanceof Rejection && 'insertedInto' in thrown;
 
 /**
  * Returns the final outcome after `apply` or `merge` has returned `result`. If `result` is a
@@ -238,8 +280,7 @@ const serverRefusal = (run: Run, args: Value, name: Question): Rejection | undef
 /**
  * Runs one rule, `check` or `authorize`. Returns the reason if the rule refuses the arguments.
  * Returns undefined if it accepts them, or if there is no such rule. A rule may return a rejection
- * instead of `false`, to give a reason. A promise is an error, because it would otherwise count as
- * `true`.
+ * instead of `false`, to give a reason.
  */
 function refusal<C>(
   { transaction, tx }: Run, args: Value, { rules, context }: Predicates<C>, name: Question,
@@ -252,14 +293,9 @@ function refusal<C>(
   } catch (thrown) {
     return mustBeRejection(thrown);
   }
-  if (verdict === true) return undefined;
   if (verdict === false) return name === 'check' ? CHECK_FAILED : FORBIDDEN;
-  if (verdict instanceof Rejection) return verdict;
-  mustBeDone(verdict);
-  throw misbehaved(explain(() => `${name} must return true, false or reject(…)`));
+  return refusalIn(verdict, name);
 }
-
-const misbehaved = (what: string): OxbowError => new OxbowError('bad-mutation', `${what}.`);
 
 const unread = (outcome: Outcome): Execution => ({
   outcome, effects: NO_EFFECTS, reads: NO_READS, opaque: false,

@@ -23,8 +23,16 @@ export interface Part {
  * that need it.
  */
 export interface NamedSpaces extends Others {
+  /** One for each other space that the mutation has named so far, for any arguments. */
+  readonly transactions: ReadonlyMap<SpaceId, Transaction>;
   name(home: Transaction, spaces: SpacesOf, args: Value): Rejection | undefined;
   result(isRejected: boolean): Pick<Execution, 'parts' | 'missing'>;
+}
+
+/** A write to `table` has broken a constraint, which has answered with `rejection`. */
+export interface BrokenConstraint {
+  readonly table: string;
+  readonly rejection: Rejection;
 }
 
 export interface Execution {
@@ -54,6 +62,8 @@ export interface Execution {
    * did not run.
    */
   readonly units?: number;
+  /** The constraint that has refused the writes of `merge`, or else the original arguments. */
+  readonly broken?: BrokenConstraint | undefined;
 }
 
 /** What an execution needs besides the rows: the update, its author, and some options. */

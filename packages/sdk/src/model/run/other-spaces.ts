@@ -29,8 +29,7 @@ export class OtherSpaces implements NamedSpaces {
   readonly #open: OpenSpaces;
   /** The spaces that the mutation names for the arguments that are being tried now. */
   #named: ReadonlySet<SpaceId> = new Set();
-  /** One transaction for each other space that the mutation has named so far, for any arguments. */
-  readonly #transactions = new Map<SpaceId, Transaction>();
+  readonly transactions = new Map<SpaceId, Transaction>();
   #missing: readonly SpaceId[] | undefined;
 
   constructor(open: OpenSpaces) {
@@ -51,13 +50,13 @@ export class OtherSpaces implements NamedSpaces {
     const missing: SpaceId[] = [];
     this.#named = new Set(named);
     for (const space of this.#named) {
-      if (space === this.#open.home || this.#transactions.has(space)) continue;
+      if (space === this.#open.home || this.transactions.has(space)) continue;
       const reader = this.#open.rowsOf(space);
       if (reader === undefined) missing.push(space);
-      else this.#transactions.set(space, new Transaction(reader, home.call, home.dev, home));
+      else this.transactions.set(space, new Transaction(reader, home.call, home.dev, home));
     }
     const max = modelLimits.spacesTriedMax;
-    if (this.#transactions.size + missing.length > max) {
+    if (this.transactions.size + missing.length > max) {
       throw new OxbowError('limit-exceeded', `Too many spaces: at most ${max}, with alternatives.`);
     }
     if (missing.length === 0) return undefined;
@@ -69,12 +68,12 @@ export class OtherSpaces implements NamedSpaces {
     if (space === this.#open.home) return home;
     // reason: the set below contains only valid ids, so it does not contain any other text.
     const id = space as SpaceId;
-    return this.#named.has(id) ? this.#transactions.get(id) : undefined;
+    return this.#named.has(id) ? this.transactions.get(id) : undefined;
   }
 
   result(isRejected: boolean): Pick<Execution, 'parts' | 'missing'> {
     const parts = new Map<SpaceId, Part>();
-    for (const [space, transaction] of this.#transactions) {
+    for (const [space, transaction] of this.transactions) {
       // A rejected update has no effects, but its reads still count: when these rows change, the
       // update may be accepted.
       const effects = isRejected ? NO_EFFECTS : transaction.effects();

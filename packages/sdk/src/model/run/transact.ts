@@ -10,6 +10,9 @@
  * The digest includes rows that the function overwrites without reading them. So an update that
  * arrives late never replaces newer rows.
  *
+ * The backend checks the app's constraints, so that a broken one is an ordinary rejection. The
+ * server checks them again, as for any update, because the backend's release may lack some.
+ *
  * The caller gives each piece of work an id, so that it is done only once even if it is sent twice.
  * The server stores this id in the first space of the call (transacted-ids.ts). Each other space
  * that the work changes stores it by itself (`workIdOf`).
@@ -20,6 +23,7 @@ import { lanesOf } from '../rows/chance.js';
 import type { AppDefinition, MutationDefinition } from '../define/definition.js';
 import type { Tx } from '../define/inference.js';
 import { keyValue } from '../values/key.js';
+import { brokenConstraint, type Written } from './constraints.js';
 import type { Part } from './execution.js';
 import { OtherSpaces } from './other-spaces.js';
 import type { SpacesTx } from './query-across.js';
@@ -28,7 +32,7 @@ import type { Reader, RangeRead } from '../rows/reader.js';
 import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from '../define/rejection.js';
 import { mustBeDone } from '../values/synchronous.js';
-import { TableAccess } from '../rows/table-access.js';
+import type { TableAccess } from '../rows/table-access.js';
 import type { TableShape } from '../rows/table-shape.js';
 import { issuesText, validate } from '../values/schema.js';
 import { validateExcusing } from '../values/unknown-values.js';
@@ -89,8 +93,8 @@ export interface TransactCall {
 /**
  * Runs the function on the backend's rows of these spaces. Returns its result, and the arguments of
  * the update to send. The update belongs to the first of the spaces. A rejection that the function
- * throws counts as its result. Errors: `limit-exceeded`, `space-not-named`, `bad-mutation` for a
- * promise, and those of `fn`.
+ * throws, or that of a broken constraint, counts as its result. Errors: `limit-exceeded`,
+ * `space-not-named`, `bad-mutation` for a promise, and those of `fn` and the constraints.
  */
 export function work<A extends AppDefinition, R>(
   app: A, rows: ReadonlyMap<SpaceId, Reader>, call: TransactCall, fn: (tx: SpacesTx<Tx<A>>) => R,
@@ -111,7 +115,7 @@ export function work<A extends AppDefinition, R>(
   transaction.others = others;
   others.name(transaction, () => spaces, undefined);
   transaction.enter('writing');
-  const result = resultOf(fn, spaces, transaction, new app.Tx(transaction));
+  const result = resultOf(fn, spaces, { app, transaction, tx: new app.Tx(transaction), others });
   if (transaction.stoppedBy !== undefined) throw transaction.stoppedBy;
   const isDeclined = result instanceof Rejection;
   const parts = new Map<SpaceId, Part>([
@@ -152,8 +156,9 @@ const lastingText = (args: unknown, drawn: ReadonlySet<string>): string =>
   encodeRow(['', { args }]).replace(TIME, '').replace(UUID, (id) => (drawn.has(id) ? '' : id));
 
 function resultOf<A extends AppDefinition, R>(
-  fn: (tx: SpacesTx<Tx<A>>) => R, spaces: readonly string[], transaction: Transaction, tx: TxCore,
+  fn: (tx: SpacesTx<Tx<A>>) => R, spaces: readonly string[], run: Written,
 ): R | Rejection {
+  const { app, transaction, tx } = run;
   const within = (space: string): Tx<A> => {
     // reason: the app's class has a getter for each table that A names (tx.ts).
     if (spaces.includes(space)) return tx.in(space) as unknown as Tx<A>;
@@ -162,7 +167,10 @@ function resultOf<A extends AppDefinition, R>(
     );
   };
   try {
-    return mustBeDone(fn({ in: within }));
+    const result = mustBeDone(fn({ in: within }));
+    if (result instanceof Rejection || app.constraintsByTable === undefined) return result;
+    const [home = ''] = spaces;
+    return brokenConstraint(run, { space: home, mutation: TRANSACT })?.rejection ?? result;
   } catch (thrown) {
     if (thrown instanceof Rejection) return thrown;
     throw thrown;
@@ -198,7 +206,10 @@ export function transactApp(app: AppDefinition): AppDefinition {
   let own = transactApps.get(app);
   if (own === undefined) {
     const definitions = new Map([[TRANSACT, mutationOf(app)]]);
-    own = { ...app, definitions, Tx: txClass(app.shapes.values(), app.pureReads) };
+    // The backend has applied the schemas, and knew which stored values its writes pass along. A
+    // second pass would strip or coerce those, so here a schema only judges the row (`mustFit`).
+    const shapes = Array.from(app.shapes.values(), (shape) => ({ ...shape, schema: undefined }));
+    own = { ...app, definitions, Tx: txClass(shapes, app.pureReads) };
     transactApps.set(app, own);
   }
   return own;
@@ -209,7 +220,7 @@ const mutationOf = (app: AppDefinition): MutationDefinition => ({
   check: (tx, args) => misfitOf(app, TxCore.transaction(tx), workFrom(args)) ?? true,
   apply: (tx, args) => {
     const given = workFrom(args);
-    return given.isDeclined ? reject(DECLINED) : apply(app, TxCore.transaction(tx), given);
+    return given.isDeclined ? reject(DECLINED) : apply(app, tx, given);
   },
 });
 
@@ -240,8 +251,9 @@ function misfitOf(
   return isSame ? undefined : reject(ROWS_CHANGED);
 }
 
-function apply(app: AppDefinition, home: Transaction, { id, spaces }: Work): void {
-  for (const { space, writes } of spaces) writeRows(app, partIn(home, space), writes);
+function apply(app: AppDefinition, tx: TxCore, { id, spaces }: Work): void {
+  for (const { space, writes } of spaces) writeRows(app, tx.in(space), writes);
+  const home = TxCore.transaction(tx);
   for (const effect of remembering(home.reader, id, home.callNow().update.at)) {
     home.stepToWrite();
     home.addWrite(effect, effect.key.length);
@@ -265,15 +277,12 @@ function partIn(home: Transaction, space: SpaceId): Transaction {
   return part;
 }
 
-function writeRows(
-  app: AppDefinition, transaction: Transaction, writes: readonly Write[],
-): void {
+/** The writes go through `tx`, because that is where the constraints look for them. */
+function writeRows(app: AppDefinition, tx: TxCore, writes: readonly Write[]): void {
   for (const [table, key, row] of writes) {
     const shape = app.shapes.get(table);
     if (shape === undefined) throw new OxbowError('bad-row', `There is no table '${table}'.`);
-    // The backend has applied the schema, and knew which stored values its writes pass along. A
-    // second pass would strip or coerce those, so here the schema only judges the row.
-    const access = new TableAccess(transaction, { ...shape, schema: undefined });
+    const access: TableAccess = Reflect.get(tx, table);
     if (row === null) access.delete(keyValue(key));
     else access.put(mustFit(shape, row));
   }

@@ -1,0 +1,436 @@
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { keyText } from '../values/key.js';
+import { OtherSpaces } from './other-spaces.js';
+import { TRANSACT } from './parse-args.js';
+import { transactApp, work } from './transact.js';
+
+const Booking = z.object({
+  id: z.string(),
+  room: z.string().nullish(),
+  hour: z.number().nullish(),
+  note: z.string().optional(),
+  isPaid: z.boolean().optional(),
+});
+const tables = {
+  room: table({ schema: z.object({ id: z.string().nullable() }), key: 'id' }),
+  booking: table({
+    schema: Booking,
+    key: 'id',
+    indexes: { bySlot: ['room', 'hour'] },
+    unique: ['bySlot'],
+    references: { room: 'room' },
+  }),
+  photo: table({ key: 'room', references: { room: 'room' } }),
+  folder: table({ key: 'id', indexes: { byParent: ['parent'] }, references: { parent: 'folder' } }),
+  note: table({ key: 'id' }),
+};
+
+const blue = (id, hour, more = {}) => ({ id, room: 'blue', hour, ...more });
+const ROWS = { room: [{ id: 'blue' }, { id: 'red' }], booking: [blue('nine', 9), blue('ten', 10)] };
+const rejected = (code, detail?) => ({ kind: 'rejected', code, detail });
+const NOT_UNIQUE = rejected('not-unique', { table: 'booking', index: 'bySlot' });
+const NO_ROOM = rejected('reference-missing', { table: 'booking', field: 'room' });
+const APPLIED = { kind: 'applied' };
+const update = { id: { replica: 'r', seq: 1 }, name: 'act', version: 1, args: {}, at: 5 };
+
+function appWith(definition, constraints?) {
+  const act = mutation({ args: unchecked(), ...definition });
+  return defineApp({ name: 'rooms', version: 1, tables, constraints, mutations: { act } });
+}
+
+function stored(app, rows) {
+  const reader = new Tables(app);
+  reader.apply(Object.entries(rows).flatMap(([name, list]) =>
+    list.map((row) => ({ table: name, key: keyText(row[tables[name].key]), row }))));
+  return reader;
+}
+
+/** Runs a mutation in the space `home`. The space `away` has the rows of that option. */
+function run(given, { rows = ROWS, away = {}, constraints, ...more } = {}) {
+  const app = appWith(typeof given === 'function' ? { apply: given } : given, constraints);
+  const others = new OtherSpaces({ home: 'home', rowsOf: () => stored(app, away) });
+  const invocation = { update, user: 'ann', side: 'server', dev: false, space: 'home', others };
+  return execute(app, stored(app, rows), { ...invocation, ...more });
+}
+
+const written = ({ effects }) => effects.map(({ row }) => row);
+const keysRead = ({ reads }) =>
+  [...reads.keys].flatMap(([name, keys]) => [...keys].map((key) => `${name} ${key}`));
+
+describe('unique', () => {
+  test.each([
+    ['put', (tx) => tx.booking.put(blue('new', 9))],
+    ['insert', (tx) => tx.booking.insert(blue('new', 9))],
+    ['update', (tx) => tx.booking.update('ten', { hour: 9 })],
+    ['two writes of one update', (tx) => ['a', 'b'].forEach((id) => tx.booking.put(blue(id, 3)))],
+  ])('refuses a second row with the same values from %s', (_name, apply) => {
+    expect(run(apply)).toMatchObject({ outcome: NOT_UNIQUE, effects: [] });
+  });
+
+  test('lets an update swap two values, or reuse that of a row which it deletes', () => {
+    const swap = run((tx) => {
+      tx.booking.update('nine', { hour: 10 });
+      tx.booking.update('ten', { hour: 9 });
+    });
+    const replace = run((tx) => {
+      tx.booking.put(blue('new', 9));
+      tx.booking.delete('nine');
+    });
+    expect([swap.outcome, replace.outcome]).toEqual([APPLIED, APPLIED]);
+  });
+
+  test('exempts rows with null or no value in one of the fields', () => {
+    const { outcome } = run((tx) => {
+      tx.booking.put(blue('a', null));
+      tx.booking.put(blue('b', null));
+      tx.booking.put({ id: 'c', hour: 1 });
+      tx.booking.put({ id: 'd', hour: 1 });
+    });
+    expect(outcome).toEqual(APPLIED);
+  });
+
+  test('compares values as the index does', () => {
+    const rows = { ...ROWS, booking: [blue('zero', 0)] };
+    expect(run((tx) => tx.booking.put(blue('new', -0)), { rows }).outcome).toEqual(NOT_UNIQUE);
+  });
+});
+
+describe('references', () => {
+  test('refuses a row that names a missing one, even by a text too long to be a key', () => {
+    for (const room of ['green', 'x'.repeat(500)]) {
+      expect(run((tx) => tx.booking.put({ id: 'new', room })).outcome).toEqual(NO_ROOM);
+    }
+  });
+
+  test('refuses to delete a row that others name, and names their table', () => {
+    expect(run((tx) => tx.room.delete('blue')).outcome)
+      .toEqual(rejected('still-referenced', { table: 'booking', field: 'room' }));
+  });
+
+  test('accepts the writes in any order', () => {
+    const { outcome } = run((tx) => {
+      tx.booking.put({ id: 'new', room: 'green' });
+      tx.room.put({ id: 'green' });
+      tx.room.delete('blue');
+      tx.booking.delete('nine');
+      tx.booking.update('ten', { room: 'red' });
+    });
+    expect(outcome).toEqual(APPLIED);
+  });
+
+  test('refuses a row whose parent the same update has added and deleted', () => {
+    const { outcome } = run((tx) => {
+      tx.room.put({ id: 'green' });
+      tx.booking.put({ id: 'new', room: 'green' });
+      tx.room.delete('green');
+    });
+    expect(outcome).toEqual(NO_ROOM);
+  });
+
+  test('needs no index on a field that is the key', () => {
+    const rows = { ...ROWS, photo: [{ room: 'red' }] };
+    const detail = { table: 'photo', field: 'room' };
+    expect(run((tx) => tx.photo.put({ room: 'green' })).outcome)
+      .toEqual(rejected('reference-missing', detail));
+    expect(run((tx) => tx.room.delete('red'), { rows }).outcome)
+      .toEqual(rejected('still-referenced', detail));
+  });
+
+  test('works within one table, where a row may name itself', () => {
+    const rows = { folder: [{ id: 'top', parent: 'top' }, { id: 'low', parent: 'top' }] };
+    const remove = (...ids) => run((tx) => ids.forEach((id) => tx.folder.delete(id)), { rows });
+    expect(remove('top').outcome.code).toBe('still-referenced');
+    expect(remove('top', 'low').outcome).toEqual(APPLIED);
+  });
+
+  test('does not take null for a reference to the row with the key null', () => {
+    const rows = { room: [{ id: null }], booking: [{ id: 'anywhere', room: null }] };
+    expect(run((tx) => tx.room.delete(null), { rows }).outcome).toEqual(APPLIED);
+  });
+});
+
+describe('rows that are older than a constraint', () => {
+  const rows = {
+    room: [{ id: 'blue' }],
+    booking: [blue('one', 9), blue('twin', 9), { id: 'orphan', room: 'gone', hour: 9 }],
+  };
+
+  test.each([
+    ['edited', (tx) => ['twin', 'orphan'].forEach((id) => tx.booking.update(id, { note: 'x' }))],
+    ['replaced', (tx) => tx.booking.put(blue('twin', 9, { note: 'x' }))],
+    ['corrected', (tx) => tx.booking.update('twin', { hour: 10 })],
+    ['deleted', (tx) => ['twin', 'orphan'].forEach((id) => tx.booking.delete(id))],
+    ['left alone by a deletion of the row that they miss', (tx) => tx.room.delete('gone')],
+  ])('can be %s', (_name, apply) => {
+    expect(run(apply, { rows }).outcome).toEqual(APPLIED);
+  });
+
+  test('excuse no new row', () => {
+    expect(run((tx) => tx.booking.put(blue('third', 9)), { rows }).outcome).toEqual(NOT_UNIQUE);
+    expect(run((tx) => tx.booking.put({ id: 'new', room: 'gone' }), { rows }).outcome).toEqual(NO_ROOM);
+  });
+});
+
+describe('a function in constraints', () => {
+  test('is asked about each row, with a tx that shows all writes', () => {
+    const asked = [];
+    const booking = (tx, { before, after }, context) =>
+      asked.push([before?.hour, after?.hour, tx.booking.all().length, tx.user, context]) > 0;
+    run((tx) => {
+      tx.booking.update('nine', { hour: 8 });
+      tx.booking.delete('ten');
+      tx.booking.delete('never-there');
+      tx.booking.put(blue('a', 1));
+      tx.booking.put(blue('b', 2));
+    }, { constraints: { booking } });
+    const rest = [3, 'ann', { space: 'home', mutation: 'act' }];
+    expect(asked).toEqual([
+      [9, 8, ...rest], [10, undefined, ...rest], [undefined, 1, ...rest], [undefined, 2, ...rest],
+    ]);
+  });
+
+  test.each([
+    ['false', () => false, rejected('check-failed', { table: 'note' })],
+    ['a rejection', () => reject('no', 1), rejected('no', 1)],
+    ['a thrown rejection', () => { throw reject('no', 1); }, rejected('no', 1)],
+    ['no answer', () => undefined, { code: 'mutation-failed', detail: { code: 'bad-mutation' } }],
+    ['a promise', async () => true, { code: 'mutation-failed', detail: { code: 'bad-mutation' } }],
+    ['a write', (tx) => tx.note.delete('a'), { detail: { code: 'tx-read-only' } }],
+    ['a look at another space', (tx) => tx.in('away').note.has('a'), { detail: { code: 'space-not-named' } }],
+  ])('stops the update with %s', (_name, note, outcome) => {
+    const act = { spaces: () => ['away'], apply: (tx) => tx.note.put({ id: 'a' }) };
+    expect(run(act, { constraints: { note } })).toMatchObject({ outcome, effects: [] });
+  });
+
+  test('sees the true old row after the mutation has changed its copy in place', () => {
+    const { outcome } = run((tx) => {
+      const booking = tx.booking.get('paid');
+      booking.isPaid = false;
+      tx.booking.put(booking);
+    }, {
+      rows: { ...ROWS, booking: [blue('paid', 9, { isPaid: true })] },
+      constraints: { booking: (_tx, { before }) => !before?.isPaid || reject('paid') },
+    });
+    expect(outcome.code).toBe('paid');
+  });
+});
+
+describe('insert', () => {
+  test('refuses a key that is in use, also by the same update', () => {
+    const inUse = rejected('key-in-use', { table: 'note' });
+    const rows = { note: [{ id: 'old' }] };
+    expect(run((tx) => tx.note.insert({ id: 'old' }), { rows }).outcome).toEqual(inUse);
+    expect(run((tx) => [1, 2].forEach(() => tx.note.insert({ id: 'new' }))).outcome).toEqual(inUse);
+  });
+
+  test('takes a key that the update has freed', () => {
+    const execution = run((tx) => {
+      tx.booking.delete('nine');
+      tx.booking.insert(blue('nine', 3));
+    });
+    expect(written(execution)).toEqual([blue('nine', 3)]);
+  });
+
+  test('goes on to the alternatives in an app without constraints', () => {
+    const act = mutation({
+      args: unchecked(),
+      apply: (tx, { id = 'old' }) => tx.note.insert({ id }),
+      alternatives: () => [{ id: 'new' }],
+    });
+    const app = defineApp({ name: 'notes', version: 1, tables: { note: tables.note }, mutations: { act } });
+    const execution = execute(app, stored(app, { note: [{ id: 'old' }] }), { update, side: 'client' });
+    expect(execution.outcome).toEqual({ kind: 'alternative', index: 0 });
+    expect(keysRead(execution)).toEqual(['note old', 'note new']);
+  });
+});
+
+describe('a broken constraint', () => {
+  const book = {
+    apply(tx, { hour = 9 }) {
+      tx.note.put({ id: `tried ${hour}`, others: tx.note.all().length, drawn: tx.id() });
+      tx.booking.put(blue('new', hour));
+    },
+  };
+
+  test('leads to the alternatives, which see nothing of the dropped writes', () => {
+    const execution = run({ ...book, alternatives: () => [{ hour: 10 }, { hour: 11 }] });
+    const direct = run(book, { update: { ...update, args: { hour: 11 } } });
+    expect(execution.outcome).toEqual({ kind: 'alternative', index: 1 });
+    expect(execution.effects).toEqual(direct.effects);
+    expect(execution.units).toBe(direct.units);
+    expect(execution.reads.ranges.filter(({ index }) => index === 'bySlot')).toHaveLength(3);
+  });
+
+  test('leaves the next attempt no row that was changed in place', () => {
+    const execution = run({
+      apply(tx, { hour = 10 }) {
+        const booking = tx.booking.get('nine');
+        booking.note = `${booking.note ?? ''}x`;
+        tx.booking.insert({ ...booking, id: hour === 10 ? 'ten' : 'new', hour });
+      },
+      alternatives: () => [{ hour: 11 }],
+    });
+    expect(written(execution)).toEqual([blue('new', 11, { note: 'x' })]);
+  });
+
+  test('gives its rejection to merge', () => {
+    const execution = run({ ...book, merge: (tx, _args, { rejection }) => tx.note.put({ id: rejection.code }) });
+    expect(execution.outcome).toEqual({ kind: 'merged' });
+    expect(written(execution)).toEqual([{ id: 'not-unique' }]);
+  });
+
+  test('is final in merge', () => {
+    const execution = run({ ...book, merge: (tx) => tx.booking.put({ id: 'new', room: 'green' }) });
+    expect(execution).toMatchObject({ outcome: NO_ROOM, effects: [] });
+    expect(run({ ...book, merge: (tx) => tx.booking.insert(blue('ten', 1)) }).outcome.code).toBe('key-in-use');
+  });
+
+  test('is looked for after server.after, which can break it or mend it', () => {
+    const move = (hour) => ({ after: (tx) => tx.booking.update('new', { hour }) });
+    const free = { update: { ...update, args: { hour: 3 } } };
+    expect(run({ ...book, server: move(10) }, free).outcome).toEqual(NOT_UNIQUE);
+    expect(run({ ...book, server: move(3) }).outcome).toEqual(APPLIED);
+  });
+});
+
+describe('with tx.in', () => {
+  const spaces = () => ['away'];
+  const away = { room: [{ id: 'green' }], booking: [{ id: 'there', room: 'green', hour: 9 }] };
+  const bookAway = (tx, { room = 'green', hour = 9 }) => {
+    tx.note.put({ id: `tried ${hour}` });
+    tx.in('away').booking.put({ id: `at ${hour}`, room, hour });
+  };
+
+  test('each row is checked in its own space', () => {
+    const outcomeOf = (args) =>
+      run({ spaces, apply: bookAway }, { away, update: { ...update, args } }).outcome;
+    expect(outcomeOf({})).toEqual(NOT_UNIQUE);
+    expect(outcomeOf({ room: 'red' })).toEqual(NO_ROOM);
+    expect(outcomeOf({ hour: 1 })).toEqual(APPLIED);
+  });
+
+  test('a function learns in which space the row is', () => {
+    const note = (_tx, _write, { space }) => space === 'home' || reject('closed', space);
+    const apply = (tx) => [tx, tx.in('away')].forEach((one) => one.note.put({ id: 'a' }));
+    expect(run({ spaces, apply }, { constraints: { note } }).outcome).toEqual(rejected('closed', 'away'));
+  });
+
+  test('the writes are dropped in all spaces, and the reads are kept', () => {
+    const execution = run({ spaces, apply: bookAway, alternatives: () => [{ hour: 1 }] }, { away });
+    const part = execution.parts.get('away');
+    expect(written(execution)).toEqual([{ id: 'tried 1' }]);
+    expect(written(part)).toEqual([{ id: 'at 1', room: 'green', hour: 1 }]);
+    expect(part.reads.ranges).toHaveLength(2);
+  });
+});
+
+describe('transact', () => {
+  const app = appWith({ apply() {} });
+  const call = { id: 'work', at: 5, user: null, dev: false };
+  const rowsFor = (one) => new Map([['home', stored(one, ROWS)], ['away', stored(one, ROWS)]]);
+  const plain = { room: tables.room, booking: table({ schema: Booking, key: 'id' }) };
+  const older = defineApp({ name: 'rooms', version: 1, tables: plain, mutations: {} });
+
+  function onServer(args) {
+    const rows = rowsFor(app);
+    return execute(transactApp(app), rows.get('home'), {
+      update: { ...update, name: TRANSACT, args }, user: null, side: 'server', dev: false,
+      space: 'home', others: new OtherSpaces({ home: 'home', rowsOf: (space) => rows.get(space) }),
+    });
+  }
+
+  test.each(['home', 'away'])('is rejected on the backend for a write to %s', (space) => {
+    const { result, args } = work(app, rowsFor(app), call, (tx) => tx.in(space).booking.put(blue('new', 9)));
+    expect(result).toMatchObject({ code: 'not-unique' });
+    expect(args.spaces.flatMap(({ writes }) => writes)).toEqual([]);
+  });
+
+  test.each(['home', 'away'])('is checked by the server in %s if the backend lacks the constraint', (space) => {
+    const outcomeOf = (...bookings) => onServer(work(older, rowsFor(older), call, (tx) =>
+      bookings.forEach((booking) => tx.in(space).booking.put(booking))).args).outcome;
+    expect(outcomeOf(blue('new', 9))).toEqual(NOT_UNIQUE);
+    expect(outcomeOf(blue('a', 1), blue('b', 1))).toEqual(NOT_UNIQUE);
+    expect(outcomeOf(blue('nine', 10), blue('ten', 9))).toEqual(APPLIED);
+  });
+});
+
+describe('what constraints read', () => {
+  test('an edit of other fields reads only its row', () => {
+    const execution = run((tx) => tx.booking.put(blue('nine', 9, { note: 'x' })));
+    expect([keysRead(execution), execution.reads.ranges]).toEqual([['booking nine'], []]);
+  });
+
+  test('a new row reads its key, its parent and the range of its values', () => {
+    const execution = run((tx) => tx.booking.put(blue('new', 3)));
+    const byHand = run((tx) => void tx.booking.index('bySlot').get('blue', 3).none());
+    expect(keysRead(execution)).toEqual(['booking new', 'room blue']);
+    expect(execution.reads.ranges).toEqual(byHand.reads.ranges);
+  });
+
+  test('writing a parent, deleting a child and a function that ignores `before` read nothing', () => {
+    const execution = run((tx) => {
+      tx.room.put({ id: 'blue' });
+      tx.booking.delete('nine');
+      tx.note.put({ id: 'a' });
+    }, { constraints: { note: (_tx, { after }) => after !== undefined } });
+    expect([execution.outcome, keysRead(execution), execution.reads.ranges]).toEqual([APPLIED, [], []]);
+  });
+
+  test('a write under unique touches as many rows among 100,000 as among 1,000', () => {
+    const app = appWith({ apply: (tx, hour) => tx.booking.insert(blue(`new ${hour}`, hour)) });
+    function workAmong(count) {
+      let touched = 0;
+      const counted = (hour) => ({
+        id: `b${hour}`, hour, get room() { return (touched += 1) && 'blue'; },
+      });
+      const rows = stored(app, { ...ROWS, booking: Array.from({ length: count }, (_, at) => counted(at)) });
+      const reader = {
+        row: (...args) => (touched += 1) && rows.row(...args),
+        scan(...args) {
+          const hits = rows.scan(...args);
+          return { take: () => (touched += 1) && hits.take() };
+        },
+      };
+      const book = (args) => execute(app, reader, { update: { ...update, args }, side: 'client' });
+      // The index is sorted once, when it is first used.
+      for (const hour of [1, 2, 3, 4]) book(hour);
+      touched = 0;
+      const executions = [book(500), book(500.5)];
+      return { touched, results: executions.map(({ outcome, steps }) => [outcome.kind, steps]) };
+    }
+    const few = workAmong(1_000);
+    expect(few.results.map(([kind]) => kind)).toEqual(['rejected', 'applied']);
+    expect(few.touched).toBeLessThan(20);
+    expect(workAmong(100_000)).toEqual(few);
+  });
+});
+
+describe('defineApp', () => {
+  const indexes = { byRoom: ['hour', 'room'], byTag: ['room', each('tags')] };
+  const define = (options, constraints) => () => defineApp({
+    name: 'rooms', version: 1, constraints, mutations: {},
+    tables: { room: tables.room, booking: table({ key: 'id', indexes, ...options }) },
+  });
+
+  test.each([
+    [{ unique: ['bySlot'] }, undefined, "names 'bySlot', which must be one of its indexes"],
+    [{ unique: ['byTag'] }, undefined, 'without each() or words()'],
+    [{ unique: 'byRoom' }, undefined, 'must be a list of names'],
+    [{ references: { room: 'room' } }, undefined, "needs an index that begins with its field"],
+    [{ references: { hour: 'rooms' } }, undefined, "names the table 'rooms', which the app doesn't have"],
+    [{ references: ['room'] }, undefined, 'must be an object'],
+    [{}, { bookings: () => true }, "constraints.bookings names the table 'bookings'"],
+    [{}, { booking: undefined }, 'constraints.booking must be a function'],
+    [{}, () => true, 'constraints must be an object'],
+  ])('refuses %j with %o', (options, constraints, message) => {
+    expect(define(options, constraints)).toThrow(message);
+  });
+
+  test('keeps the constraints of an app that is spread into another', () => {
+    const app = appWith({ apply() {} }, { note: () => false });
+    const next = defineApp({ ...app, version: 2, mutations: {} });
+    expect(next.constraintsByTable).toEqual(app.constraintsByTable);
+  });
+});

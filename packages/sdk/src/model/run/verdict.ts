@@ -1,0 +1,24 @@
+/** Interprets the answers of an app's rules: `authorize`, checks and constraints. */
+import { explain } from '../../protocol/data/explain.js';
+import { OxbowError } from '../../protocol/index.js';
+import { Rejection } from '../define/rejection.js';
+import { mustBeDone } from '../values/synchronous.js';
+
+/** A thrown rejection counts like a returned one. Any other error is thrown again. */
+export function mustBeRejection(thrown: unknown): Rejection {
+  if (thrown instanceof Rejection) return thrown;
+  throw thrown;
+}
+
+/**
+ * Returns undefined if the rule has accepted. Any other answer, such as a promise, is an error,
+ * because it would otherwise count as `true`. Errors: `bad-mutation`.
+ */
+export function refusalIn(verdict: true | Rejection, rule: string): Rejection | undefined {
+  if (verdict === true) return undefined;
+  if (verdict instanceof Rejection) return verdict;
+  mustBeDone(verdict);
+  throw misbehaved(explain(() => `${rule} must return true, false or reject(…)`));
+}
+
+export const misbehaved = (what: string): OxbowError => new OxbowError('bad-mutation', `${what}.`);
