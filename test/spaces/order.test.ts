@@ -202,6 +202,85 @@ describe('an update whose predecessor is missing', () => {
   });
 });
 
+describe('updates whose records name each other in circles', () => {
+  /** Imports an update into `home`. It follows updates that are named as `space/replica/seq`. */
+  function importer(...spaces: string[]) {
+    const { server, ann } = scene(...spaces);
+    const maker = scene('a').ann.open('a');
+    maker.mutate('add', { id: 'c', by: 1 }, 2);
+    const [model] = maker.tentative as [Update];
+    const named = (name: string) => {
+      const [space = '', replica, seq] = name.split('/');
+      return { space: spaceOf(space), replica: replica as Update['id']['replica'], seq: Number(seq), at: model.at };
+    };
+    let lamport = model.lamport;
+    const bring = (name: string, ...follows: string[]): void => {
+      const { space, replica, seq } = named(name);
+      const order = { follows: follows.map(named) };
+      ann.open(space).receiveUpdates([{ ...model, id: { replica, seq }, lamport: ++lamport, rescued: true, order }]);
+    };
+    const pending = () => spaces.map((space) => ann.open(space).tentative.length);
+    return { server, ann, bring, pending };
+  }
+
+  it('wait only once, however many circles there are', () => {
+    const { server, ann, bring, pending } = importer('a', 'b');
+    for (let seq = 1; seq <= 30; seq++) {
+      bring(`a/phone/${seq}`, `b/phone/${seq}`);
+      bring(`b/phone/${seq}`, `a/phone/${seq}`);
+    }
+    ann.online();
+    pass(server, [ann], 8);
+    expect(pending()).toEqual([30, 30]);
+    pass(server, [ann], 6);
+    expect(pending()).toEqual([0, 0]);
+  });
+
+  it('go on although the server refuses one of the spaces for another reason than a right', () => {
+    const { server, ann, bring, pending } = importer('a', 'b');
+    bring('a/phone/1', 'b/phone/1');
+    bring('b/phone/1', 'a/phone/1');
+    ann.online();
+    settle(server, [ann]);
+    ann.loseLeader('b', 30_000);
+    pass(server, [ann], 14);
+    expect(pending()).toEqual([0, 1]);
+    pass(server, [ann], 20);
+    expect(pending()).toEqual([0, 0]);
+  });
+
+  it('still wait for a predecessor that is not part of the circle', () => {
+    const { server, ann, bring, pending } = importer('a', 'b', 'c');
+    bring('c/phone/1', 'lost/phone/1');
+    bring('c/phone/2', 'lost-too/phone/1');
+    bring('a/phone/1', 'b/phone/1', 'c/phone/2');
+    bring('b/phone/1', 'a/phone/1', 'c/phone/2');
+    ann.online();
+    const commits = () => ['a', 'b', 'c'].map((space) => server.store.stored(spaceOf(space))?.entries.length);
+    for (let second = 0; second < 60 && commits()[2] !== 3; second++) {
+      expect(commits().slice(0, 2)).toEqual([1, 1]);
+      pass(server, [ann], 1);
+    }
+    pass(server, [ann], 14);
+    expect(pending()).toEqual([0, 0, 0]);
+  });
+
+  it('do not let the update of another replica go first, which only waits behind the circle', () => {
+    const { server, ann, bring, pending } = importer('a', 'b');
+    bring('a/phone/1', 'b/phone/1');
+    bring('b/phone/1', 'a/phone/1');
+    bring('a/laptop/1', 'b/phone/1');
+    bring('b/laptop/1', 'a/phone/1');
+    const frames = vi.spyOn(server.machine, 'frame');
+    ann.online();
+    pass(server, [ann], 14);
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame))
+      .flatMap((one) => (one.kind === 'updates' ? one.updates : []));
+    expect(sent[0]?.id.replica).toBe('phone');
+    expect(pending()).toEqual([0, 0]);
+  });
+});
+
 describe('a user who has lost the right to a space in which an update waits', () => {
   function removed() {
     const { server, ann, allow } = scene('home', 'team');

@@ -1,17 +1,19 @@
 /**
- * Bounds how long the updates of a space wait for updates of peers that may never reach the server.
- * All of them share one allowance, because a peer could otherwise hold up each of them in turn.
+ * Bounds how long the updates of a space wait for predecessors that may never reach the server. All
+ * of them share one allowance, because otherwise each of them could be held up in turn.
  */
-import { reconnectMsMax } from '../../../protocol/data/limits.js';
 import type { SpaceId } from '../../../protocol/index.js';
 
-/** Within this time, an author who is online has connected again, and brings the update. */
-const PATIENCE_MS = reconnectMsMax;
 /** The server refuses a waiting update more often than this, so longer pauses were offline. */
 const PAUSE_MAX_MS = 6_000;
 
 export class Patience {
+  readonly #allowanceMs: number;
   readonly #spent = new Map<SpaceId, { readonly ms: number; readonly untilMs: number }>();
+
+  constructor(allowanceMs: number) {
+    this.#allowanceMs = allowanceMs;
+  }
 
   /** Call it each time that an update of the space waits in doubt. */
   spend(home: SpaceId, now: number): void {
@@ -20,7 +22,7 @@ export class Patience {
   }
 
   hasRunOut(home: SpaceId): boolean {
-    return (this.#spent.get(home)?.ms ?? 0) >= PATIENCE_MS;
+    return (this.#spent.get(home)?.ms ?? 0) >= this.#allowanceMs;
   }
 
   /** Gives the spaces in which nothing waits any more their whole allowance back. */

@@ -12,9 +12,10 @@
  * | waits in a space that the user may no longer use | overtakes it (overtaking.ts) |
  * | is neither here nor at the server | goes without it |
  * | is a peer's, and this device cannot bring it | goes without it (patience.ts) |
+ * | waits for the update itself, in a circle | goes without it (patience.ts) |
  */
 import type { Standing } from '../../../model/index.js';
-import { stallMs } from '../../../protocol/data/limits.js';
+import { reconnectMsMax, stallMs } from '../../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
 import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
@@ -32,13 +33,17 @@ import type { Predecessors } from './predecessors.js';
 const FORBIDDEN_MS = 5_000;
 /** Another tab, the disk or an import may still bring a predecessor. */
 const MISSING_MS = 10_000;
+/** Within this time, a peer who is online has connected again, and brings its own update. */
+const PEER_MS = reconnectMsMax;
+/** A circle ends by itself if the server has got one of its updates from another device. */
+const CIRCLE_MS = 10_000;
 /** How often to look again at updates that wait. */
 const LOOK_MS = 1_000;
 
 /** `waits`, `dropped`: the server need not be told of the predecessor. Else: what to tell it. */
 type Verdict = 'waits' | 'dropped' | Predecessor;
 
-/** Why the next update of a space is not sent. */
+/** Why the first waiting update of a space is not sent. */
 interface Blocked {
   readonly entry: LogEntry;
   readonly by: SpaceId;
@@ -55,15 +60,16 @@ export class SendOrder implements AuthorOrder {
   readonly #doubts = new WeakMap<LogEntry, number>();
   /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
   readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
-  readonly #patience = new Patience();
+  readonly #patience = new Patience(PEER_MS);
+  readonly #circlePatience = new Patience(CIRCLE_MS);
   /** Updates of peers for which an update has waited in vain. Later ones do not wait again. */
   readonly #abandoned = new WeakSet<LogEntry>();
   /** Spaces with updates whose predecessors only the server can find. */
   readonly #asking = new Set<SpaceId>();
   /** Updates that the server has refused, because it lacks a predecessor. */
   readonly #refused = new WeakSet<LogEntry>();
-  /** Updates that go first, because their predecessors wait for them. */
-  readonly #outOfCircle = new WeakSet<LogEntry>();
+  /** For an update, the predecessors that wait for it, and before which it therefore goes. */
+  readonly #goesBefore = new WeakMap<LogEntry, readonly LogEntry[]>();
   /** For a space, the last update of each other space for which its sent updates wait. */
   readonly #sentAfter = new Map<SpaceId, Map<SpaceId, LogEntry>>();
   /** The result of `awaitedOutcomes`, and the revision of the predecessors that it is for. */
@@ -78,8 +84,7 @@ export class SendOrder implements AuthorOrder {
     this.overtaking = new Overtaking(machine, {
       predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
       isForbidden: (space) => lacksRight(this.#refusalOf(space)),
-      isStuckBehind: (earlier, later) =>
-        this.#hasWaited(later.entry, MISSING_MS) && this.#isStuckBehind(earlier, later),
+      isStuckBehind: (earlier, later) => this.#isLastingCircle(earlier, later),
     });
   }
 
@@ -100,6 +105,7 @@ export class SendOrder implements AuthorOrder {
   /** `mustWait`: another reason to hold an update back. */
   delays(home: SpaceId, link: Sending, mustWait?: (update: Update) => boolean): Delays {
     this.#sentAfter.delete(home);
+    this.#blocked.delete(home);
     const toSend = (update: Update): Update | undefined => this.#toSend(home, update, link);
     return new DelayedUpdates(
       (update) => mustWait?.(update) === true || toSend(update) === undefined,
@@ -259,16 +265,22 @@ export class SendOrder implements AuthorOrder {
 
   /** True if an own update may go before an own predecessor that is here and was not sent. */
   #isInVain(placed: Placed, before: Placed): boolean {
-    // `overtaking` deals with a circle through a space that the server refuses.
-    const chain = this.#chainOf(placed.home);
-    const [first] = chain;
-    const isCircle = first?.unsent !== undefined &&
-      chain.every(({ by }) => this.#refusalOf(by) === undefined) &&
-      this.#isStuckBehind(
-        { home: first.by, entry: first.unsent }, { home: placed.home, entry: first.entry },
-      );
-    if (isCircle && this.#hasWaited(placed.entry, MISSING_MS)) this.#outOfCircle.add(placed.entry);
-    return this.#outOfCircle.has(placed.entry) || this.#mayOvertake(placed, before);
+    const passed = this.#goesBefore.get(placed.entry) ?? [];
+    if (passed.includes(before.entry)) return true;
+    // `overtaking` deals with a circle through a space to which the user has no right.
+    const spaces = [before.home, ...this.#chainOf(before.home).map(({ by }) => by)];
+    const isForbidden = spaces.some((space) => lacksRight(this.#refusalOf(space)));
+    if (isForbidden) return this.#mayOvertake(placed, before);
+    if (!this.#isLastingCircle(before, placed)) return false;
+    this.#goesBefore.set(placed.entry, [...passed, before.entry]);
+    return true;
+  }
+
+  /** True if the two wait for each other, and the space of `later` has waited long enough. */
+  #isLastingCircle(earlier: Placed, later: Placed): boolean {
+    if (!this.#isStuckBehind(earlier, later)) return false;
+    this.#circlePatience.spend(later.home, this.#machine.now);
+    return this.#circlePatience.hasRunOut(later.home);
   }
 
   #mayOvertake(placed: Placed, before: Placed): boolean {
@@ -293,7 +305,9 @@ export class SendOrder implements AuthorOrder {
     for (const home of this.#givenUp.keys()) {
       if (!this.#stateOf(home)?.layers.log.size) this.#givenUp.delete(home);
     }
-    this.#patience.renew((home) => (this.#stateOf(home)?.layers.log.size ?? 0) > 0);
+    const isWaiting = (home: SpaceId): boolean => (this.#stateOf(home)?.layers.log.size ?? 0) > 0;
+    this.#patience.renew(isWaiting);
+    this.#circlePatience.renew(isWaiting);
   }
 
   /** The server does not say which update it has refused. It is the next one of some replica. */
@@ -337,7 +351,10 @@ export class SendOrder implements AuthorOrder {
   }
 
   #waits({ home, entry }: Placed, by: SpaceId, unsent?: LogEntry): 'waits' {
-    this.#blocked.set(home, { entry, by, unsent });
+    // The updates of several tabs wait side by side. Only the first ones surely show a circle.
+    const first = this.#blocked.get(home)?.entry;
+    const isFirst = first === undefined || first.removed || entry.rank <= first.rank;
+    if (isFirst) this.#blocked.set(home, { entry, by, unsent });
     this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
     return 'waits';
   }
