@@ -54,6 +54,20 @@ test('a copy is not current if the app has fetched commits that the head lacks',
   expect([plan.stateOf(ROOMS), plan.next(0)]).toMatchObject(['stored', [{ need: 'rows' }]]);
 });
 
+test('a space that has left the list is not checked after a reconnect if another tab has fetched it', () => {
+  const { plan, tell } = current();
+  plan.setNames(new Set());
+  const rows = { history: 'h', csn: 6, at: 60 };
+  tell(undefined);
+  plan.watchBegan();
+  plan.storeCompared([[ROOMS, { rows, files: undefined }]]);
+  tell(rows);
+  expect(plan.next(0)).toEqual([]);
+
+  tell('absent');
+  expect(plan.next(0)).toMatchObject([{ need: 'check' }]);
+});
+
 test('a busy space that has left the list is checked ever more rarely, but at once when its right ends', () => {
   const { plan, tell } = current();
   plan.setNames(new Set());

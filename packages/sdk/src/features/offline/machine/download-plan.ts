@@ -334,7 +334,9 @@ export class DownloadPlan {
     const isBehind = this.#isBehind(space, entry, head);
     if (!entry.isListed) {
       const mayHaveRows = rows !== undefined || !entry.isAsked;
-      return mayHaveRows && head !== undefined && isBehind ? 'check' : undefined;
+      // Another tab may still have the space on its list, and have fetched this commit.
+      const isFetched = typeof head === 'object' && endsWith(this.#moved.get(space), head);
+      return mayHaveRows && head !== undefined && isBehind && !isFetched ? 'check' : undefined;
     }
     // Only an exchange takes a space that was ahead of the server off `replica.unfinished`.
     const wasAhead = entry.failure?.code === 'history-ahead';
