@@ -675,6 +675,37 @@ describe('tabs of one profile', () => {
     expect([receipt.stage, told.slice(-1)]).toEqual(['saved', [undefined]]);
   });
 
+  test('report an update that they could not save until it is saved, even after losing the disk', async () => {
+    const held: (() => void)[] = [];
+    let broken: unknown;
+    let isMended = false;
+    const { start, pass } = profile({ storage: memoryWith((store) => {
+      broken ??= store;
+      const write = store.write.bind(store);
+      store.write = (...asked) => {
+        if (isMended || !JSON.stringify(asked[0]).includes('bump')) write(...asked);
+        else if (store !== broken) held.push(() => write(...asked));
+        else asked[1](failed(new OxbowError('store-failed', 'The disk is broken.')));
+      };
+    }) });
+    const [first, second] = [await start(), await start()];
+    const space = await first.open();
+    first.host.goOffline();
+    const receipt = space.mutate('bump', { id: 'n' }, 1);
+    await pass(250);
+    expect(first.host.storage.failing?.code).toBe('store-failed');
+    for (let ms = 0; ms < 30_000 && first.host.isLeaderTab; ms += 250) await pass(250);
+    expect(second.host.isLeaderTab).toBe(true);
+    expect([receipt.stage, first.host.storage.failing?.code]).toEqual(['local', 'leader-tab-silent']);
+
+    const told: unknown[] = [];
+    first.host.machine.onHealthChange(() => told.push(first.host.storage.failing));
+    isMended = true;
+    for (const write of held.splice(0)) write();
+    await pass(2_000);
+    expect([receipt.stage, told.slice(-1)]).toEqual(['saved', [undefined]]);
+  });
+
   test('continue while the store does not answer, and lose or repeat nothing if it answers later', async () => {
     let held: (() => void)[] | undefined;
     const { start, settle, pass, server, storage } = profile({ storage: memoryWith((store) => {

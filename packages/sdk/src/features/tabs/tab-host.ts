@@ -97,7 +97,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #toldUnsynced = 0;
   /** What was reported when this tab could not take over the store. */
   #riseFailure: Stall | undefined;
-  /** What was overdue when this tab took over the disk. It stays so until it is really saved. */
+  /** What was overdue when this tab got or lost the disk. It stays so until it is really saved. */
   #overdueSaves: readonly string[] = [];
   #closing: ((error: OxbowError | undefined) => void) | undefined;
   /** The callback of `close` while this tab has the disk and saves the last changes. */
@@ -357,7 +357,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #fall(): void {
     this.#turn++;
     const { store } = this;
-    if (this.#tabs !== undefined) this.#toldUnsynced = this.unshared.unsynced;
+    if (this.#tabs !== undefined) {
+      this.#toldUnsynced = this.unshared.unsynced;
+      this.#overdueSaves = this.storage.failing ? this.#tabs.awaitedSaves : [];
+    }
     this.store = undefined;
     this.#isLeading = false;
     store?.close(() => undefined);
