@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Revocation } from '../../packages/sdk/src/protocol/index.js';
+import { STEPS } from '../spaces/world.js';
 import { World, type Member } from './world.js';
 
 describe('replicas without a server', () => {
@@ -249,6 +250,39 @@ describe('replicas without a server', () => {
     world.connect(ann, bob);
     expect([ann.open('team').csn, bob.total()]).toEqual([0, 1]);
     expect([ann, bob].map(({ peers }) => peers.list[0]?.why)).toEqual(['too-far-behind', 'too-far-behind']);
+  });
+
+  it('pass on a commit that came without a signature and waited for its part in another space', () => {
+    const world = new World();
+    const [ann, bob, cleo] = [world.member('ann'), world.member('bob'), world.member('cleo')];
+    bob.open('other');
+    bob.online();
+    world.settle();
+    bob.offline();
+    cleo.open('other');
+    cleo.open('team').mutate('setMoney', { other: 1 }, world.server.now);
+    cleo.online();
+    world.pass(5);
+
+    // The server answers for 'team' before it has certified Bob, and for 'other' only afterwards.
+    const { machine } = world.server;
+    const take = machine.frame.bind(machine);
+    let held: (() => void) | undefined;
+    const frames = vi.spyOn(machine, 'frame').mockImplementation((...asked) => {
+      if (asked[1].startsWith('{"kind":"open","space":"other"')) held = () => take(...asked);
+      else take(...asked);
+    });
+    bob.online();
+    while (STEPS.some((kind) => bob.step(kind)) || world.server.endTurn()) world.server.settle();
+    world.settle();
+    expect(bob.open('team').csn).toBe(0);
+    frames.mockRestore();
+    held?.();
+    world.settle();
+    bob.offline();
+    world.pass(5);
+    world.connect(ann, bob);
+    expect([bob.open('team').csn, ann.open('team').csn]).toEqual([1, 1]);
   });
 
   it('pass on commits to those who cannot reach the server', () => {

@@ -207,7 +207,7 @@ export class ServerLinks<A extends AppDefinition> {
       now < (asked.get(space)?.atMs ?? -Infinity) + ANSWER_MS);
   }
 
-  /** The space has got rows in place of commits. */
+  /** The space has got rows in place of commits, or commits without signatures. */
   askSignatures(space: SpaceId): void {
     for (const server of this.#servers.values()) {
       if (server.asked.has(space)) this.#askSignatures(server, space);

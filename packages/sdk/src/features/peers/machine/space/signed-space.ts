@@ -48,7 +48,10 @@ export class SignedSpace {
   readonly #dropped = new Map<ReplicaId, Pick<Update, 'id' | 'at'>>();
   /** The `notes` may have changed. The machine clears this when it has told the host. */
   hasNewNotes = false;
-  /** The rows were replaced. The machine clears this when it has asked for the last commits. */
+  /**
+   * The rows were replaced, or commits have come without signatures. The machine clears this when
+   * it has asked for the last commits.
+   */
   mayLackCommits = false;
 
   /** `meta`: the stored records of the space. `certificates` must have read them. */
@@ -121,7 +124,9 @@ export class SignedSpace {
     }
     if (history !== before.history) this.commits.forgetOtherHistory();
     const hasNewRows = ledger !== before.ledger;
-    this.mayLackCommits ||= hasNewRows;
+    // A server signs only once it has certified us, and its earlier commits may have waited for
+    // their parts in other spaces until after that.
+    this.mayLackCommits ||= hasNewRows || this.commits.signatureOf(before.csn + 1) === undefined;
     if (hasNewRows) this.commits.forgetBefore(kept.since(0)[0]?.entry.csn ?? csn + 1);
     else if (before.csn < erasedCsn) this.commits.forgetBefore(erasedCsn);
     this.left.committed(() => kept.since(isRestored ? 0 : before.csn).map(({ entry }) => entry));
