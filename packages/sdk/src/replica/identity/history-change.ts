@@ -21,7 +21,7 @@ import {
 } from '../outcomes/conflict.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import {
-  isLost, lastToReturn, priorAt, withinRoom, withoutRows, withPlace, type Committer,
+  isLost, lastToReturn, priorAt, timeUsAfter, withinRoom, withoutRows, withPlace, type Committer,
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
@@ -82,7 +82,7 @@ export class HistoryChange {
       }
       if (!entry.own) imported.set(entry.firstId.replica, entry.firstId.seq);
       if (isRecoveringHistory(next) && context.was === undefined) {
-        const us = (state.at + 1) * 1_000;
+        const us = timeUsAfter(state);
         const after = { ...context.spaces, [space]: last };
         const was = { history: realHistory(history), at: state.at, us, after, prior };
         context = { ...context, was };

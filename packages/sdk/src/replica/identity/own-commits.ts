@@ -51,6 +51,13 @@ export function priorAt(state: Committer, csn: number, replica?: string): PriorC
 
 export const timeUsOf = ({ timestampUs, at }: CommitEntry): number => timestampUs ?? at * 1_000;
 
+/**
+ * A time after all commits that are here. The date of the last one is not enough, because the
+ * timestamp of a commit over several partitions is chosen later than its date.
+ */
+export const timeUsAfter = ({ kept, csn, at }: Committer): number =>
+  Math.max((at + 1) * 1_000, (kept.at(csn)?.timestampUs ?? 0) + 1);
+
 export function withPlace(entry: CommitEntry, was: FormerPlace | undefined): CommitEntry {
   const { body } = entry;
   return body ? copyCommit(entry, { body: { ...body, context: { ...body.context, was } } }) : entry;

@@ -284,3 +284,15 @@ test('a conflict goes when downloaded rows show that a peer has brought its upda
   one.space.receiveBase(primary.base());
   expect(one.space.conflicts()).toEqual([]);
 });
+
+test('for a recovery, a pending update is placed after the timestamp of the last commit that it has seen', () => {
+  const one = new OneSpace(shelfApp);
+  // The partitions of an update agree on its timestamp some milliseconds after its date.
+  const seen = { ...putBy([1, 'bob', 1], item('1', 'a')), at: 10, timestampUs: 14_001 };
+  one.commit(seen);
+  one.mutate('put', item('2', 'a'));
+  one.write();
+  one.restart();
+  expect(one.space.receiveBase(new Primary(shelfApp, 'restored-recover').base()).kind).toBe('ok');
+  expect(one.space.tentative[0]?.context.was?.us).toBeGreaterThan(seen.timestampUs);
+});
