@@ -32,7 +32,8 @@ export function checkBlocks(truth: Truth, space: string): void {
   const charsAt = (csn: number): Char[] =>
     charsIn(rowsAfter(truth.entries.slice(0, csn)), RICH_TEXT, space) ?? charsFrom('0/000', FIRST_BLOCKS);
   for (const { csn, body, effects } of truth.present) {
-    if (body?.name !== 'write' || effects.length === 0) continue;
+    // An edit that was not applied may still write rows of the server, as in `.overtaken`.
+    if (body?.name !== 'write' || effects.every(({ table }) => table.startsWith('.'))) continue;
     // reason: the mutation has accepted these arguments.
     const edit = body.args as unknown as TextEdit;
     if (edit.text !== RICH_TEXT) continue;
