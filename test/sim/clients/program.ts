@@ -495,7 +495,8 @@ export class SimProgram implements Viewer, Customer {
     if (outcome.kind === 'rejected' || (body?.name !== 'add' && body?.name !== 'book')) return;
     // If a snapshot skips a commit, the update keeps the inverse that it had while it was pending.
     // That needs loaded rows, the outcome that was shown, and no earlier copy of the update.
-    const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined;
+    const mayGetRowsFirst = swarm.firstLoadChars !== undefined && body.context.csn === 0;
+    const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined || mayGetRowsFirst;
     const isForeseen = body.name === 'add' && body.context.csn > 0 && !body.formerly && !body.needs;
     if (mayGetBase && !(isForeseen && learnsOutcomes(swarm))) return;
     // The update may belong to version 2 of the app, and may have been settled while the program
@@ -503,7 +504,9 @@ export class SimProgram implements Viewer, Customer {
     if ((body.app ?? 1) > 1 && swarm.app.newer < 1) return;
     // Version 1 also cannot read rows that were migrated to version 2.
     const isOlders = this.version === 1 || entry.csn <= openedCsn;
-    if (isOlders && entry.csn >= truth.migratedCsn) return;
+    // After a snapshot with such rows, it cannot tell whether the commit came before the migration.
+    const olderCsn = this.version === 1 ? replica.head.csn : openedCsn;
+    if (isOlders && (mayGetBase ? olderCsn : entry.csn) >= truth.migratedCsn) return;
     throw new Violation('an applied update can be undone', `${key} at ${this.name}`);
   }
 
