@@ -1,5 +1,5 @@
 /** Checks the guarantees for programs that sync with each other, without a server. */
-import { updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { byReplica, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -125,6 +125,23 @@ export function checkWordsCountNothing(machine: ReplicaMachine, frame: string, d
 export function checkCarrierGoesOn(name: string, machine: ReplicaMachine): void {
   const space = machine.spaceIds.find((one) => machine.spaceRefusal(one)?.code === 'forbidden');
   if (space !== undefined) throw new Violation('no replica is refused for what it carries', `${name} in ${space}`);
+}
+
+/**
+ * True if a pending update names a replica that another program knows nothing of, because the rows
+ * came to it without the retired ones. Only a server can tell it which of their updates are new.
+ */
+export function namesRetiredReplica(
+  replicas: readonly SpaceReplica<typeof app>[], { entries }: Truth, activeMax: number,
+): boolean {
+  if (new Set(entries.map(({ id }) => id.replica)).size <= activeMax) return false;
+  const states = replicas.map(({ insides }) => insides.state);
+  return states.some((giver) => {
+    const isUnlisted = (replica: ReplicaId): boolean => giver.settledSeq(replica) > 0
+      && states.some((taker) => taker.csn === giver.csn && taker.knownSeq(replica) === 0);
+    return giver.layers.log.entries.some(({ update: { id, context } }) =>
+      isUnlisted(id.replica) || byReplica(context.vector).some(([replica]) => isUnlisted(replica)));
+  });
 }
 
 /** Call it when these programs have been connected for a while. */

@@ -20,12 +20,12 @@ import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25
 import { keyNamed, replicaWith } from '../../../packages/server/src/group/testing/test-certifier.js';
 import type { Truth } from '../checks/checkers.js';
 import { checkHealing } from '../checks/healing.js';
-import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
+import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks, namesRetiredReplica } from '../checks/mesh.js';
 import type { Pair } from '../checks/service.js';
 import { checkSilenceExplained } from '../checks/silence.js';
 import { SnapshotChecks } from '../checks/snapshot.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';
-import type { Setting } from '../setting.js';
+import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { deviceNamed, userOf } from '../world/network.js';
 import type { Turmoil } from '../world/turmoil.js';
@@ -303,9 +303,12 @@ export class Nearby {
       // The reasons say that only a server can help.
       const needsServer = neighbours.some(({ peers }) => peers.list.some(({ why }) => why === 'too-far-behind' || why === 'other-history'));
       if (needsServer || !ring.every((program) => still.includes(program))) return;
+      const shown = ring.flatMap(({ name, replicas }) => [...replicas].flatMap(([id, replica]) =>
+        (id === space ? { name, replica } : [])));
+      const { activeMax } = this.#setting.swarm.programs.runs;
+      if (namesRetiredReplica(shown.map(({ replica }) => replica), truthOf(this.#setting, space), activeMax)) return;
       this.#setting.world.trace(`${ring.length} programs have gathered`);
-      checkSameRows(ring.flatMap(({ name, replicas }) => [...replicas].flatMap(([id, replica]) =>
-        (id === space ? { name, replica } : []))));
+      checkSameRows(shown);
       if (this.#mesh.splitEveryMs !== undefined && ring.length === programs.length) this.#checkHealing(ring, space);
     };
   }
