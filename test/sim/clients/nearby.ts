@@ -64,6 +64,7 @@ export class Nearby {
   /** The keys of each program, by replica id. They outlast its crashes. */
   readonly #keys = new Map<string, Map<ReplicaId, SigningKey>>();
   readonly #neighbours = new Map<string, Neighbour>();
+  readonly #onceCertified = new Set<string>();
   readonly #liars = new Map<string, Liar>();
   readonly #splits: Splits;
   #newcomer: string | undefined;
@@ -176,6 +177,7 @@ export class Nearby {
     if (this.#random.chance(0.7)) peers.prepare(host.now());
     host.machine.onHealthChange(() => {
       if (this.#setting.swarm.sharing === undefined) checkCarrierGoesOn(process.name, host.machine);
+      if (peers.isCertified) this.#onceCertified.add(process.name);
       this.#tellTabs(process);
     });
   }
@@ -320,7 +322,9 @@ export class Nearby {
     for (const taker of honest) {
       const linked = [...taker.links.values()].map((end) => end.link.otherThan(end).of);
       for (const giver of honest.filter((one) => linked.includes(one))) {
-        checkSilenceExplained(giver, taker, this.#mesh.isMorning === true);
+        // A server that keeps crashing may never have been there for one of them.
+        const haveMetServer = [giver, taker].every(({ process }) => this.#onceCertified.has(process.name));
+        checkSilenceExplained(giver, taker, this.#mesh.isMorning === true && haveMetServer);
       }
     }
   }
