@@ -2,7 +2,9 @@
 import { v4 as uuid } from 'uuid';
 import { OxbowError } from '../../protocol/index.js';
 import { homeBatches } from './machine/homes.js';
-import { homeSpace, invitationId, isJoinableId, workspaceId } from './machine/spaces.js';
+import {
+  homeSpace, invitationId, isJoinableId, workspaceId, workspaceOf,
+} from './machine/spaces.js';
 
 /** A space of an app that has the mutation `Name`. `R` is its receipt. */
 interface SpaceWith<Name extends string, Args, R> {
@@ -23,13 +25,20 @@ export function foundWorkspace<R>(
 /**
  * Creates an invitation for one guest. `members` is the space `workspaceSpace(id)`. Put the
  * returned `code` in a link, after the `#`. The guest can accept it once the receipt is committed.
+ *
+ * Errors: `bad-argument`.
  */
 export function createInvitation<Role, R>(
   members: SpaceWith<'createInvitation', { id: string; role: Role }, R>, role: NoInfer<Role>,
 ): { code: string; receipt: R } {
+  const id = workspaceOf(members.id);
+  if (id === undefined) {
+    throw new OxbowError('bad-argument', `Cannot invite to '${members.id}'. Pass the space \`workspaceSpace(id)\`, ` +
+      'whose ID must consist of at most 64 letters, digits, `_` and `-`.');
+  }
   const secret = uuid();
   const receipt = members.mutate.createInvitation({ id: invitationId(secret), role });
-  return { code: `${members.id.slice(1, -1)}.${secret}`, receipt };
+  return { code: `${id}.${secret}`, receipt };
 }
 
 interface MemberList {

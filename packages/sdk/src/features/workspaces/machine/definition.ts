@@ -230,8 +230,10 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       if (tx.member.has(user)) return memberRight(roles, tx, user);
       // Strangers write here only from their homes. For anything else they get no answer, so that
       // an app can add its own readers with `??`.
-      if (!isMembersSpace || !isWorkspaceId(id) || mutationName === undefined) return undefined;
-      return workspace === undefined ? 'w' : invitations.guestRight(tx, space);
+      if (!isMembersSpace || mutationName === undefined) return undefined;
+      if (workspace !== undefined) return invitations.guestRight(tx, space);
+      // Only founding needs a derived id, so an imported workspace can keep the one that it had.
+      return isWorkspaceId(id) ? 'w' : undefined;
     },
   };
   Object.values({ ...tables, ...mutations }).forEach(builtIn);
