@@ -1,11 +1,13 @@
 /** The reader of `oxbow space import`, with files that were saved anew, cut, damaged or made up. */
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import * as fc from 'fast-check';
 import { beforeAll, expect, it } from 'vitest';
 import { withCount } from '../../packages/server/src/cli/import/counted-lines.js';
 import { readExport } from '../../packages/server/src/cli/import/export-file.js';
+import { MistakeList } from '../../packages/server/src/cli/import/mistake-list.js';
+import { Scratch } from '../../packages/server/src/cli/import/scratch.js';
 import { LINE_CHARS_MAX, textLines } from '../../packages/server/src/cli/import/text-lines.js';
 import { PageSite } from '../../packages/server/src/in-page/testing/page-site.js';
 import { readExportLine } from '../../packages/server/src/space/import/export-lines.js';
@@ -31,7 +33,21 @@ function read(file: string | Buffer, chunkBytes = 64 * 1024) {
   const bytes = Buffer.from(file);
   const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, at) =>
     bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes));
-  return readExport(textLines(chunks));
+  return spacesIn(chunks);
+}
+
+/** Leaves out where the lines are, which depends on how the file was saved. */
+async function spacesIn(chunks: Iterable<Buffer>) {
+  const scratch = new Scratch();
+  const mistakes = new MistakeList();
+  try {
+    const file = await readExport(textLines(chunks), { space: 'plain' as SpaceId, scratch, mistakes });
+    const spaces = [...file.spaces];
+    mistakes.mustBeEmpty();
+    return spaces.map((space) => ({ ...space, firstLine: 0, extent: [] }));
+  } finally {
+    scratch.close();
+  }
 }
 
 const refused = (error: unknown): undefined => {
@@ -56,8 +72,8 @@ it.each([1, 1_000])('an export that was written in chunks of %i is refused if it
   const chunks = PLAIN.repeat(2).match(new RegExp(`.{1,${size}}`, 'gsu')) ?? [];
   const text = (await Readable.from(withCount(Readable.from(chunks))).toArray()).join('');
   const lines = text.trimEnd().split('\n');
-  expect(await read(lines.toReversed().join('\n'))).toMatchObject([{ rows: 4 }]);
-  expect(await read(text + PLAIN + text)).toMatchObject([{ rows: 10 }]);
+  expect(await read(lines.toReversed().join('\n'))).toMatchObject([{ rows: 4, origin: 'exported' }]);
+  expect(await read(text + PLAIN + text)).toMatchObject([{ rows: 10, origin: 'mixed' }]);
   for (const lost of lines.keys()) {
     await expect(read(lines.toSpliced(lost, 1).join('\n'))).rejects.toThrow(lost === 3 ? 'cut off' : 'only 3 of its 4 lines');
   }
@@ -92,7 +108,7 @@ it('a line without end is refused before it fills the memory', async () => {
   function* endless(): Generator<Buffer> {
     for (;;) yield Buffer.alloc(LINE_CHARS_MAX / 2, 'x');
   }
-  await expect(readExport(textLines(endless()))).rejects.toThrow('longer than any row');
+  await expect(spacesIn(endless())).rejects.toThrow('longer than any row');
 });
 
 it('the file of a group with any bytes cut out or changed is refused, or means the same', async () => {
@@ -125,6 +141,17 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
       refused(error);
     }
   }), { numRuns: runs(100) });
+});
+
+it('lines that are sorted on disk come back in order, however many runs they fill', () => {
+  const line = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constant('ä😀'.repeat(20_000)));
+  fc.assert(fc.property(fc.array(line, { maxLength: 40, size: 'max' }), fc.integer({ min: 1, max: 50 }), (lines, runChars) => {
+    const scratch = new Scratch();
+    const sorter = scratch.sorter({ runChars, runsMerged: 3 });
+    for (const one of lines) sorter.add(one);
+    expect([...sorter.sorted()]).toEqual(lines.toSorted());
+    scratch.close();
+  }), { numRuns: runs(50) });
 });
 
 const SHAPE = tripApp().shapes.get('stay');

@@ -6,7 +6,7 @@ import { memory, server as serverAt } from '@oxbow/sdk/node';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import {
-  giveThrough, importFile, type Give, type ImportFlags,
+  giveThrough, importFile, type Give, type Imported, type ImportFlags,
 } from '../../packages/server/src/cli/import/import-file.js';
 import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
 import { createServer } from '../../packages/server/src/host/create-server.js';
@@ -49,9 +49,11 @@ const operate = (path: string, method = 'GET') => fetch(
 const namesThere = async () => (await operate('spaces')).text();
 const roomsIn = async (space: string) => (await deviceOf('reader')).read([space], (tx) => tx.in(space).room.all(), WAIT);
 
-function load(text: string, space?: string, flags: ImportFlags = {}, through = give) {
+async function load(text: string, space?: string, flags: ImportFlags = {}, through = give) {
   writeFileSync(join(folder, 'file'), text);
-  return importFile(join(folder, 'file'), { ...flags, space: space as SpaceId | undefined }, through);
+  const imported: Imported[] = [];
+  await importFile(join(folder, 'file'), { ...flags, space: space as SpaceId | undefined }, through, (one) => imported.push(one));
+  return imported;
 }
 
 const rooms = (count: number, guest: unknown = 'ann'): string => Array.from({ length: count }, (_, id) =>
@@ -94,7 +96,7 @@ it('an import that is stopped keeps its space closed, also after a restart, and 
   const taken: number[] = [];
   const stopping: Give = async (space, order) => {
     const progress = await give(space, order);
-    if (order.step === 'take' && taken.push(order.from) === 1) throw new Error('killed');
+    if (order.step === 'put' && taken.push(order.from) === 1) throw new Error('killed');
     return progress;
   };
   await expect(load(rooms(1_100), 'large', {}, stopping)).rejects.toThrow('killed');

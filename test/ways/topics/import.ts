@@ -1,4 +1,4 @@
-/** A group without a server moves to this one, and a space is copied with `space export`. */
+/** A group without a server moves to this one, a space is copied, and a team brings its rows. */
 import { writeFileSync } from 'node:fs';
 import { memory } from '@oxbow/sdk';
 import { expect, it, onTestFinished } from 'vitest';
@@ -33,5 +33,17 @@ export function importing(site: Site): void {
     await site.must('space', 'import', rows, '--space', copy, ...door);
     expect(await titlesIn(ann, copy)).toEqual(['final']);
     await site.agree();
+  });
+
+  it('one file fills many spaces', async () => {
+    const spaces = ['a', 'b', 'c', 'd', 'e'].map((name) => site.own(`filled-${name}`));
+    const lines = spaces.map((space) => JSON.stringify({ space, table: 'card', row: { id: 'a', title: space } }));
+    const file = site.path(site.own('many'));
+    writeFileSync(file, lines.join('\n'));
+    const door = site.door(site.nodes.numbers.at(-1));
+    expect(await site.must('space', 'import', file, '--dry-run', ...door)).toContain('5 rows would be imported');
+    expect(await site.must('space', 'import', file, ...door)).toContain('5 rows imported into 5 spaces');
+    const ann = await site.device('ann');
+    for (const space of spaces) expect(await titlesIn(ann, space)).toEqual([space]);
   });
 }

@@ -8,6 +8,7 @@ export { validateStored } from './values/unknown-values.js';
 export type { Reference, TableConstraints } from './define/constraints.js';
 export { lacksServerRules } from './define/server-rules.js';
 export { hasValue } from './run/constraints.js';
+export { fieldsDroppedBy, putAlone } from './rows/put-alone.js';
 export { withRows } from './rows/with-rows.js';
 export { jobNames } from './run/transact.js';
 export { acceptResult, isAboutForm, isBuiltIn, runSteps } from './define/form.js';

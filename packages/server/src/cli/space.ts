@@ -85,12 +85,13 @@ export function spaceCommand(): Command {
     .addOption(folderOption('OXBOW_EXPORT_FILES', 'also saves the files that the rows name, in this folder'))
     .action((name: string, flags: SpaceFlags) => exportSpace(mustName(name), flags)));
   command.addCommand(ofNode(new Command('import'))
-    .description('Loads a file of `group.export()` or `oxbow space export`. It overwrites nothing, and may be repeated.')
+    .description('Loads rows that you have converted, or a file of `oxbow space export` or `group.export()`. It overwrites nothing, and may be repeated.')
     .argument('<file>', 'the file')
-    .option('--space <name>', 'the space to fill with a file of `oxbow space export`')
-    .option('--app-version <n>', 'the version of the app that wrote such a file (default: what the file says, or that of the server)')
-    .addOption(new Option('--dates <as>', 'what texts like dates are, if neither such a file nor a schema says it').choices(['dates', 'text']))
-    .option('--unchecked', 'takes the rows of such a file even if they do not fit their schemas')
+    .option('--space <name>', 'the space to fill, if the lines of the file name none')
+    .option('--dry-run', 'checks the whole file against the server, and writes nothing')
+    .option('--app-version <n>', 'the version of the app that wrote the rows (default: what the file says, or that of the server)')
+    .addOption(new Option('--dates <as>', 'what texts like dates are, if neither the file nor a schema says it').choices(['dates', 'text']))
+    .option('--unchecked', 'takes the rows as they are, even if they do not fit their schemas')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')
     .action((path: string, flags: SpaceImportFlags) => importSpaces(path, flags)));
   command.addCommand(ofNode(new Command('rewind'))
@@ -229,17 +230,25 @@ async function exportRows(
 async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void> {
   const { space: name, appVersion } = flags;
   const node = await runningNode(flags);
-  const imported = await importFile(path, {
+  const given = {
     ...flags, space: name === undefined ? undefined : mustName(name),
     appVersion: appVersion === undefined ? undefined : mustVersion(appVersion),
-  }, giveThrough(node));
-  if (imported.length === 0) say('The group has no spaces, so there is nothing to import.');
-  for (const { space, rows, wasThere, namesFiles } of imported) {
-    say(wasThere ? `'${space}' was imported before, and stays as it is.` : `'${space}': ${rows} rows imported.`);
-    if (!namesFiles || wasThere) continue;
+  };
+  const imported = flags.dryRun === true ? 'would be imported' : 'imported';
+  const total = { spaces: 0, filled: 0, rows: 0 };
+  await importFile(path, given, giveThrough(node), ({ space, rows, wasThere, namesFiles }) => {
+    total.spaces += 1;
+    if (wasThere) return say(`'${space}' was imported before, and stays as it is.`);
+    total.filled += 1;
+    total.rows += rows;
+    say(`'${space}': ${rows} rows ${imported}.`);
+    if (!namesFiles) return;
     process.exitCode = EXIT_CAREFUL;
     complain(`CAREFUL: rows of '${space}' name files. An import brings none of their bytes.`);
-  }
+  });
+  if (total.spaces === 0) say('The group has no spaces, so there is nothing to import.');
+  if (total.spaces > 1) say(`In all, ${total.rows} rows ${imported} into ${total.filled} spaces.`);
+  if (flags.dryRun === true) say('The file has no mistakes. Nothing was written, because this is a dry run.');
 }
 
 async function rewindSpaces(names: string[], flags: SpaceFlags & { at: string }): Promise<void> {

@@ -1,115 +1,239 @@
 /**
- * Reads a file for `oxbow space import` (space/import/export-lines.ts), and checks that it is
- * whole. Only the characters of shared texts stay in memory, to find the files that they name, so
- * the command reads the file once for each of its steps.
+ * Reads a file for `oxbow space import` (space/import/export-lines.ts), checks that it is whole,
+ * and sorts its lines by space. The file is read only once, and all later steps use that sorted
+ * copy on disk. Only the shared texts of one space stay in memory, to find the files they name.
  */
 import { createHash } from 'node:crypto';
 import { IdsInTexts } from '@oxbow/sdk/internal';
 import { FORM_TABLE, formIn } from '@oxbow/sdk/model';
-import { fileIdsIn, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { fileIdsIn, invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
+import { BadLine, badLine } from '../../space/import/bad-line.js';
 import {
-  badLine, canonical, readExportLine, type ExportLine, type RowItem,
+  canonical, readExportLine, type ExportLine, type RowItem,
 } from '../../space/import/export-lines.js';
+import type { Origin } from '../../space/import/plain-rows.js';
+import type { MistakeList } from './mistake-list.js';
+import { sortable, type Extent, type Scratch, type ScratchList } from './scratch.js';
 
-export interface ExportedSpace {
-  /** Undefined: the file is of `oxbow space export`, which does not name its space. */
-  readonly space: SpaceId | undefined;
+export interface SpaceInFile {
+  readonly space: SpaceId;
   /** See `ImportOrder`. */
   readonly id: string;
-  readonly app: string | undefined;
   readonly version: number | undefined;
   readonly statedVersion: number | undefined;
   readonly outcomesSince: number;
+  readonly origin: Origin;
   /** The number of its rows and lines of the ledger. */
   readonly items: number;
   /** The number of rows in the app's tables. */
   readonly rows: number;
   readonly namesFiles: boolean;
+  readonly firstLine: number;
+  /** Where its items are in the sorted copy. */
+  readonly extent: Extent;
 }
 
-/** Gets each row and each line of the ledger, with the position of its space in the file. */
-export type TakeItem = (space: number, line: NumberedLine) => Promise<void> | void;
+export interface SortedFile {
+  /** Only the export of a group names its app. */
+  readonly app: string | undefined;
+  /** The spaces in the order of their names. It can be iterated once. */
+  readonly spaces: Iterable<SpaceInFile>;
+  /** The rows and the lines of the ledger, in the order of the file. */
+  itemsOf(space: SpaceInFile): Iterable<NumberedLine>;
+}
 
-const SPACES_MAX = 10_000;
+export interface ReadingParts {
+  /** The space of the lines that name none. */
+  readonly space?: SpaceId | undefined;
+  readonly scratch: Scratch;
+  /** Gets the bad lines of a plain file, which are left out. */
+  readonly mistakes: MistakeList;
+}
 
-/** Errors: `import-invalid`, and those of `take`. */
+/** Errors: `import-invalid`, `config-invalid`. */
 export async function readExport(
-  lines: AsyncIterable<NumberedLine>, take: TakeItem = () => undefined,
-): Promise<readonly ExportedSpace[]> {
-  const file = new FileReading();
+  lines: AsyncIterable<NumberedLine>, { space: named, scratch, mistakes }: ReadingParts,
+): Promise<SortedFile> {
+  const file = new FileReading(named);
+  const sorter = scratch.sorter();
   for await (const [number, text] of lines) {
-    const line = readExportLine(text, number);
-    if (file.isEnded) throw misplaced(number);
-    if (line.kind === 'end') {
-      file.onEnd(line.sha256, number);
-      continue;
-    }
-    const hashed = canonical(text);
-    file.checksum.update(hashed);
-    if (line.kind === 'head') {
-      file.onHead(line.app, number);
-    } else if (line.kind === 'space') {
-      file.onSpace(line, number);
-    } else {
-      const position = file.onItem(line, hashed, number);
-      await take(position, [number, hashed.trimEnd()]);
+    try {
+      const line = file.take(text, number);
+      // A name has no blanks, and a blank sorts before all of its characters.
+      if (line !== undefined) sorter.add(`${line.space} ${sortable(number)} ${line.text}`);
+    } catch (error) {
+      // A group's file has a checksum, so it cannot be corrected line by line.
+      if (file.app !== undefined || !(error instanceof BadLine)) throw error;
+      mistakes.add(error.mistake);
     }
   }
-  return file.finish();
+  file.mustBeWhole();
+  const copy = scratch.list();
+  return {
+    app: file.app,
+    spaces: spacesIn(sorter.sorted(), copy, mistakes),
+    *itemsOf({ extent }) {
+      for (const line of copy.lines(extent)) yield numberedLineIn(line);
+    },
+  };
 }
 
-type LineOf<Kind> = Extract<ExportLine, { readonly kind: Kind }>;
+function numberedLineIn(line: string): NumberedLine {
+  const blank = line.indexOf(' ');
+  return [Number(line.slice(0, blank)), line.slice(blank + 1)];
+}
 
 /**
- * What the lines so far have said. The export of a group has a head, its spaces and an end. A plain
- * export, which `oxbow space export` writes, has only the rows of one space.
+ * Finds the space of each line. The export of a group has a head, its spaces and an end, whereas a
+ * plain file has only rows.
  */
 class FileReading {
-  readonly checksum = createHash('sha256');
-  readonly #spaces: SpaceReading[] = [];
-  /** Only the export of a group names its app. */
-  #app: string | undefined;
+  app: string | undefined;
+  readonly #named: SpaceId | undefined;
+  readonly #checksum = createHash('sha256');
+  /** The space that the file of a group has named last. */
+  #present: SpaceId | undefined;
+  #lines = 0;
   #isEnded = false;
+  readonly #plainRows = { withSpace: 0, without: 0 };
+
+  constructor(named: SpaceId | undefined) {
+    this.#named = named;
+  }
+
+  /** Returns the line as it is hashed, if it belongs to a space. */
+  take(given: string, number: number): { space: SpaceId; text: string } | undefined {
+    this.#lines += 1;
+    const line = readExportLine(given, number);
+    if (this.#isEnded) throw misplaced(number);
+    if (line.kind === 'end') return this.#onEnd(line.sha256, number);
+    const hashed = canonical(given);
+    if (line.kind === 'head') {
+      if (this.#lines > 1) throw misplaced(number);
+      this.app = line.app;
+      this.#checksum.update(hashed);
+      return undefined;
+    }
+    const text = hashed.trimEnd();
+    if (this.app === undefined) return { space: this.#spaceOfPlain(line, number), text };
+    this.#checksum.update(hashed);
+    if (line.kind === 'space') this.#present = line.space;
+    const isPlain = line.kind === 'row' && (line.key === undefined || line.space !== undefined);
+    if (isPlain || this.#present === undefined) throw misplaced(number);
+    return { space: this.#present, text };
+  }
+
+  #spaceOfPlain(line: ExportLine, number: number): SpaceId {
+    if (line.kind !== 'row') throw misplaced(number);
+    if (line.key !== undefined) {
+      throw badLine(number, 'has a `key`, which only the file of a group may have. Move it into `row`.');
+    }
+    if (line.space !== undefined && this.#named !== undefined) {
+      throw new OxbowError('config-invalid', `Line ${number} names its space. Leave out --space, and name the space on every line.`);
+    }
+    this.#plainRows[line.space === undefined ? 'without' : 'withSpace'] += 1;
+    const space = line.space ?? this.#named;
+    if (space === undefined) throw badLine(number, 'does not name its space, as other lines do. Add `space` to it.');
+    return space;
+  }
+
+  #onEnd(sha256: string, number: number): undefined {
+    if (this.app === undefined) throw misplaced(number);
+    if (sha256 !== this.#checksum.digest('hex')) {
+      throw invalid('The file does not match its checksum: it is damaged, or was edited. Use it as it was exported.');
+    }
+    this.#isEnded = true;
+  }
+
+  mustBeWhole(): void {
+    if (this.#lines === 0) throw invalid('The file is empty. Copy or export it again.');
+    if (this.app !== undefined && !this.#isEnded) {
+      throw invalid('The file is cut off: its last line is missing. Copy or export it again.');
+    }
+    const { withSpace, without } = this.#plainRows;
+    if (this.#named === undefined && withSpace === 0 && without > 0) {
+      throw new OxbowError('config-invalid', 'The file does not name its space. Give --space, or add `space` to each line.');
+    }
+  }
+}
+
+/** Returns each space once its items are in `copy`. */
+function* spacesIn(
+  sorted: Iterable<string>, copy: ScratchList, mistakes: MistakeList,
+): Generator<SpaceInFile> {
+  let reading: SpaceReading | undefined;
+  for (const line of sorted) {
+    const blank = line.indexOf(' ');
+    // reason: `readExport` has put the name of a space there.
+    const space = line.slice(0, blank) as SpaceId;
+    const numbered = numberedLineIn(line.slice(blank + 1));
+    if (reading?.space !== space) {
+      if (reading !== undefined) yield reading.finish();
+      reading = new SpaceReading(space, numbered[0], copy, mistakes);
+    }
+    reading.take(numbered);
+  }
+  if (reading !== undefined) yield reading.finish();
+}
+
+/** What the lines of one space say about it. */
+class SpaceReading {
+  readonly space: SpaceId;
+  readonly #firstLine: number;
+  readonly #copy: ScratchList;
+  readonly #from: number;
+  readonly #mistakes: MistakeList;
+  readonly #hash = createHash('sha256');
+  readonly #texts = new IdsInTexts();
+  readonly #facts = { outcomesSince: 0, items: 0, rows: 0, namesFiles: false };
+  /** Only in the file of a group. */
+  #version: number | undefined;
   #statedVersion: number | undefined;
   /** Several plain exports may have been joined, or their lines sorted, so these are sums. */
   readonly #counted = { unended: 0, lines: 0 };
 
-  get isEnded(): boolean {
-    return this.#isEnded;
+  constructor(space: SpaceId, firstLine: number, copy: ScratchList, mistakes: MistakeList) {
+    this.space = space;
+    this.#firstLine = firstLine;
+    this.#copy = copy;
+    this.#from = copy.end();
+    this.#mistakes = mistakes;
   }
 
-  onHead(app: string, number: number): void {
-    if (this.#app !== undefined || this.#spaces.length > 0) throw misplaced(number);
-    this.#app = app;
+  take([number, text]: NumberedLine): void {
+    const line = readExportLine(text, number);
+    if (line.kind === 'space') {
+      if (number !== this.#firstLine) throw misplaced(number);
+      this.#version = 1;
+      this.#facts.outcomesSince = line.outcomesSince;
+      return;
+    }
+    invariant(line.kind === 'row' || line.kind === 'ledger', 'a head or an end is in no space');
+    this.#copy.add(`${number} ${text}`);
+    this.#hash.update(`${text}\n`);
+    this.#facts.items += 1;
+    if (line.kind === 'row') this.#onRow(line, text, number);
   }
 
-  onSpace(line: LineOf<'space'>, number: number): void {
-    const app = this.#app;
-    const isTwice = this.#spaces.some(({ facts }) => facts.space === line.space);
-    if (app === undefined || isTwice || this.#spaces.length === SPACES_MAX) throw misplaced(number);
-    this.#spaces.push(reading({ ...line, app, version: 1 }));
-  }
-
-  /** Returns the position of the item's space in the file. */
-  onItem(line: LineOf<'row' | 'ledger'>, hashed: string, number: number): number {
-    const isPlain = line.kind === 'row' && line.key === undefined;
-    if (isPlain !== (this.#app === undefined)) throw misplaced(number);
-    if (isPlain) this.#onPlainRow(line, number);
-    const space = this.#spaces.at(-1);
-    if (space === undefined) throw misplaced(number);
-    space.hash.update(hashed);
-    space.facts.items += 1;
-    if (line.kind === 'row') noteRow(space, line, hashed);
-    return this.#spaces.length - 1;
+  #onRow(line: RowItem, text: string, number: number): void {
+    const facts = this.#facts;
+    if (line.key === undefined) this.#onPlainRow(line, number);
+    if (!line.table.startsWith('.')) {
+      facts.rows += 1;
+      facts.namesFiles ||= [...fileIdsIn(text)].length > 0;
+      if (!facts.namesFiles) this.#texts.add(line.table, line.row);
+    } else if (line.table === FORM_TABLE && line.key !== undefined) {
+      this.#version = formIn([{ ...line, key: '' }])?.version ?? this.#version;
+    }
   }
 
   /** A plain export has no other lines, so its rows carry the version and the count. */
   #onPlainRow({ appVersion, isFirst, lines }: RowItem, number: number): void {
-    if (this.#spaces.length === 0) this.#spaces.push(reading(PLAIN));
     this.#statedVersion ??= appVersion;
     if (appVersion !== undefined && appVersion !== this.#statedVersion) {
-      throw badLine(number, 'begins rows of another version of the app. Open both spaces, and export them again.');
+      const what = 'begins rows of another version of the app. Open both spaces, and export them again.';
+      this.#mistakes.add(badLine(number, what).mistake);
     }
     if (isFirst) this.#counted.unended += 1;
     if (lines !== undefined) {
@@ -118,56 +242,34 @@ class FileReading {
     }
   }
 
-  onEnd(sha256: string, number: number): void {
-    if (this.#app === undefined) throw misplaced(number);
-    if (sha256 !== this.checksum.digest('hex')) throw changed();
-    this.#isEnded = true;
-  }
-
-  /** Checks that no line is missing, and returns the spaces of the file. */
-  finish(): readonly ExportedSpace[] {
-    const isOfGroup = this.#app !== undefined;
-    if (isOfGroup && !this.#isEnded) throw invalid('The file is cut off: its last line is missing. Copy or export it again.');
-    if (!isOfGroup && this.#spaces.length === 0) throw invalid('The file is empty. Copy or export it again.');
+  finish(): SpaceInFile {
+    const { space } = this;
+    const { items, namesFiles } = this.#facts;
     const { unended, lines } = this.#counted;
-    const found = this.#spaces[0]?.facts.items ?? 0;
-    if (unended > 0) throw incomplete('The file is cut off: its last line is missing.');
-    if (found < lines) throw incomplete(`The file has only ${found} of its ${lines} lines.`);
-    return this.#spaces.map(({ facts, hash, texts }) => ({
-      ...facts, statedVersion: this.#statedVersion, id: hash.digest('hex'),
-      namesFiles: facts.namesFiles || texts.ids().length > 0,
-    }));
+    if (unended > 0) this.#lacksLines(`The export for '${space}' is cut off: its last line is missing.`);
+    else if (items < lines) this.#lacksLines(`The export for '${space}' has only ${items} of its ${lines} lines.`);
+    return {
+      ...this.#facts, space, id: this.#hash.digest('hex'), origin: this.#origin(),
+      version: this.#version, statedVersion: this.#statedVersion,
+      namesFiles: namesFiles || this.#texts.ids().length > 0,
+      firstLine: this.#firstLine, extent: [this.#from, this.#copy.end()],
+    };
+  }
+
+  #origin(): Origin {
+    const { unended, lines } = this.#counted;
+    const hasVersion = (this.#version ?? this.#statedVersion) !== undefined;
+    if (lines > 0 && this.#facts.items > lines) return 'mixed';
+    return hasVersion || lines > 0 || unended > 0 ? 'exported' : 'written';
+  }
+
+  #lacksLines(problem: string): void {
+    this.#mistakes.addOfSpace(this.#firstLine, invalid(`${problem} Copy or export it again. ` +
+      "If you have removed rows on purpose, remove the count too, as `jq -c 'del(.first, .lines)'` does."));
   }
 }
-
-function noteRow({ facts, texts }: SpaceReading, line: RowItem, hashed: string): void {
-  if (!line.table.startsWith('.')) {
-    facts.rows += 1;
-    facts.namesFiles ||= [...fileIdsIn(hashed)].length > 0;
-    if (!facts.namesFiles) texts.add(line.table, line.row);
-  } else if (line.table === FORM_TABLE) {
-    facts.version = formIn([{ ...line, key: '' }])?.version ?? facts.version;
-  }
-}
-
-type Start = Pick<ExportedSpace, 'space' | 'app' | 'version' | 'outcomesSince'>;
-type SpaceReading = ReturnType<typeof reading>;
-
-const PLAIN: Start = { space: undefined, app: undefined, version: undefined, outcomesSince: 0 };
-
-const reading = ({ space, app, version, outcomesSince }: Start) => ({
-  hash: createHash('sha256'),
-  texts: new IdsInTexts(),
-  facts: { space, app, version, outcomesSince, items: 0, rows: 0, namesFiles: false },
-});
 
 const invalid = (message: string): OxbowError => new OxbowError('import-invalid', message);
 
-const misplaced = (number: number): OxbowError => badLine(number, 'does not belong there. ' +
+const misplaced = (number: number): OxbowError => invalid(`Line ${number} does not belong there. ` +
   'Lines of the file were moved or removed, or two files were joined. Use it as it was exported.');
-
-const incomplete = (problem: string): OxbowError => invalid(`${problem} Copy or export it again. ` +
-  "If you have removed rows on purpose, remove the count too, as `jq -c 'del(.first, .lines)'` does.");
-
-const changed = (): OxbowError =>
-  invalid('The file does not match its checksum: it is damaged, or was edited. Use it as it was exported.');

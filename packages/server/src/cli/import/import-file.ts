@@ -1,18 +1,22 @@
 /**
- * `oxbow space import`: loads a file of `group.export()` or `oxbow space export` into a running
- * server. Nothing is written before the whole file and all its spaces have been checked. All spaces
- * stay closed until each has its rows, because the rights to one may lie in another. The spaces
- * record how far they are (space/import-mark.ts), so the command itself remembers nothing.
+ * `oxbow space import`: loads a file of rows into a running server. Nothing is written before the
+ * whole file and all its spaces have been checked. All spaces stay closed until each has its rows,
+ * because the rights to one may lie in another. The spaces record how far they are
+ * (space/import-mark.ts), so the command itself remembers nothing from one run to the next.
  */
-import { createReadStream, statSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { exactJson } from '@oxbow/sdk/internal';
 import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   IMPORT_CHARS_MAX, IMPORT_LINES_MAX,
   type ImportAnswer, type ImportOrder, type ImportProgress, type NumberedLine,
 } from '../../group/tasks/import-task.js';
 import { askNode, type NodeFlags } from '../asking/ask-node.js';
-import { readExport, type ExportedSpace } from './export-file.js';
+import { ClaimList } from './claim-list.js';
+import { readExport, type SortedFile, type SpaceInFile } from './export-file.js';
+import { MistakeList } from './mistake-list.js';
+import { Scratch, type ScratchList } from './scratch.js';
 import { textLines } from './text-lines.js';
 
 export interface ImportFlags extends Pick<ImportOrder, 'dates'> {
@@ -20,10 +24,10 @@ export interface ImportFlags extends Pick<ImportOrder, 'dates'> {
   readonly appVersion?: number | undefined;
   readonly unchecked?: boolean | undefined;
   readonly intoDeleted?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
 }
 
-export interface Imported extends Pick<ExportedSpace, 'rows' | 'namesFiles'> {
-  readonly space: SpaceId;
+export interface Imported extends Pick<SpaceInFile, 'space' | 'rows' | 'namesFiles'> {
   /** True: an earlier run had imported all of it. */
   readonly wasThere: boolean;
 }
@@ -31,97 +35,180 @@ export interface Imported extends Pick<ExportedSpace, 'rows' | 'namesFiles'> {
 /** Gives an order to the leader of a space. */
 export type Give = (space: SpaceId, order: ImportOrder) => Promise<ImportProgress>;
 
-interface Target {
-  readonly exported: ExportedSpace;
-  readonly space: SpaceId;
-  progress: ImportProgress;
+/** A space that has passed the check. */
+interface Target extends SpaceInFile, Imported {
+  /** How many of its items earlier runs have written. */
+  readonly taken: number;
 }
 
-/** Errors: `import-invalid`, `config-invalid`, and those of `give`. */
-export async function importFile(
-  path: string, flags: ImportFlags, give: Give,
-): Promise<readonly Imported[]> {
-  const targets = targetsOf(await readExport(linesIn(path)), flags);
-  const order = async (
-    target: Target, step: ImportOrder['step'], from = 0, lines: readonly NumberedLine[] = [],
-  ): Promise<void> => {
-    const { id, app, version = flags.appVersion, statedVersion, outcomesSince } = target.exported;
-    const { dates, unchecked: isUnchecked, intoDeleted: mayFillDeleted } = flags;
-    target.progress = await give(target.space, {
-      step, id, app, version, statedVersion, outcomesSince, from, lines,
-      dates, isUnchecked, mayFillDeleted,
-    });
-    const due = step === 'take' ? from + lines.length : 0;
-    if (target.progress.items < due || (step === 'end' && !target.progress.isEnded)) {
-      throw new OxbowError('space-importing', `'${target.space}' has lost a part of the import. Run the command again.`);
-    }
-  };
+/** Spaces whose orders arrive together share their writes to disk. */
+const SPACES_AT_ONCE = 32;
 
-  for (const target of targets) await order(target, 'check');
-  const open = targets.filter(({ progress }) => !progress.isEnded);
-  if (open.length > 0) {
-    await inParts(path, targets, (target, from, lines) => order(target, 'check', from, lines));
-    try {
-      for (const target of open) await order(target, 'begin');
-      await inParts(path, targets, (target, from, lines) => order(target, 'take', from, lines));
-      for (const target of open) await order(target, 'end', target.exported.items);
-    } catch (cause) {
-      if (!(cause instanceof OxbowError)) throw cause;
-      throw new OxbowError(cause.code, `${cause.message} ${UNFINISHED}`, { cause });
+/**
+ * Calls `onSpace` for each space once the import has succeeded, or would in a dry run. Errors:
+ * `import-invalid`, `config-invalid`, and those of `give`.
+ */
+export async function importFile(
+  path: string, flags: ImportFlags, give: Give, onSpace?: (imported: Imported) => void,
+): Promise<void> {
+  const scratch = new Scratch();
+  try {
+    const mistakes = new MistakeList();
+    const file = await readExport(textLines(bytesIn(path)), { ...flags, scratch, mistakes });
+    if (file.app !== undefined && (flags.space ?? flags.appVersion ?? flags.dates) !== undefined) {
+      throw new OxbowError('config-invalid', 'The file of a group has its names, versions and types. Leave out --space, --app-version and --dates.');
     }
+    const orders = new Orders(file, flags, give);
+
+    const claims = new ClaimList(scratch);
+    const checked = scratch.list();
+    await forEach(file.spaces, async (space) => {
+      const target = await orders.check(space, mistakes, claims);
+      if (target !== undefined) checked.add(JSON.stringify(target));
+    });
+    for (const mistake of claims.mistakes()) mistakes.add(mistake);
+    mistakes.mustBeEmpty();
+
+    if (flags.dryRun !== true) await write(checked, orders);
+    for (const target of targetsIn(checked)) onSpace?.(target);
+  } finally {
+    scratch.close();
   }
-  return targets.map((target) =>
-    ({ ...target.exported, space: target.space, wasThere: !open.includes(target) }));
+}
+
+async function write(checked: ScratchList, orders: Orders): Promise<void> {
+  try {
+    for (const step of ['begin', 'fill', 'end'] as const) {
+      await forEach(targetsIn(checked), async (target) => {
+        if (!target.wasThere) await orders[step](target);
+      });
+    }
+  } catch (cause) {
+    if (!(cause instanceof OxbowError)) throw cause;
+    throw new OxbowError(cause.code, `${cause.message} ${UNFINISHED}`, { cause });
+  }
 }
 
 const UNFINISHED = 'The import has begun: its spaces stay closed until the same command has ended it, or they are deleted.';
 
-function targetsOf(spaces: readonly ExportedSpace[], flags: ImportFlags): readonly Target[] {
-  const isOfGroup = spaces.every(({ space }) => space !== undefined);
-  const { space: named, appVersion, dates, unchecked } = flags;
-  if (isOfGroup && (named ?? appVersion ?? dates ?? unchecked) !== undefined) {
-    throw new OxbowError('config-invalid', 'The file of a group has its names, versions and types. Leave out --space, --app-version, --dates and --unchecked.');
+function* targetsIn(checked: ScratchList): Generator<Target> {
+  // reason: `importFile` writes each line as a `Target`.
+  for (const line of checked.lines()) yield exactJson(line) as Target;
+}
+
+/** Works on several items at once. After an error, it waits for those that have begun. */
+async function forEach<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
+  const queue = (function* () {
+    yield* items;
+  })();
+  // The workers share one generator, which the first loop that throws closes for all of them.
+  const results = await Promise.allSettled(Array.from({ length: SPACES_AT_ONCE }, async () => {
+    for (const item of queue) await work(item);
+  }));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+/** These are about one space, so the check goes on with the others. */
+const OF_ONE_SPACE = ['space-exists', 'space-deleted'];
+
+/** The steps that each space goes through (group/tasks/import-task.ts). */
+class Orders {
+  readonly #file: SortedFile;
+  readonly #flags: ImportFlags;
+  readonly #give: Give;
+
+  constructor(file: SortedFile, flags: ImportFlags, give: Give) {
+    this.#file = file;
+    this.#flags = flags;
+    this.#give = give;
   }
-  return spaces.map((exported) => {
-    const space = exported.space ?? named;
-    if (space !== undefined) return { exported, space, progress: { items: 0, isEnded: false } };
-    throw new OxbowError('config-invalid', 'A file of `oxbow space export` does not name its space. Give --space.');
-  });
+
+  /** Also checks the lines that an earlier run has written, because their claims count. */
+  async check(
+    space: SpaceInFile, mistakes: MistakeList, claims: ClaimList,
+  ): Promise<Target | undefined> {
+    let taken = 0;
+    try {
+      for (const { from, lines } of inParts(this.#file.itemsOf(space))) {
+        const { items, isEnded, findings } = await this.#order(space, 'check', from, lines);
+        if (isEnded) return { ...space, taken: items, wasThere: true };
+        if (findings === undefined) {
+          throw new OxbowError('nodes-outdated', `The leader of '${space.space}' is too old to check a whole file. Update all nodes first.`);
+        }
+        for (const mistake of findings.mistakes) mistakes.add(mistake);
+        for (const claim of findings.claims) claims.add(space.space, claim);
+        taken = items;
+      }
+    } catch (error) {
+      if (!(error instanceof OxbowError) || !OF_ONE_SPACE.includes(error.code)) throw error;
+      mistakes.addOfSpace(space.firstLine, error);
+      return undefined;
+    }
+    return { ...space, taken, wasThere: false };
+  }
+
+  async begin(target: Target): Promise<void> {
+    await this.#order(target, 'begin', 0, []);
+  }
+
+  async fill(target: Target): Promise<void> {
+    const step = target.origin === 'exported' ? 'take' : 'put';
+    let { taken } = target;
+    for (const { from, lines } of inParts(this.#file.itemsOf(target))) {
+      // The leader takes only as many lines as fit into one commit.
+      while (taken < from + lines.length) {
+        const { items } = await this.#order(target, step, taken, lines.slice(taken - from));
+        if (items <= taken) throw lostPart(target);
+        taken = items;
+      }
+    }
+  }
+
+  async end(target: Target): Promise<void> {
+    const { isEnded } = await this.#order(target, 'end', target.items, []);
+    if (!isEnded) throw lostPart(target);
+  }
+
+  #order(
+    space: SpaceInFile, step: ImportOrder['step'], from: number, lines: readonly NumberedLine[],
+  ): Promise<ImportProgress> {
+    const { appVersion, dates, unchecked: isUnchecked, intoDeleted: mayFillDeleted } = this.#flags;
+    const { id, version = appVersion, statedVersion, outcomesSince, origin } = space;
+    return this.#give(space.space, {
+      step, id, app: this.#file.app, version, statedVersion, outcomesSince, origin, from, lines,
+      dates, isUnchecked, mayFillDeleted, wantsFindings: true,
+    });
+  }
 }
 
-/** Calls `send` with the items that each space lacks, as many at a time as fit into one order. */
-async function inParts(
-  path: string, targets: readonly Target[],
-  send: (target: Target, from: number, lines: readonly NumberedLine[]) => Promise<void>,
-): Promise<void> {
-  let part = { at: 0, from: 0, chars: 0, lines: new Array<NumberedLine>() };
-  const flush = async (): Promise<void> => {
-    const { at, from, lines } = part;
-    const target = targets[at];
-    part = { at, from: from + lines.length, chars: 0, lines: [] };
-    if (target === undefined || target.progress.isEnded) return;
-    const had = Math.max(0, target.progress.items - from);
-    if (had < lines.length) await send(target, from + had, lines.slice(had));
-  };
-  const found = await readExport(linesIn(path), async (at, line) => {
-    const isFull = part.lines.length === IMPORT_LINES_MAX ||
-      part.chars + line[1].length > IMPORT_CHARS_MAX;
-    if (at !== part.at || isFull) await flush();
-    if (at !== part.at) part = { ...part, at, from: 0 };
+const lostPart = ({ space }: Target): OxbowError =>
+  new OxbowError('space-importing', `'${space}' has lost a part of the import. Run the command again.`);
+
+interface Part {
+  /** How many items come before `lines`. */
+  readonly from: number;
+  readonly lines: NumberedLine[];
+}
+
+/** Cuts the items into parts that fit into one order. A space without items has one empty part. */
+function* inParts(items: Iterable<NumberedLine>): Generator<Part> {
+  let part: Part = { from: 0, lines: [] };
+  let chars = 0;
+  for (const line of items) {
+    const { length } = part.lines;
+    chars += line[1].length;
+    if (length === IMPORT_LINES_MAX || (length > 0 && chars > IMPORT_CHARS_MAX)) {
+      yield part;
+      part = { from: part.from + length, lines: [] };
+      chars = line[1].length;
+    }
     part.lines.push(line);
-    part.chars += line[1].length;
-  });
-  const isSame = found.length === targets.length &&
-    found.every(({ id }, at) => id === targets[at]?.exported.id);
-  if (!isSame) throw new OxbowError('import-invalid', `'${path}' has changed while it was read.`);
-  await flush();
+  }
+  yield part;
 }
-
-const linesIn = (path: string): AsyncIterable<NumberedLine> => textLines(bytesIn(path));
 
 async function* bytesIn(path: string): AsyncGenerator<Uint8Array> {
   try {
-    if (!statSync(path).isFile()) throw new Error('it must be a file, because it is read several times');
     yield* createReadStream(path);
   } catch (cause) {
     throw new OxbowError('config-invalid', `Cannot read '${path}': ${errorMessage(cause)}.`, { cause });
@@ -130,6 +217,8 @@ async function* bytesIn(path: string): AsyncGenerator<Uint8Array> {
 
 /** These pass: a leader is elected, or the space moves. */
 const PASSING = ['not-leader', 'server-busy', 'server-starting'];
+/** What an older node answers if it doesn't know the address, or the step. */
+const UNKNOWN_ORDER = ['method-not-allowed', 'bad-request'];
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 250;
 
@@ -140,9 +229,8 @@ export const giveThrough = (node: NodeFlags): Give => async (space, order) => {
   for (;;) {
     const answer = await askNode<ImportAnswer>(node, { path, method: 'POST', body: order })
       .catch((cause: unknown) => {
-        // An older node takes only GET at addresses that it does not know.
-        if (!(cause instanceof OxbowError) || cause.code !== 'method-not-allowed') throw cause;
-        return { code: 'nodes-outdated', message: 'This node does not know imports. Update all nodes first.' };
+        if (!(cause instanceof OxbowError) || !UNKNOWN_ORDER.includes(cause.code)) throw cause;
+        return { code: 'nodes-outdated', message: 'This node does not know such imports. Update all nodes first.' };
       });
     if (!('code' in answer)) return answer;
     if (!PASSING.includes(answer.code) || performance.now() - since > PATIENCE_MS) {

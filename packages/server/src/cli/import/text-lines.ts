@@ -5,7 +5,7 @@
  */
 import { limits, OxbowError } from '@oxbow/sdk/protocol';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
-import { badLine } from '../../space/import/export-lines.js';
+import { badLine } from '../../space/import/bad-line.js';
 
 /** An escape takes six characters for one. */
 export const LINE_CHARS_MAX = 6 * limits.rowCharsMax + 1024 * 1024;

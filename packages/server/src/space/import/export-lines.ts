@@ -1,6 +1,7 @@
 /**
  * The lines of the two kinds of files that `oxbow space import` reads. Each line is a JSON object.
- * `oxbow space export` writes only rows (row-line.ts). `group.export()` writes:
+ * A plain file has only rows (row-line.ts). `oxbow space export` writes it, or a team does, and its
+ * lines may name their `space`. `group.export()` writes:
  *
  *     {"oxbow":"group-export","format":1,"app":"calendar"}
  *     {"space":"trip","outcomesSince":0}         for each space, followed by
@@ -13,14 +14,17 @@ import {
   decodeEffects, encodeEffects, errorMessage, isReplicaId, isSpaceId, limits, OxbowError, valueForm,
 } from '@oxbow/sdk/protocol';
 import type { KeyText, LedgerLine, Row, SpaceId } from '@oxbow/sdk/protocol';
+import { badLine } from './bad-line.js';
 
 export const GROUP_EXPORT = 'group-export';
 export const EXPORT_FORMAT = 1;
 
 export interface RowItem {
   readonly kind: 'row';
+  /** Set if a line of a plain file names its space. */
+  readonly space?: SpaceId;
   readonly table: string;
-  /** Undefined: the row is of `oxbow space export`, and the app says which field is its key. */
+  /** Undefined: the row is of a plain file, and the app says which field is its key. */
   readonly key: KeyText | undefined;
   readonly row: Row;
   /** False: the row may have lost its dates, bigints, sets and maps. */
@@ -44,12 +48,6 @@ export type ExportLine =
 /** A line as it is hashed. Programs may write JSON anew with other blanks and escapes. */
 export const canonical = (line: string): string => `${JSON.stringify(exactJson(line))}\n`;
 
-/** `what` completes "Line 7 …". */
-export const badLine = (number: number, what: string): OxbowError =>
-  new OxbowError('import-invalid', `Line ${number} ${what}`);
-
-const AGAIN = 'The file is cut off or was changed. Use it as it was exported, or export again.';
-
 /** Errors: `import-invalid`. */
 export function readExportLine(text: string, number: number): ExportLine {
   const fields = fieldsIn(text, number);
@@ -59,14 +57,14 @@ export function readExportLine(text: string, number: number): ExportLine {
     return { kind: 'head', app };
   }
   if (oxbow === GROUP_EXPORT && isCount(format) && format > EXPORT_FORMAT) {
-    throw badLine(number, 'says that a newer version of Oxbow has written the file. Update the server.');
+    throw new OxbowError('import-invalid', 'A newer version of Oxbow has written the file. Update the server.');
   }
   if (typeof table === 'string') return readRow(table, fields, number);
   if (isSpaceId(space) && isCount(outcomesSince)) return { kind: 'space', space, outcomesSince };
   if (typeof end === 'string') return { kind: 'end', sha256: end };
   const line = ledgerLineIn(fields);
   if (line !== undefined) return { kind: 'ledger', line };
-  throw badLine(number, 'is no line of `oxbow space export` or of `group.export()`. A row is {"table":…,"row":{…}}.');
+  throw badLine(number, 'has no text in `table`. Write a row as {"table":…,"row":{…}}.');
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -79,26 +77,30 @@ function fieldsIn(text: string, number: number): Fields {
     const isSpread = /^[[{]$/.test(text);
     throw badLine(number, isSpread
       ? 'begins JSON that goes on in further lines. Each object must be on one line, as `jq -c` writes it.'
-      : `is not JSON. ${AGAIN}`);
+      : 'is not JSON. Each line must be one JSON object. If the file is cut off, copy or export it again.');
   }
   if (!isFields(value)) throw badLine(number, 'is not a JSON object. Each row needs a line of its own.');
   try {
     // Bounds the depth for all code that walks the line.
     for (const field of Object.values(value)) valueForm(asRow(field));
   } catch (error) {
-    throw badLine(number, `has a value that no row can have: ${errorMessage(error)}`);
+    throw badLine(number, `has a value that no row can have: ${errorMessage(error)}`, 'value');
   }
   return value;
 }
 
 function readRow(table: string, fields: Fields, number: number): RowItem {
-  const { key, row, types, version, appVersion, first, lines, ...rest } = fields;
+  const { space, key, row, types, version, appVersion, first, lines, ...rest } = fields;
   const stray = Object.keys(rest).find((name) => name !== 'table');
   if (stray !== undefined) {
-    throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
+    throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`space\`, \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
   }
   if (!isFields(row) || !(key === undefined || typeof key === 'string')) {
-    throw badLine(number, `has no object in \`row\`, or no text in \`key\`. ${AGAIN}`);
+    throw badLine(number, 'has no object in `row`, or no text in `key`. Write a row as {"table":…,"row":{…}}.');
+  }
+  if (space !== undefined && !isSpaceId(space)) {
+    throw badLine(number, `has ${JSON.stringify(space).slice(0, 140)} in \`space\`, which is not a valid space name. ` +
+      'Use a text of 1 to 128 printable ASCII characters without blanks.', 'space');
   }
   if (types !== undefined && !applyTypes(row, types)) {
     throw badLine(number, 'has `types` that do not fit its row. If you have changed the row, change them, too. A date needs its zone, as in 2030-01-31T12:00:00Z.');
@@ -106,7 +108,7 @@ function readRow(table: string, fields: Fields, number: number): RowItem {
   mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
   const hasTypes = types !== undefined || key !== undefined;
   const item: RowItem = {
-    kind: 'row', table, key, row: asRow(row), hasTypes,
+    kind: 'row', table, key, row: asRow(row), hasTypes, ...(space !== undefined && { space }),
     ...(first === true && { isFirst: true }), ...(isCount(lines) && { lines }),
   };
   if (item.isFirst !== first || item.lines !== lines) {
@@ -128,7 +130,7 @@ function mustNotRound(text: string, number: number): void {
       (!Number.isFinite(Number(found)) || BigInt(Number(found)) !== BigInt(found)));
   if (rounded === undefined) return;
   throw badLine(number, `has the integer ${rounded.slice(0, 40)}, which a number cannot hold exactly. Put it in quotes: ` +
-    'it is then a text, or a bigint if the schema or `types` says so.');
+    'it is then a text, or a bigint if the schema or `types` says so.', 'integer');
 }
 
 /** Checks the row as every reader of its commit will. Errors: `import-invalid`. */
@@ -142,7 +144,7 @@ export function mustBeStorable(
     return text.length;
   } catch (error) {
     const cause = error instanceof OxbowError ? error.cause ?? error : error;
-    throw badLine(number, `has a row that cannot be stored: ${errorMessage(cause)}`);
+    throw badLine(number, `has a row that cannot be stored: ${errorMessage(cause)}`, 'storable');
   }
 }
 

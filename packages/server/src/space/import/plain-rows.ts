@@ -1,19 +1,30 @@
 /**
- * Turns the rows of `oxbow space export` into writes. They lack their keys, and those of older
- * versions also their types: a date is a text there, and a set is a list. The schema of the table
- * says what they were. Where it cannot, the operator must, because a wrong guess would only show
- * when the app calls `getTime` on a text.
+ * Turns the rows of a plain file into writes. They lack their keys, and often also their types: a
+ * date is a text there, and a set is a list. The schema of the table says what they were. Where it
+ * cannot, the operator must, because a wrong guess would only show when the app calls `getTime` on
+ * a text. A row that a team wrote then goes through `put`. An exported row has done so before, and
+ * a schema that converts values would convert them twice.
  */
-import { asType, holderOf, looksLikeDate, type Path } from '@oxbow/sdk/internal';
-import { keyOfRow, type TableShape } from '@oxbow/sdk/model';
-import { errorMessage, type Effect, type Row } from '@oxbow/sdk/protocol';
-import { badLine, type RowItem } from './export-lines.js';
+import {
+  asType, fieldsDroppedBy, holderOf, looksLikeDate, putAlone, type Path,
+} from '@oxbow/sdk/internal';
+import { keyOfRow, sameValue, type TableShape } from '@oxbow/sdk/model';
+import { errorMessage, OxbowError, type Effect, type Row } from '@oxbow/sdk/protocol';
+import { badLine, quoted } from './bad-line.js';
+import type { RowItem } from './export-lines.js';
+
+export const ORIGINS = ['exported', 'written', 'mixed'] as const;
+/** Where the rows of a space come from. `mixed`: rows were added to an export. */
+export type Origin = (typeof ORIGINS)[number];
+
+export type RowEffect = Effect & { readonly row: Row };
 
 export interface PlainRules {
   /** What a text that looks like a date is, if nothing else says it. */
   readonly dates?: 'dates' | 'text' | undefined;
-  /** True: the schemas of the tables are not asked. */
+  /** True: the rows are taken as they are, without their schemas and constraints. */
   readonly isUnchecked?: boolean | undefined;
+  readonly origin?: Origin | undefined;
 }
 
 interface Issue {
@@ -24,31 +35,69 @@ interface Issue {
 /** Errors: `import-invalid`. */
 export function effectOfPlain(
   { table, row, hasTypes }: RowItem, number: number, shape: TableShape | undefined,
-  { dates, isUnchecked = false }: PlainRules,
-): Effect & { readonly row: Row } {
+  { dates, isUnchecked = false, origin = 'written' }: PlainRules,
+): RowEffect {
   if (shape === undefined) {
-    throw badLine(number, `has a row of the table '${table}', which the server's app does not have.`);
+    throw badLine(number, `has a row of the table ${quoted(table)}, which the server's app does not have.`);
   }
   const issuesOf = (): readonly Issue[] => (isUnchecked ? [] : issuesIn(shape, row));
   if (!hasTypes) restoreTypes(row, issuesOf);
   const [issue] = issuesOf();
-  if (issue !== undefined) {
-    throw badLine(number, `does not fit the schema of '${table}' (${issue.path.join('.')}: ${issue.message}). ` +
-      'If an older app wrote the row, give --app-version. --unchecked takes rows as they are.');
-  }
+  if (issue !== undefined) throw misfit(number, table, issue);
+
+  const isPut = !isUnchecked && origin !== 'exported';
+  const effectNow = (): RowEffect => (isPut ? asPut(shape, row, number) : asIs(shape, row, number));
   const unsure = hasTypes ? [] : datesIn(row, []);
   const changes = tryTypes(row, unsure, (text) => asType(text, 'Date'), issuesOf);
   const [first] = changes;
-  if (first !== undefined && dates === undefined) {
-    throw badLine(number, `has a date or a text that looks like one in '${first.path.join('.')}', and neither the file ` +
-      `nor a schema of '${table}' says which. Give --dates dates or --dates text.`);
+  const asDates = first !== undefined && dates === undefined && isPut ? effectNow() : undefined;
+  if (dates !== 'dates') for (const { undo } of changes) undo();
+  const effect = effectNow();
+  // A schema that coerces stores the same for a date and for its text.
+  if (first !== undefined && dates === undefined && !sameValue(asDates?.row, effect.row)) {
+    throw badLine(number, `has a date or a text that looks like one in ${quoted(first.path.join('.'))}, and neither the file ` +
+      `nor a schema of '${table}' says which. Give --dates dates or --dates text.`, `dates ${table}`);
   }
-  if (dates === 'text') for (const { undo } of changes) undo();
+  if (origin === 'mixed' && !sameValue(effect.row, row)) {
+    throw badLine(number, `has a row that the schema of '${table}' would change. Rows were added to an export, so it is ` +
+      'unclear whether this one has been through the schema. Write it as it should be stored.');
+  }
+  return effect;
+}
+
+function misfit(number: number, table: string, { path, message }: Issue): OxbowError {
+  const field = path.filter((step) => typeof step === 'string').join('.');
+  return badLine(number, `does not fit the schema of '${table}' (${path.join('.').slice(0, 200)}: ${message.slice(0, 500)}). ` +
+    'If an older app wrote the row, give --app-version. --unchecked takes rows as they are.', `schema ${table} ${field}`);
+}
+
+function asIs(shape: TableShape, row: Row, number: number): RowEffect {
   try {
-    return { table, key: keyOfRow(shape, row), row };
+    return { table: shape.name, key: keyOfRow(shape, row), row };
   } catch (error) {
-    throw badLine(number, `has no valid key in '${shape.key}': ${errorMessage(error)}`);
+    throw badLine(number, `has no valid key in '${shape.key}': ${errorMessage(error)}`, `key ${shape.name}`);
   }
+}
+
+const DROPPED_SHOWN_MAX = 10;
+
+/** Unlike `put`, it refuses a field that the schema drops, which may be a typo or a secret. */
+function asPut(shape: TableShape, row: Row, number: number): RowEffect {
+  const { name } = shape;
+  let effect: RowEffect;
+  try {
+    effect = putAlone(shape, row);
+  } catch (error) {
+    if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+    // This error doesn't tell the key from an indexed field, but the one of `asIs` does.
+    if (error.code === 'bad-key') asIs(shape, row, number);
+    throw badLine(number, `has a row that \`put\` refuses for '${name}': ${error.message}`, `${error.code} ${name}`);
+  }
+  const dropped = fieldsDroppedBy(shape, row);
+  if (dropped.length === 0) return effect;
+  const fields = dropped.slice(0, DROPPED_SHOWN_MAX).toSorted().map(quoted).join(', ');
+  throw badLine(number, `has ${fields}, which the schema of '${name}' would drop. Remove that from the file, or add it ` +
+    'to the schema. With --unchecked, every reader of the space would get it.');
 }
 
 type Guess = (json: unknown) => readonly unknown[];

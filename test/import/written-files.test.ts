@@ -1,0 +1,235 @@
+/** `oxbow space import` with files that a team has converted from its old database. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  defineApp, each, memory, mutation, openReplica, server as serverAt, table, unchecked,
+} from '@oxbow/sdk/node';
+import { limits } from '@oxbow/sdk/protocol';
+import {
+  acceptInvitation, createInvitation, defineWorkspaces, homeSpace, workspaceRights, workspaceSpace,
+} from '@oxbow/sdk/workspaces';
+import * as fc from 'fast-check';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
+import { giveThrough, importFile } from '../../packages/server/src/cli/import/import-file.js';
+import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
+import { createServer } from '../../packages/server/src/host/create-server.js';
+import { runs } from '../chance.js';
+
+const TOKEN = 'a-token-for-the-operators-of-this-test';
+const WAIT = { timeoutMs: 60_000 };
+
+const Task = z.object({
+  id: z.string().toLowerCase(),
+  done: z.boolean().default(false),
+  points: z.coerce.number().optional(),
+  due: z.coerce.date().optional(),
+  price: z.number().transform((euros) => euros * 100).optional(),
+  steps: z.array(z.object({ text: z.string(), isOpen: z.boolean().default(true) })).optional(),
+  rank: z.unknown().optional(),
+  tags: z.array(z.unknown()).optional(),
+});
+const workspaces = defineWorkspaces({ roles: { admin: 'manage', member: 'rw' } });
+const app = defineApp({
+  name: 'tasks',
+  version: 2,
+  access: workspaces.access,
+  tables: {
+    ...workspaces.tables,
+    task: table({ schema: Task, key: 'id', indexes: { byRank: ['rank'], byTag: [each('tags')] } }),
+    page: table({ schema: z.object({ id: z.number(), text: z.string().default('x'.repeat(20_000)) }), key: 'id' }),
+  },
+  mutations: {
+    ...workspaces.mutations,
+    put: mutation({ args: unchecked(), apply: (tx, task) => tx.task.put(task) }),
+  },
+});
+
+const folder = mkdtempSync(join(tmpdir(), 'oxbow-written-'));
+const adminTokenFile = join(folder, 'token');
+const server = createServer({
+  app, data: join(folder, 'data'), port: 0, logger: silentLogger, adminToken: TOKEN,
+  auth: { authorize: (user = '') => ({ user, spaces: user === 'reader' ? { '*': 'rw' } : workspaceRights(user) }) },
+});
+let url = '';
+let reader;
+
+const deviceOf = (user) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
+const give = (space, order) => giveThrough({ url, adminTokenFile })(space, order);
+const rowsIn = (space, name = 'task') => reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
+const task = (row, space?) => ({ space, table: 'task', row });
+
+async function operate(path) {
+  const address = url.replace('ws:', 'http:').replace('/sync', `/cluster/${path}`);
+  return (await fetch(address, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
+}
+
+async function load(lines, flags = {}, through = give) {
+  const file = join(folder, 'file');
+  writeFileSync(file, lines.map((line) => `${typeof line === 'string' ? line : JSON.stringify(line)}\n`).join(''));
+  const imported = [];
+  await importFile(file, flags, through, (one) => imported.push(one));
+  return imported;
+}
+
+beforeAll(async () => {
+  writeFileSync(adminTokenFile, TOKEN, { mode: 0o600 });
+  ({ url } = await server.listen());
+  reader = await deviceOf('reader');
+});
+afterAll(async () => {
+  await reader.close();
+  await server.close();
+  rmSync(folder, { recursive: true });
+});
+
+it('a row is either stored exactly as `put` stores it, or refused because `put` refuses it or drops a field', async () => {
+  const rarely = (usual, odd) => fc.oneof({ arbitrary: usual, weight: 8 }, { arbitrary: odd, weight: 1 });
+  const secret = rarely(fc.constant(undefined), fc.constantFrom('hash', null));
+  const scalar = fc.oneof(fc.integer(), fc.string(), fc.boolean(), fc.constant(null));
+  const rows = fc.record({
+    id: rarely(fc.string(), fc.constantFrom(7, 'K'.repeat(5_000))),
+    done: rarely(fc.boolean(), scalar),
+    points: rarely(fc.oneof(fc.integer(), fc.integer().map(String)), scalar),
+    due: rarely(fc.constantFrom(5, '2030-01-31', '2030-01-31T12:00:00.000Z'), scalar),
+    price: fc.nat(),
+    steps: fc.array(fc.record({ text: fc.string(), isOpen: fc.boolean(), secret }, { requiredKeys: ['text'] }), { maxLength: 3 }),
+    rank: rarely(scalar, fc.constantFrom({}, [1], 'x'.repeat(limits.rowCharsMax / 2))),
+    tags: fc.array(rarely(scalar, fc.constant({ a: 1 })), { maxLength: 3 }),
+    secret,
+  }, { requiredKeys: ['id'] }).map((row) => JSON.parse(JSON.stringify(row)));
+  const local = await openReplica({ app, storage: memory(), onReport: () => undefined });
+  onTestFinished(() => local.close());
+  async function storedByPut(space, row) {
+    const open = await local.open(space);
+    try {
+      open.mutate.put(row);
+    } catch (error) {
+      expect(error.code).toBe('value-too-large');
+    }
+    return open.query((tx) => tx.task.all());
+  }
+
+  const seen = { stored: 0, refused: 0 };
+  await fc.assert(fc.asyncProperty(rows, async (row) => {
+    const space = `property/${seen.stored + seen.refused}`;
+    const expected = await storedByPut(space, row);
+    const hasSecret = [row, ...row.steps ?? []].some((part) => 'secret' in part);
+    const imported = load([task(row, space)]);
+    if (expected.length === 0 || hasSecret) {
+      seen.refused += 1;
+      await expect(imported).rejects.toMatchObject({ code: 'import-invalid' });
+    } else {
+      seen.stored += 1;
+      await imported;
+      expect(await rowsIn(space)).toStrictEqual(expected);
+    }
+  }), { numRuns: runs(300) });
+  expect(Math.min(seen.stored, seen.refused)).toBeGreaterThan(0);
+});
+
+it('an export stays as it is, and so do rows with --unchecked, but an older app version does not skip the schema', async () => {
+  await load([task({ id: 'A', price: 2 })], { space: 'original', appVersion: 1 });
+  const stored = [{ id: 'a', done: false, price: 200 }];
+  expect(await rowsIn('original')).toEqual(stored);
+  const exported = JSON.parse(await operate('space/rows?name=original'));
+  await load([exported], { space: 'copy' });
+  expect(await rowsIn('copy')).toEqual(stored);
+  await load([task({ id: 'A', secret: 1 })], { space: 'raw', unchecked: true });
+  expect(await rowsIn('raw')).toEqual([{ id: 'A', secret: 1 }]);
+
+  const added = [{ ...exported, row: { id: 'a', done: true }, first: true, lines: 1 }, task({ id: 'b' })];
+  await expect(load(added, { space: 'added' })).rejects.toThrow(/^Line 2 .* would change/);
+});
+
+it('all mistakes of a file are reported by kind, with their first lines, and nothing is written', async () => {
+  const lines = Array.from({ length: 1_200 }, (_, at) => task({ id: `t${at}` }, at % 3 === 0 ? 'bad/b' : 'bad/a'));
+  for (const line of [1_100, 7, 900, 8]) lines[line - 1].row.passwordHash = 'x';
+  lines[19].row.steps = [{ text: 'fine' }, { text: 'not', colour: 'red' }];
+  lines[29].row.done = 'yes';
+  lines[39].row.rank = [];
+  lines[1_198].row.id = 'T1';
+  lines[1_199] = task({ id: 't1' }, 'bad/c');
+  const error = await load([...lines, '{"table":', task({ id: 'a' }), task({ id: 'a' }, 5)]).catch((thrown) => thrown);
+  expect(error.code).toBe('import-invalid');
+  expect(error.message.split('\n\n')).toEqual([
+    expect.stringMatching(/^Line 7 has 'passwordHash', which the schema of 'task' would drop.*\n4 lines have .*: 7, 8, 900, …$/),
+    expect.stringMatching(/^Line 20 has 'steps.colour'/),
+    expect.stringMatching(/^Line 30 does not fit the schema of 'task' \(done: /),
+    expect.stringMatching(/^Line 40 .* in an indexed field/),
+    expect.stringMatching(/^Line 1199 has the same key as line 2, in the table 'task'/),
+    expect.stringMatching(/^Line 1201 is not JSON/),
+    expect.stringMatching(/^Line 1202 does not name its space/),
+    expect.stringMatching(/^Line 1203 has 5 in `space`/),
+    'Nothing was written.',
+  ]);
+  expect(await operate('spaces')).not.toContain('"bad/');
+});
+
+it('a dry run says what would be imported, names every space that is in use, and writes nothing', async () => {
+  const lines = ['dry/a', 'dry/b', 'dry/a'].map((space, at) => task({ id: `${at}` }, space));
+  const planned = await load(lines, { dryRun: true });
+  expect(planned.map(({ space, rows }) => `${space} ${rows}`).toSorted()).toEqual(['dry/a 2', 'dry/b 1']);
+  expect(await operate('spaces')).not.toContain('"dry/');
+  await load(lines.slice(0, 2).map(({ space }) => task({ id: 'other' }, space)));
+  await expect(load(lines, { dryRun: true })).rejects.toMatchObject({
+    code: 'space-exists', message: expect.stringMatching(/^'dry\/a' has data.*\n'dry\/b' has data/),
+  });
+});
+
+it('a file either names its spaces, or gets one from --space', async () => {
+  await expect(load([task({ id: 'a' })])).rejects.toThrow('Give --space');
+  await expect(load([task({ id: 'a' }, 'named')], { space: 'other' })).rejects.toThrow('Leave out --space');
+});
+
+it.each(['begin', 'put', 'end'])('an import of many spaces that is stopped at `%s` can be repeated', async (step) => {
+  const spaces = Array.from({ length: 50 }, (_, at) => `${step}/${at}`);
+  const lines = ['a', 'b'].flatMap((id) => spaces.map((space) => task({ id, rank: space }, space)));
+  let given = 0;
+  const stopping = async (space, order) => {
+    if (order.step === step && ++given > 20) throw new Error('killed');
+    return give(space, order);
+  };
+  await expect(load(lines, {}, stopping)).rejects.toThrow('killed');
+  const imported = await load(lines);
+  expect(imported.filter(({ wasThere }) => wasThere)).toHaveLength(step === 'end' ? 20 : 0);
+  for (const rank of spaces) {
+    expect(await rowsIn(rank)).toEqual([{ id: 'a', rank, done: false }, { id: 'b', rank, done: false }]);
+  }
+});
+
+it('rows whose defaults make them too large for one commit are spread over several', async () => {
+  await load(Array.from({ length: 200 }, (_, id) => ({ table: 'page', row: { id } })), { space: 'pages' });
+  expect(await rowsIn('pages', 'page')).toHaveLength(200);
+});
+
+it('a leader that cannot check a whole file gets no rows', async () => {
+  const older = (space, order) => give(space, { ...order, wantsFindings: undefined });
+  await expect(load([task({ id: 'a' }, 'older')], {}, older)).rejects.toMatchObject({ code: 'nodes-outdated' });
+});
+
+it('a team keeps its ID as a workspace, and can invite with it', async () => {
+  const workspace = { id: '7d3f1c52-9a4e-4b0a-8c61-2f5e9b7a1d04', name: 'Acme' };
+  const space = workspaceSpace(workspace.id);
+  await load([
+    { space, table: 'workspace', row: workspace },
+    { space, table: 'member', row: { user: 'ann', name: 'Ann', role: 'admin' } },
+    { space: homeSpace('ann'), table: 'workspace', row: workspace },
+  ]);
+  const devices = await Promise.all(['ann', 'ben'].map(deviceOf));
+  onTestFinished(() => Promise.all(devices.map((device) => device.close())));
+  const [ann, ben] = devices;
+  const members = await ann.open(space);
+  await members.read(() => undefined, WAIT);
+  const { code, receipt } = createInvitation(members, 'member');
+  await receipt.until('committed');
+  const home = await ben.open(homeSpace('ben'));
+  const accept = (given) => acceptInvitation(home, { code: given, memberName: 'Ben' }).receipt.until('committed');
+  expect(await accept(`${code}x`)).toMatchObject({ code: 'forbidden' });
+  expect(await accept(code)).toEqual({ kind: 'applied' });
+  expect(await rowsIn(space, 'member')).toMatchObject([{ user: 'ann' }, { user: 'ben' }]);
+
+  const unfit = await reader.open(workspaceSpace('acme.com'));
+  expect(() => createInvitation(unfit, 'member')).toThrow('whose ID must consist of');
+});
