@@ -38,6 +38,14 @@ const app = defineApp({
   tables: {
     ...workspaces.tables,
     task: table({ schema: Task, key: 'id', indexes: { byRank: ['rank'], byTag: [each('tags')] } }),
+    room: table()({ key: 'id' }),
+    booking: table()({
+      key: 'id',
+      indexes: { bySlot: ['room', 'hour'] },
+      unique: ['bySlot'],
+      references: { room: 'room' },
+      migrate: { 2: ({ place, ...booking }) => ({ ...booking, room: place }) },
+    }),
     page: table({ schema: z.object({ id: z.number(), text: z.string().default('x'.repeat(20_000)) }), key: 'id' }),
   },
   mutations: {
@@ -165,6 +173,40 @@ it('all mistakes of a file are reported by kind, with their first lines, and not
     'Nothing was written.',
   ]);
   expect(await operate('spaces')).not.toContain('"bad/');
+});
+
+it('rows that break `unique` or `references` within their space are refused, unless --unchecked is given', async () => {
+  const long = 'x'.repeat(300);
+  const book = (id, room, hour, space = 'rules/a') => ({ space, table: 'booking', row: { id, room, hour } });
+  const sound = [
+    ...Array.from({ length: 600 }, (_, hour) => book(`b${hour}`, 'blue', hour)),
+    book('no-hour', 'blue'), book('no-hour-either', 'blue', null), book('no-room', null, 1), book('long', long, 1),
+    book('elsewhere', 'blue', 1, 'rules/b'),
+    ...[['rules/a', 'blue'], ['rules/a', long], ['rules/b', 'blue'], ['rules/b', 'red']]
+      .map(([space, id]) => ({ space, table: 'room', row: { id } })),
+  ];
+  await load(sound, { dryRun: true });
+  const broken = [...sound, book('twin', 'blue', 1), book('orphan', 'red', 1), book('longer', `${long}x`, 1)];
+  const error = await load(broken).catch((thrown) => thrown);
+  expect(error.message.split('\n\n')).toEqual([
+    expect.stringMatching(/^Line 610 has the same values as line 2 in the unique index 'bySlot' of 'booking'/),
+    expect.stringMatching(/^Line 611 .* whose 'room' is not the key of any row of 'room'.*\n2 lines .*: 611, 612.$/),
+    'Nothing was written.',
+  ]);
+  expect(await operate('spaces')).not.toContain('"rules/');
+  await load(broken, { unchecked: true });
+  expect(await rowsIn('rules/a', 'booking')).toHaveLength(607);
+});
+
+it('constraints judge older rows as their migration will leave them, and count rows that an earlier run has written', async () => {
+  const lines = Array.from({ length: 501 }, (_, id) => ({ table: 'booking', row: { id, place: 'blue', hour: id } }));
+  const flags = { space: 'migrated', appVersion: 1 };
+  await expect(load(lines, flags)).rejects.toThrow('501 lines have this kind of mistake');
+  lines.unshift({ table: 'room', row: { id: 'blue' } });
+  const stopping = (space, order) => (order.step === 'put' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
+  await expect(load(lines, flags, stopping)).rejects.toThrow('killed');
+  await load(lines, flags);
+  expect(await rowsIn('migrated', 'booking')).toHaveLength(501);
 });
 
 it('a dry run says what would be imported, names every space that is in use, and writes nothing', async () => {

@@ -91,7 +91,7 @@ export function spaceCommand(): Command {
     .option('--dry-run', 'checks the whole file against the server, and writes nothing')
     .option('--app-version <n>', 'the version of the app that wrote the rows (default: what the file says, or that of the server)')
     .addOption(new Option('--dates <as>', 'what texts like dates are, if neither the file nor a schema says it').choices(['dates', 'text']))
-    .option('--unchecked', 'takes the rows as they are, even if they do not fit their schemas')
+    .option('--unchecked', 'takes the rows as they are, even if they break their schemas, `unique` or `references`')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')
     .action((path: string, flags: SpaceImportFlags) => importSpaces(path, flags)));
   command.addCommand(ofNode(new Command('rewind'))

@@ -1,33 +1,53 @@
 /**
- * Whether a row has a duplicate depends on all other rows of its space, but `check` sees only a few
- * lines at a time, and remembers nothing. So it answers with what each row claims, and the command
- * compares the claims of the whole file (cli/import/claim-list.ts).
+ * Whether a row has a duplicate, or names a row that doesn't exist, depends on all other rows of
+ * its space. But `check` sees only a few lines at a time, and remembers nothing. So it answers with
+ * what each row claims, and the command compares the claims (cli/import/claim-list.ts).
  */
-import { keyOfRow, type TableShape } from '@oxbow/sdk/model';
-import { OxbowError, type Row } from '@oxbow/sdk/protocol';
-import type { RowEffect } from './plain-rows.js';
+import { hasValue, sha256, type TableConstraints } from '@oxbow/sdk/internal';
+import { fieldText, keyOfRow, prefixText, type TableShape } from '@oxbow/sdk/model';
+import { OxbowError, type KeyText, type Row } from '@oxbow/sdk/protocol';
 
-export interface Claim {
-  readonly kind: 'key';
-  readonly line: number;
-  readonly table: string;
-  /** The text of the key. */
-  readonly value: string;
-}
+/** A row holds a key or the values of a unique index, or it refers to the key of another row. */
+export type Claim = { readonly line: number; readonly table: string; readonly value: string } & (
+  | { readonly kind: 'key' }
+  | { readonly kind: 'unique'; readonly index: string }
+  | { readonly kind: 'reference'; readonly field: string; readonly target: string }
+);
 
-export function claimsOf({ table, key }: RowEffect, line: number): readonly Claim[] {
-  return [{ kind: 'key', line, table, value: key }];
-}
+const VALUE_CHARS_MAX = 100;
 
-/** A refused row still claims its key, so that one run shows both of its mistakes. */
-export function keyClaimOf(
+/** Indexed texts have any length. No key text begins with U+0000, so none looks like a hash. */
+const short = (text: string): string =>
+  (text.length > VALUE_CHARS_MAX ? `\0${sha256(text)}` : text);
+
+export const keyClaim = (table: string, key: KeyText, line: number): Claim =>
+  ({ kind: 'key', line, table, value: short(key) });
+
+/** A refused row still claims its key, so that the rows that refer to it are not blamed. */
+export function claimsOfRefused(
   shape: TableShape | undefined, row: Row, line: number,
 ): readonly Claim[] {
-  if (shape === undefined) return [];
   try {
-    return [{ kind: 'key', line, table: shape.name, value: keyOfRow(shape, row) }];
+    return shape === undefined ? [] : [keyClaim(shape.name, keyOfRow(shape, row), line)];
   } catch (error) {
     if (error instanceof OxbowError && error.code === 'bad-key') return [];
     throw error;
   }
+}
+
+export function constraintClaims(
+  { shape: { name: table }, unique, references }: TableConstraints, row: Row, line: number,
+): readonly Claim[] {
+  const claims: Claim[] = [];
+  for (const { name: index, fields } of unique) {
+    if (!fields.every((field) => hasValue(row, field))) continue;
+    const value = short(prefixText(fields.map((field) => row[field])));
+    claims.push({ kind: 'unique', line, table, index, value });
+  }
+  for (const { field, target } of references) {
+    if (!hasValue(row, field)) continue;
+    const value = short(fieldText(row[field]));
+    claims.push({ kind: 'reference', line, table, field, target, value });
+  }
+  return claims;
 }

@@ -1,0 +1,120 @@
+/**
+ * Decides what an import stores for one row of its file, and what that row claims. This needs the
+ * app's schemas and migrations, so it runs at the leader, under the watchdog for the app's code.
+ */
+import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
+import {
+  FILE_TABLE, FORM_TABLE, formIn, migrateRow, OUTCOME_TABLE, type AppDefinition, type TableShape,
+} from '@oxbow/sdk/model';
+import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { PARTNER_TABLE, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import { RECOVERED_TABLE } from '../ledger/recovered.js';
+import { wasStopped, type AppCode } from '../running/app-code.js';
+import { STARTS_KEY } from '../running/old-pages.js';
+import { OVERTAKEN_TABLE } from '../shown/overtaken.js';
+import { badLine } from './bad-line.js';
+import { constraintClaims, keyClaim, type Claim } from './claims.js';
+import type { RowItem } from './export-lines.js';
+import { effectOfPlain, type PlainRules, type RowEffect } from './plain-rows.js';
+
+export interface RowRules extends PlainRules {
+  /** The version of the app that wrote the rows. Default: that of the server. */
+  readonly version?: number | undefined;
+  /** The last step that the rows have had, if an export of one space says so. */
+  readonly statedVersion?: number | undefined;
+}
+
+/** The server's own tables, whose names begin with a dot, as far as a group's file has them. */
+const OWN_TABLES: readonly string[] =
+  [FORM_TABLE, MIGRATION_TABLE, OUTCOME_TABLE, OVERTAKEN_TABLE, TRANSACTED_TABLE];
+
+/** True for rows that make sense only on the server that the file comes from. */
+export function isLeftOut({ table, key }: RowItem): boolean {
+  if (key === undefined) return false;
+  // This server has none of the bytes that these rows speak of.
+  if (table === FILE_TABLE) return true;
+  // These rows name commits of the history that the file comes from.
+  if (table === PARTNER_TABLE || table === RECOVERED_TABLE) return true;
+  return table === MIGRATION_TABLE && key === STARTS_KEY;
+}
+
+export class RowReader {
+  readonly #space: SpaceId;
+  readonly #rules: RowRules;
+  readonly #app: AppDefinition;
+  readonly #code: AppCode;
+
+  constructor(space: SpaceId, rules: RowRules, app: AppDefinition, code: AppCode) {
+    this.#space = space;
+    this.#rules = rules;
+    this.#app = app;
+    this.#code = code;
+  }
+
+  /**
+   * A row of a group's export is taken as it is. For a plain row, the app gives key and schema.
+   * Errors: `import-invalid`.
+   */
+  effectOf(item: RowItem, number: number): RowEffect {
+    const { table, key, row } = item;
+    if (key !== undefined) return this.#understood({ table, key, row }, number);
+    const { dates, isUnchecked = false, statedVersion } = this.#rules;
+    // An older command doesn't give the origin, but only an export states its version.
+    const origin = this.#rules.origin ?? (statedVersion === undefined ? 'written' : 'exported');
+    const shape = this.#app.shapes.get(table);
+    const version = this.#versionOf(item);
+    // The schema describes a row after its last step, and an older app may have had another one.
+    const isOlder = origin === 'exported' ? version < this.#app.version : hasStepAfter(shape, version);
+    const rules = { dates, origin, isUnchecked: isUnchecked || isOlder };
+    return this.#asApp(table, number, () => effectOfPlain(item, number, shape, rules));
+  }
+
+  claimsOf(item: RowItem, effect: RowEffect, number: number): readonly Claim[] {
+    const key = keyClaim(effect.table, effect.key, number);
+    const constraints = this.#app.constraintsByTable?.get(effect.table);
+    if (constraints === undefined || this.#rules.isUnchecked === true) return [key];
+    const row = this.#migrated(constraints.shape, item, effect.row, number);
+    return row === undefined ? [key] : [key, ...constraintClaims(constraints, row, number)];
+  }
+
+  /** Returns the row as it will be after its steps, or undefined if that cannot be known. */
+  #migrated(shape: TableShape, item: RowItem, row: Row, number: number): Row | undefined {
+    const version = this.#versionOf(item);
+    if (!hasStepAfter(shape, version)) return row;
+    // The file of a group doesn't say on each line which steps the row has had.
+    if (item.key !== undefined) return undefined;
+    return this.#asApp(shape.name, number, () => {
+      try {
+        return migrateRow(shape, row, version, this.#app.version);
+      } catch {
+        // The space will list the row as failed, and report the error of its step.
+        return undefined;
+      }
+    });
+  }
+
+  #versionOf({ version }: RowItem): number {
+    return version ?? this.#rules.version ?? this.#app.version;
+  }
+
+  #understood(effect: RowEffect, number: number): RowEffect {
+    const { table } = effect;
+    if (table.startsWith('.') && !OWN_TABLES.includes(table)) {
+      throw badLine(number, `has a row of '${table}', which this server does not know. Update the server.`);
+    }
+    if (table === FORM_TABLE && formIn([effect])?.version !== this.#rules.version) {
+      throw badLine(number, 'names no version of the app.');
+    }
+    return effect;
+  }
+
+  #asApp<T>(table: string, number: number, run: () => T): T {
+    const ran = this.#code.run({ what: 'import', space: this.#space, name: table }, run);
+    if (ran.kind === 'done') return ran.result;
+    // This ends the whole check, because each further line could hold up the group as long.
+    throw new OxbowError('import-invalid', `Line ${number} has a row whose schema or migration ${wasStopped(ran)}`);
+  }
+}
+
+const hasStepAfter = (shape: TableShape | undefined, version: number): boolean =>
+  [...shape?.steps.keys() ?? []].some((step) => step > version);
