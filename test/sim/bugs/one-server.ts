@@ -220,7 +220,7 @@ const bugs: readonly ListedBug[] = [
     what: 'a mutation gets arguments of an older version without conversion',
     breaks: 'each update is applied once',
     file: `${sdk}/model/run/parse-args.ts`,
-    find: 'migrated = mustBeDone(step(copyValue(migrated)));',
+    find: 'migrated = copyValue(result);',
     put: 'migrated = copyValue(migrated);',
   },
   {

@@ -321,6 +321,14 @@ describe('arguments', () => {
         },
         apply: (tx, a) => tx.booking.put({ id: a.id, room: 'blue', hour: a.hour }),
       }),
+      edit: mutation({
+        args: z.object({ patch: z.object({ name: z.string(), contact: z.string() }).partial() }),
+        version: 2,
+        upgrade: {
+          1: ({ patch: { email, ...rest } }: { patch: { email?: string } }) => ({ patch: { ...rest, contact: email } }),
+        },
+        apply: () => undefined,
+      }),
       late: mutation({ version: 3, upgrade: { 2: () => undefined }, apply: () => undefined }),
       slow: mutation({
         args: z.string().refine(() => Promise.resolve(true)),
@@ -338,6 +346,11 @@ describe('arguments', () => {
   it('of older versions are upgraded, one version after the other', () => {
     expect(parseArgs(app, 'book', 1, { name: 'a' })).toMatchObject({ args: { id: 'a', hour: 7 } });
     expect(parseArgs(app, 'book', 2, { id: 'a' })).toMatchObject({ args: { id: 'a', hour: 7 } });
+  });
+
+  it('lose the undefined properties that an upgrade gives them, which would erase fields', () => {
+    const parsed = parseArgs(app, 'edit', 1, { patch: { name: 'Gina' } });
+    expect(parsed.kind === 'ready' && parsed.args).toStrictEqual({ patch: { name: 'Gina' } });
   });
 
   it('that are invalid, outdated or need an async check are reported as such', () => {

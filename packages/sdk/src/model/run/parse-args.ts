@@ -67,7 +67,10 @@ export function migrateArgs(
     if (step === undefined) return { version: from, args: migrated };
     // Give the upgrade a copy, because it may change its input in place. The replica sends the
     // original arguments to others, and they would upgrade the changed ones a second time.
-    migrated = mustBeDone(step(copyValue(migrated)));
+    const result = mustBeDone(step(copyValue(migrated)));
+    // Like the arguments of a call, the result loses its undefined properties. In a patch, they
+    // would erase fields that the user has not touched.
+    migrated = copyValue(result);
   }
   return { version: Math.max(version, known), args: migrated };
 }
