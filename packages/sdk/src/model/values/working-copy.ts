@@ -52,13 +52,26 @@ export function workingCopy(value: unknown, isLazy?: boolean): unknown {
 const isLongList = (value: unknown): boolean => Array.isArray(value)
   && value.length >= (typeof value[0] === 'object' ? MANY_OBJECTS : MANY_PRIMITIVES);
 
-/** The field stays enumerable. A proxy would be cheaper, but `structuredClone` refuses those. */
+/**
+ * The field stays enumerable, and becomes an ordinary one at its first use. Some clone functions
+ * copy the accessors to another object, so these keep the list in `this` rather than in a variable.
+ * A proxy would be cheaper, but `structuredClone` refuses those.
+ */
 function copyWhenRead(record: object, name: string, original: unknown): void {
-  let value = original;
-  Object.defineProperty(record, name, {
-    get: () => (value === original ? (value = workingCopy(original)) : value),
-    set: (next: unknown) => { value = next; },
-  });
+  // The lists of objects that the app has frozen or sealed, and whose accessors therefore stay.
+  let kept: WeakMap<object, unknown> | undefined;
+  function set(this: object, value: unknown): void {
+    const field = { value, writable: true, enumerable: true, configurable: true };
+    if (Reflect.defineProperty(this, name, field)) return;
+    (kept ??= new WeakMap()).set(this, value);
+  }
+  function get(this: object): unknown {
+    if (kept?.has(this)) return kept.get(this);
+    const copy = workingCopy(original);
+    set.call(this, copy);
+    return copy;
+  }
+  Object.defineProperty(record, name, { get, set });
 }
 
 const sharedCopies = new WeakMap<object, unknown>();
