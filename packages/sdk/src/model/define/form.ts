@@ -12,8 +12,9 @@ import type { Effect, KeyText, Row } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import { keyText } from '../values/key.js';
 import { issuesText } from '../values/schema.js';
-import { hasValueAt, withStripped } from '../values/stripped.js';
+import { withStripped } from '../values/stripped.js';
 import { isPromise } from '../values/synchronous.js';
+import { SeenRows } from '../rows/seen-rows.js';
 import { validateStored } from '../values/unknown-values.js';
 import { MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyOfRow } from '../rows/table-shape.js';
@@ -142,7 +143,11 @@ export function acceptResult(shape: TableShape, row: Row, result: Row, to: numbe
  */
 function validated(shape: TableShape, old: Row, row: Row, version: number): Row {
   if (shape.schema === undefined || Math.max(...shape.steps.keys()) > version) return row;
-  const result = validateStored(shape.schema, row, (path, value) => hasValueAt(old, path, value));
+  const stored = new SeenRows([old]);
+  // A step may split an item of a list, and so pass one stored value along several times.
+  const result = validateStored(
+    shape.schema, row, (path, value) => (stored.lastWith(path, value) ? Infinity : 0),
+  );
   if (!result.ok) throw bad(shape, `gave a row that its schema refuses (${issuesText(result.issues)})`);
   return mustBeRow(shape, copyValue(withStripped(result.value, row)));
 }

@@ -79,6 +79,26 @@ describe('a field that the schema does not know', () => {
     expect(updated(Job.extend({ parts: sorted }), { parts: [bolt, nut] }, { parts })).toEqual({ parts: kept.reverse() });
   });
 
+  test('takes ten times the work in ten times the lines', () => {
+    function readsWith(length: number): number {
+      let reads = 0;
+      const countedPart = (_: unknown, n: number) => ({
+        name: 'pin',
+        size: {
+          get mm() {
+            reads += 1;
+            return n;
+          },
+        },
+      });
+      const parts = Array.from({ length }, countedPart);
+      const { job } = tableWith(Job.extend({ parts: Part.array() }), { parts });
+      job.update('a', { parts: structuredClone(parts) });
+      return reads;
+    }
+    expect(readsWith(300)).toBeLessThanOrEqual(12 * readsWith(30));
+  });
+
   test('is told from a field of another variant, which is dropped', () => {
     const schema = z.discriminatedUnion('kind', [
       Job.extend({ kind: z.literal('shared'), link: z.string() }), Job.extend({ kind: z.literal('private') }),
@@ -134,6 +154,8 @@ describe('a value that the schema has produced but refuses', () => {
     ['a default with several complaints', z.email().min(3).default(''), undefined, ''],
     ['the default of an object', z.object({ zip: z.string().length(5), city: z.string().min(1) }).default({ zip: '', city: '' }), undefined, { zip: '', city: '' }],
     ['a default in a list', z.object({ count: z.number().positive().default(0) }).array(), [{ count: 2 }, {}], [{ count: 2 }, { count: 0 }]],
+    ['a default in a map', z.map(z.string(), z.object({ email: z.email().default('') })), new Map([['ida', {}]]), new Map([['ida', { email: '' }]])],
+    ['the default of a value in a map', z.map(z.string(), z.email().default('')), new Map([['ida', undefined]]), new Map([['ida', '']])],
     ['an undefined that is required', z.string().or(z.undefined()), undefined, undefined],
     ['a trimmed text', z.string().min(3).max(4).trim(), 'Al ', 'Al'],
     ['a parsed time', z.iso.datetime().transform((text) => new Date(text)), DAY.toISOString(), DAY],
@@ -173,6 +195,61 @@ describe('a value that the schema has produced but refuses', () => {
     const { job } = tableWith(Job.extend({ field }), { field: 'ida@example.com' });
     expect(() => job.update('a', { field: '' })).toThrow(expect.objectContaining({ code: 'bad-row' }));
     expect(() => job.put({ id: 'b', field: '' })).toThrow(expect.objectContaining({ code: 'bad-row' }));
+  });
+
+  describe('in a line of a list', () => {
+    const schema = Job.extend({ lines: Part.extend({ count: z.number().positive().default(0) }).array() });
+    const pin = { name: 'pin', count: 0 };
+    const refused = expect.objectContaining({ code: 'bad-row' });
+
+    test('stays if the line is moved and edited', () => {
+      const lines = [bolt, nut, { ...pin, name: 'peg' }];
+      expect(updated(schema, { lines: [pin, bolt] }, { lines })).toEqual({ lines });
+    });
+
+    test('does not let an update set another line to that value', () => {
+      expect(() => updated(schema, { lines: [pin, bolt] }, { lines: [pin, { ...bolt, count: 0 }] })).toThrow(refused);
+    });
+
+    test('does not let a put do so, however often it has read the row', () => {
+      const { job } = tableWith(schema, { lines: [pin, bolt] });
+      job.get('a');
+      job.all();
+      expect(() => job.put({ id: 'a', lines: [pin, { ...bolt, count: 0 }] })).toThrow(refused);
+    });
+
+    test('stays in both halves if a step splits the line', () => {
+      const step = (row: Row): Row => ({ ...row, lines: [pin, pin] });
+      const shape: TableShape = { name: 'job', key: 'id', indexes: [], schema, steps: new Map([[2, step]]) };
+      expect(migrateRow(shape, { id: 'a', lines: [pin] }, 1, 2)).toEqual({ id: 'a', lines: [pin, pin] });
+    });
+
+    test('stays if a put joins the lines of two rows', () => {
+      const { job } = tableWith(schema, { lines: [pin] });
+      job.put({ id: 'b', lines: [{ name: 'peg' }] });
+      job.put({ id: 'a', lines: job.all().flatMap((row) => row['lines']) });
+      expect(job.get('a')).toEqual({ id: 'a', lines: [pin, { name: 'peg', count: 0 }] });
+    });
+
+    test.each<[string, (row: Row) => unknown]>([
+      ['an update', (row) => updated(schema, row, { title: 'Roof' })],
+      ['a step', (row) => migrateRow({ name: 'job', key: 'id', indexes: [], schema, steps: new Map([[2, (old) => old]]) }, row, 1, 2)],
+    ])('takes %s ten times the work for ten times the lines', (_, write) => {
+      function readsWith(length: number): number {
+        let reads = 0;
+        const countedLine = () => ({
+          name: 'pin',
+          get count() {
+            reads += 1;
+            return 0;
+          },
+        });
+        write({ id: 'a', lines: Array.from({ length }, countedLine) });
+        return reads;
+      }
+      expect(readsWith(30)).toBeGreaterThan(0);
+      expect(readsWith(300)).toBeLessThanOrEqual(12 * readsWith(30));
+    });
   });
 
   test('does not excuse a patch that breaks a rule about it', () => {

@@ -8,16 +8,16 @@
 import type { Row, Value } from '../../protocol/index.js';
 import { sameValue } from '../values/same.js';
 import type { AnySchema } from '../values/schema.js';
-import { hasFields, hasValueAt, itemsOf, withStripped, type Fields } from '../values/stripped.js';
+import { contentOf, hasFields, itemsOf, withStripped, type Fields } from '../values/stripped.js';
 import { validateExcusing, type Excused } from '../values/unknown-values.js';
-import type { SeenRows } from './seen-rows.js';
+import { SeenRows } from './seen-rows.js';
 
 export class StoredValues {
   readonly row: Row;
   /** What the schema makes of the row. Undefined if the row breaks one of its rules. */
   readonly #unpatched: Excused | undefined;
-  /** The fields and enum values that the schema doesn't know, by their paths. */
-  readonly unknown = new Map<string, Set<Value>>();
+  /** The fields and enum values that the schema doesn't know, by path and content. */
+  readonly unknown = new Map<string, Map<string, Value[]>>();
 
   constructor(schema: AnySchema, row: Row) {
     this.row = row;
@@ -29,7 +29,11 @@ export class StoredValues {
 
   #note(path: readonly string[], value: Value): true {
     const place = path.join('.');
-    this.unknown.set(place, (this.unknown.get(place) ?? new Set()).add(value));
+    const content = contentOf(value);
+    const byContent = this.unknown.get(place) ?? new Map<string, Value[]>();
+    const alike = byContent.get(content) ?? [];
+    alike.push(value);
+    this.unknown.set(place, byContent.set(content, alike));
     return true;
   }
 
@@ -41,8 +45,8 @@ export class StoredValues {
 
   /** False for a field that the schema knows but drops, as in another variant of a union. */
   hasUnknown(path: readonly string[], value: Value): boolean {
-    const stored = this.unknown.get(path.join('.'));
-    return !!stored && (stored.has(value) || [...stored].some((one) => sameValue(one, value)));
+    const alike = this.unknown.get(path.join('.'))?.get(contentOf(value)) ?? [];
+    return alike.some((one) => sameValue(one, value));
   }
 
   /**
@@ -65,8 +69,11 @@ export class StoredValues {
 export class Sources {
   hasUsedOld = false;
   readonly #examined = new Map<Row, StoredValues>();
+  readonly #replaced: SeenRows;
 
-  constructor(readonly schema: AnySchema, readonly old?: Row, readonly seen?: SeenRows) {}
+  constructor(readonly schema: AnySchema, readonly old?: Row, readonly seen?: SeenRows) {
+    this.#replaced = new SeenRows(old && [old]);
+  }
 
   examine(row: Row): StoredValues {
     const stored = this.#examined.get(row) ?? new StoredValues(this.schema, row);
@@ -74,8 +81,9 @@ export class Sources {
     return stored;
   }
 
-  have(path: readonly string[], value: Value): boolean {
-    return hasValueAt(this.old, path, value) || this.seen?.lastWith(path, value) !== undefined;
+  /** The replaced row is often among those that were read, so the two counts are not added. */
+  timesOf(path: readonly string[], value: Value): number {
+    return Math.max(this.#replaced.timesOf(path, value), this.seen?.timesOf(path, value) ?? 0);
   }
 
   /** Returns the row that has this unknown value, if there is one. */
@@ -106,7 +114,7 @@ export function rowToStore(
       const source = sources.of(path, value);
       originRow ??= source;
       return source !== undefined;
-    }, (path, value) => sources.have(path, value));
+    }, (path, value) => sources.timesOf(path, value));
   if (valid === undefined) return undefined;
   const { output, enumFields } = valid;
   const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sources.of(...at))) };

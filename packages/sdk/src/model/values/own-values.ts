@@ -5,7 +5,7 @@
  * valid only if the schema then does, so a wrong input can refuse a write, but never admit one.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { isDate } from '../../protocol/data/any-realm.js';
+import { isDate, isMap } from '../../protocol/data/any-realm.js';
 import type { Row, Value } from '../../protocol/index.js';
 import { sameValue } from './same.js';
 import { resultOf, type AnySchema } from './schema.js';
@@ -47,7 +47,7 @@ export class OwnValues {
     const trials = [...this.#trials.values()];
     this.failed.clear();
     for (const { path, inputs, at } of trials) {
-      if (at < inputs.length) Reflect.set(parentOf(copy, path), path.at(-1) ?? '', inputs[at]);
+      if (at < inputs.length) setAt(copy, path, inputs[at]);
     }
     try {
       const result = resultOf(schema, copy);
@@ -83,9 +83,19 @@ function textsOf(value: Value, { minimum, requirement }: Fields = {}): readonly 
   return time ? [time, time.slice(0, 'YYYY-MM-DD'.length)] : [];
 }
 
-export const valueAt = (value: Value, path: Path): Value =>
-  path.reduce<Value>((outer, part) =>
-    (hasFields(outer) || Array.isArray(outer) ? Reflect.get(outer, part) : undefined), value);
+export const valueAt = (value: Value, path: Path): Value => path.reduce<Value>(partOf, value);
+
+function partOf(outer: Value, key: PropertyKey): Value {
+  if (hasFields(outer) || Array.isArray(outer)) return Reflect.get(outer, key);
+  return typeof outer === 'object' && outer !== null && isMap(outer) ? outer.get(key) : undefined;
+}
+
+function setAt(row: Value, path: Path, value: Value): void {
+  const parent = parentOf(row, path);
+  const key = path.at(-1) ?? '';
+  if (isMap(parent)) parent.set(key, value);
+  else Reflect.set(parent, key, value);
+}
 
 /** Returns an unrelated object if the path leads nowhere. */
 export const parentOf = (row: Value, path: Path): object => Object(valueAt(row, path.slice(0, -1)));

@@ -4,7 +4,6 @@
  */
 import { isMap, isRecord, isSet } from '../../protocol/data/any-realm.js';
 import type { Value } from '../../protocol/index.js';
-import { sameValue } from './same.js';
 
 export type Fields = Record<string, Value>;
 
@@ -30,8 +29,12 @@ export function valuesAt(value: Value, path: readonly string[]): readonly Value[
   return hasFields(value) && name in value ? valuesAt(value[name], path.slice(1)) : inItems;
 }
 
-export const hasValueAt = (row: Value, path: readonly string[], value: Value): boolean =>
-  valuesAt(row, path).some((one) => sameValue(one, value));
+/** A text by which to look up a value. It is equal for an object and its clone. */
+export const contentOf = (value: Value): string => JSON.stringify(value, (_name, part: Value) => {
+  if (typeof part === 'bigint') return `${part}n`;
+  if (!hasFields(part)) return itemsOf(part) ?? part;
+  return Object.fromEntries(Object.keys(part).sort().map((name) => [name, part[name]]));
+});
 
 /** A quick test for the path of every write. If it returns false, nothing was stripped. */
 function mayLack(output: Value, input: Value): boolean {

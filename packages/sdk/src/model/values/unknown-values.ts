@@ -9,7 +9,7 @@ import type { Row, Value } from '../../protocol/index.js';
 import { copyValue } from './copy.js';
 import { OwnValues, parentOf, valueAt, type Path } from './own-values.js';
 import { validate, type AnySchema, type Validation } from './schema.js';
-import { itemsOf, type Fields } from './stripped.js';
+import { contentOf, itemsOf, type Fields } from './stripped.js';
 
 export interface Excused {
   readonly output: Fields;
@@ -26,20 +26,23 @@ interface Unknown {
 /** Decides about a value that the schema refuses. The path has no positions in lists. */
 type Excuse = (path: readonly string[], value: Value) => boolean;
 
+/** Says how often a value was stored before the write. The path has no positions in lists. */
+type TimesStored = (path: readonly string[], value: Value) => number;
+
 /**
  * Returns undefined if the schema has any other complaint, or if `isExcused` returns false for one
  * of the unknown values. A value that the schema can produce itself (own-values.ts) is excused if
- * it `isStored`, or if it is missing, because a stored row has no undefined fields.
+ * it is missing, because a stored row has no undefined fields, or as often as it was stored. Items
+ * move within their lists, so only that count shows that a write has set the value in another one.
  */
 export function validateExcusing(
-  schema: AnySchema, row: Row, isExcused: Excuse, isStored: Excuse = () => true,
+  schema: AnySchema, row: Row, isExcused: Excuse, timesStored: TimesStored = () => Infinity,
 ): Excused | undefined {
   const copy: Fields = Object(copyValue(row));
   const enumFields = new Map<string, Value>();
   const replaced = new Set<string>();
   const own = new OwnValues(row);
-  const asks = (excuse: Excuse, path: Path): boolean =>
-    excuse(path.filter((part) => typeof part === 'string'), valueAt(row, path));
+  const isStored = claimsOn(row, timesStored);
   // Valibot names only the first unknown key of a strict object, so this may take several rounds.
   for (;;) {
     const result = own.run(schema, copyValue(copy));
@@ -49,11 +52,11 @@ export function validateExcusing(
       const at = Array.from(issue.path ?? [], (part) => (typeof part === 'object' ? part.key : part));
       const unknowns = own.has(at) ? undefined : unknownsIn(issue, at, row);
       if (unknowns === undefined) {
-        if (valueAt(row, at) !== undefined && !asks(isStored, at)) return undefined;
+        if (valueAt(row, at) !== undefined && !isStored(at)) return undefined;
         own.fail(at, { ...issue });
       }
       for (const { path, standIn } of unknowns ?? []) {
-        if (!asks(isExcused, path)) return undefined;
+        if (!isExcused(namesIn(row, path), valueAt(row, path))) return undefined;
         replace(copy, path, standIn);
         replaced.add(JSON.stringify(path));
         const field = String(path[0]);
@@ -64,12 +67,34 @@ export function validateExcusing(
   }
 }
 
+/** Leaves out the positions in lists, and the keys of a `Map`. */
+const namesIn = (row: Row, path: Path): string[] => path.filter((part, at): part is string =>
+  typeof part === 'string' && !isMap(parentOf(row, path.slice(0, at + 1))));
+
+/** Returns a test that grants each stored value to only one place in `row`. */
+function claimsOn(row: Row, timesStored: TimesStored): (path: Path) => boolean {
+  const claims = new Map<string, number>();
+  const granted = new Set<string>();
+  return (path) => {
+    const place = JSON.stringify(path);
+    if (granted.has(place)) return true;
+    const names = namesIn(row, path);
+    const value = valueAt(row, path);
+    const claimed = contentOf([names, value]);
+    const times = (claims.get(claimed) ?? 0) + 1;
+    if (times > timesStored(names, value)) return false;
+    claims.set(claimed, times);
+    granted.add(place);
+    return true;
+  };
+}
+
 /** Like `validate`, but accepts the stored values that the schema can produce itself. */
 export function validateStored(
-  schema: AnySchema, row: Row, isStored?: Excuse,
+  schema: AnySchema, row: Row, timesStored?: TimesStored,
 ): Validation<Value> {
   const result = validate(schema, copyValue(row));
-  const excused = result.ok ? undefined : validateExcusing(schema, row, () => false, isStored);
+  const excused = result.ok ? undefined : validateExcusing(schema, row, () => false, timesStored);
   return excused ? { ok: true, value: excused.output } : result;
 }
 
@@ -82,7 +107,7 @@ function unknownsIn(
   const standIn = isUnknownField ? undefined : firstOptionIn(issue);
   if (!isUnknownField && standIn === undefined) return undefined;
 
-  // A path cannot lead into a `Set` or a `Map`, so an empty one stands in for all of it.
+  // Not every path can lead into a `Set` or a `Map`, so an empty one stands in for all of it.
   for (let length = 1; length <= path.length; length++) {
     const outer = Object(valueAt(row, path.slice(0, length)));
     if (isSet(outer)) return [{ path: path.slice(0, length), standIn: new Set() }];
