@@ -9,9 +9,9 @@ import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { Replica } from './replica.js';
 import { readWhenCurrent } from './space-read.js';
 
-async function roomWithoutCode() {
+async function roomWithoutCode({ offline = false } = {}) {
   const { clock, start } = world();
-  const { host } = start();
+  const { host } = start(undefined, { offline });
   const network = { hasCode: false };
   const reads = sharedLoad(async () => {
     if (!network.hasCode) throw new TypeError('Failed to fetch');
@@ -39,10 +39,18 @@ async function roomWithoutCode() {
 
 describe('a read whose code cannot be loaded', () => {
   it('fails after its timeout, as if the server did not answer', async () => {
-    const { room, pass } = await roomWithoutCode();
+    const { room, pass } = await roomWithoutCode({ offline: true });
     const reading = room.read(() => 'read');
     await pass(5_000);
     await expect(reading).rejects.toMatchObject({ code: 'read-unavailable', message: expect.stringContaining('Go online') });
+  });
+
+  it('does not tell a connected user to go online', async () => {
+    const { room, pass } = await roomWithoutCode();
+    const reading = room.read(() => 'read');
+    await pass(5_000);
+    expect(room.health.links).toMatchObject([{ state: 'live' }]);
+    await expect(reading).rejects.toThrow('The code for reads did not load within 5000 ms. Wait longer');
   });
 
   it('succeeds if the code arrives in time', async () => {

@@ -203,7 +203,7 @@ export class Space<A extends AppDefinition> {
         return read.stop;
       });
       const cancel = clock.after(timeoutMs, () => reject(read?.timedOut(timeoutMs)
-        ?? new OxbowError('read-unavailable', 'Cannot load the code for reads. Go online.')));
+        ?? codeIsLate(this.health, timeoutMs)));
       return this.#untilClosed(() => {
         stop();
         cancel();
@@ -404,4 +404,12 @@ export class Space<A extends AppDefinition> {
     // reason: the record is of a mutation of the app, whose name tells the type of its arguments.
     return conflict as ConflictOf<A>;
   }
+}
+
+/** A live connection shows that the device is online, so the file is slow or gone. */
+function codeIsLate({ links }: SpaceHealth, timeoutMs: number): OxbowError {
+  const cure = links.some(({ state }) => state === 'live')
+    ? 'Wait longer, and check that all files of the app are served.'
+    : 'Go online, or wait longer.';
+  return new OxbowError('read-unavailable', `The code for reads did not load within ${timeoutMs} ms. ${cure}`);
 }
