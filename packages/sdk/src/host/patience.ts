@@ -18,4 +18,4 @@ export function patience(clock: Clock, ticks: number, end: () => void): () => vo
 }
 
 export const storeSilent = (code = 'store-failed'): OxbowError =>
-  new OxbowError(code, 'The store does not answer. Keep the page open until it has synced.');
+  new OxbowError(code, 'The store does not answer. Keep the app running until it has synced.');

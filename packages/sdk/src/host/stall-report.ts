@@ -89,7 +89,7 @@ export function reportStalls<A extends AppDefinition>(
 const outdated = (theirs: number, ours: number): Stall => ({
   code: 'app-outdated',
   message: `The server runs version ${theirs} of the app, this is version ${ours}. ` +
-    'Reload the page once its changes are saved.',
+    'Run the newer version once your changes are saved.',
 });
 
 /** This is true in workers, too. Node's `navigator` has no `onLine`. */

@@ -20,7 +20,7 @@ export const NOT_CONNECTED = {
 };
 const OUTDATED = {
   code: 'server-outdated',
-  message: 'The server or the leading tab is too old for queries, or its app has none. Update the server, and reload the other tabs.',
+  message: 'The server or the leading tab is too old for queries, or its app has none. Update whichever is older.',
 };
 
 const refusalOf = (code: string): QueryRefusal =>

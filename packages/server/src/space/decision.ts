@@ -433,7 +433,7 @@ const MADE_ON_OLD_VALUES = rejected({
 });
 const OUTDATED = rejected({
   code: 'app-outdated',
-  detail: { message: 'This version of the app is too old to change the data. Reload the page, and make the change again.' },
+  detail: { message: 'This version of the app is too old to change the data. Run the newer version, and make the change again.' },
 });
 const DISCARDED = rejected({
   code: 'update-newer',

@@ -231,7 +231,7 @@ export class HeadWatch {
 
 export const serverOutdated = (): OxbowError => new OxbowError(
   'server-outdated',
-  'The server or the leading tab is too old to tell the heads of spaces. Update the server, and reload the other tabs.',
+  'The server or the leading tab is too old to tell the heads of spaces. Update whichever is older.',
 );
 
 const dateWrong = (): OxbowError => new OxbowError(

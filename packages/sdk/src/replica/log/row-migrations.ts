@@ -162,7 +162,7 @@ export class RowMigrations {
     this.#report(new OxbowError(
       'app-outdated',
       `The data is of version ${form.version} of the app, this is version ${this.#app.version}. ` +
-        'Reload the page once its changes are saved.',
+        'Run the newer version once your changes are saved.',
     ));
   }
 }

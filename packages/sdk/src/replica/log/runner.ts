@@ -92,7 +92,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   migrate({ name, version, args }: Pick<Update, 'name' | 'version' | 'args'>): Value {
     const definition = this.app.definitions.get(name);
     if (definition === undefined || version > (definition.version ?? 1)) {
-      throw new OxbowError('mutation-unknown', `A newer version of the app wrote '${name}'. Reload the page once its changes are saved.`);
+      throw new OxbowError('mutation-unknown', `A newer version of the app wrote '${name}'. Run the newer version once your changes are saved.`);
     }
     const migrated = migrateArgs(definition, version, args);
     if (migrated.version === (definition.version ?? 1)) return migrated.args;

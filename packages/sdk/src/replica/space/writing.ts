@@ -40,7 +40,7 @@ export function checkedEntry<A extends AppDefinition>(
   const { runner } = state;
   runner.mustBeIdle('mutate');
   if (state.migrations.isOutdated && formerly === undefined && !isBuiltIn(name)) {
-    throw misuse('app-outdated', 'This version of the app is too old to change the data. Reload the page.');
+    throw misuse('app-outdated', 'This version of the app is too old to change the data. Run the newer version.');
   }
   const version = runner.app.definitions.get(name)?.version ?? 1;
   const copy = copyValue(args, runner.dev);

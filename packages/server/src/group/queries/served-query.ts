@@ -120,7 +120,7 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
     this.#queries.all.add(this);
     const { name } = this.question;
     if (!queryNames(app).includes(name)) {
-      const message = `The server's app has no query '${name}'. Install the present app on the server, or reload this page.`;
+      const message = `The server's app has no query '${name}'. Run the same version of the app on the server and on this client.`;
       return this.fail({ code: 'query-unknown', message });
     }
     this.resume();

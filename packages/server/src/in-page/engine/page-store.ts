@@ -100,7 +100,7 @@ export class PageStore implements GroupStore {
       if (this.#place.format <= PAGE_FORMAT) return damaged('the list of spaces', cause);
     }
     if (this.#place.format <= PAGE_FORMAT) return undefined;
-    return new OxbowError('store-newer', 'Newer code wrote the database of this primary. Reload the page.');
+    return new OxbowError('store-newer', 'Newer code wrote the database of this primary. Run the newer version.');
   }
 
   /** Undefined: no history has begun, so the store is empty. */
