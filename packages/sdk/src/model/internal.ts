@@ -19,4 +19,5 @@ export {
 export { canRunFaithfully } from './run/newer-update.js';
 export { acceptOlderBundles } from './run/older-bundles.js';
 export { observeCopies } from './run/query.js';
+export { frozenValues } from './values/freeze.js';
 export { copiedValues } from './values/working-copy.js';

@@ -79,9 +79,9 @@ export function defineApp<
    */
   readonly needsServerRules?: boolean;
   /**
-   * Promises that your checks, queries, reports and pages never change a row in place, which
-   * development mode enforces for strict code. In production they then get the stored rows instead
-   * of copies, so scans are several times faster. See docs/reference/development.md.
+   * Gives your checks, queries, reports and pages frozen rows instead of copies in production, as
+   * development mode does. The first scan of a table pays for the freezing, and later ones are
+   * several times faster. See docs/reference/development.md.
    */
   readonly pureReads?: boolean | undefined;
   /** The schema of the value that each tab shares with the others in `space.presence`. */

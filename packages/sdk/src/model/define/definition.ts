@@ -176,7 +176,7 @@ export interface AppDefinition extends Shapes {
   readonly Tx: TxClass;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
-  /** True if code that only reads gets the stored rows instead of copies. */
+  /** True if code that only reads gets frozen rows instead of copies. */
   readonly pureReads?: boolean | undefined;
   /**
    * True until `withServerRules` has added the rules that the app has declared. An app with

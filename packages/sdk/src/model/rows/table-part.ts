@@ -3,7 +3,6 @@
  * transaction itself has replaced or deleted.
  */
 import type { KeyText, Row } from '../../protocol/index.js';
-import { freezeValue } from '../values/freeze.js';
 import { failedRowsOf, failedVersion, hasFailedHere, type FailedRow } from './failed-rows.js';
 import { OrderedMap } from './ordered-map.js';
 import { TableData } from './table-data.js';
@@ -43,8 +42,7 @@ export class TablePart {
     const own = this.#own(key);
     if (own !== undefined) return own.row ?? undefined;
     this.transaction.readKey(this.shape.name, key);
-    const row = this.transaction.reader.row(this.shape.name, key);
-    return this.transaction.dev ? freezeValue(row) : row;
+    return this.transaction.reader.row(this.shape.name, key);
   }
 
   /** Returns the row as the app gets it. Errors: `row-not-migrated`. */

@@ -11,6 +11,7 @@ import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
+import { freezeRow } from '../values/freeze.js';
 import * as modelLimits from '../values/limits.js';
 import { sharedCopy, workingCopy } from '../values/working-copy.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
@@ -118,9 +119,12 @@ export class Transaction {
     this.#chance = undefined;
   }
 
-  /** The row as the app gets it. It is the same object each time, so the app can compare rows. */
+  /**
+   * The row as the app gets it: either frozen or a copy. It is the same object each time, so the
+   * app can compare rows.
+   */
   forApp(row: Row): Row {
-    if (this.dev || (this.hasPureReads && !this.isWriting)) return row;
+    if (this.dev || (this.hasPureReads && !this.isWriting)) return freezeRow(row);
     if (!this.givesCopies) return sharedCopy(row);
     const copy = this.#copies?.get(row) ?? workingCopy(row, true);
     (this.#copies ??= new Map()).set(row, copy);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { computed, reactive } from 'vue';
 import { defineApp, execute, mutation, reject, table, Tables, unchecked, type Tx } from '../index.js';
+import { freezeRow, frozenValues } from '../values/freeze.js';
 import { copiedValues } from '../values/working-copy.js';
 import { observe, observeCopies } from './query.js';
 import { query } from '../define/query.js';
@@ -113,6 +114,41 @@ describe('the copy of a row with long lists', () => {
     expect(JSON.stringify(copyOfEvent())).toBe(JSON.stringify(stored()));
   });
 
+  /** Works like `klona/full`, and like `copyStrict` of fast-copy. */
+  function cloneWithDescriptors<T>(value: T): T {
+    if (Array.isArray(value)) return value.map(cloneWithDescriptors) as T;
+    if (Object.getPrototypeOf(value) !== Object.prototype) return structuredClone(value);
+    const clone = {};
+    for (const [name, field] of Object.entries(Object.getOwnPropertyDescriptors(value))) {
+      Object.defineProperty(clone, name, 'value' in field ? { ...field, value: cloneWithDescriptors(field.value) } : field);
+    }
+    return clone as T;
+  }
+
+  it('shares nothing with a clone that keeps property descriptors', () => {
+    const event = copyOfEvent();
+    const before = cloneWithDescriptors(event);
+    spoil(event);
+    const after = cloneWithDescriptors(event);
+    spoil(event);
+    expect(before).toStrictEqual(stored());
+    expect(after).toStrictEqual(spoil(stored()));
+  });
+
+  it('is not changed through such a clone', () => {
+    const event = copyOfEvent();
+    spoil(cloneWithDescriptors(event));
+    expect(event).toStrictEqual(stored());
+  });
+
+  it('keeps a list of its own after the app has frozen it', () => {
+    const event = Object.freeze(copyOfEvent());
+    const clone = cloneWithDescriptors(event);
+    event.votes.pop();
+    expect(event.votes).toHaveLength(299);
+    expect(clone.votes).toHaveLength(300);
+  });
+
   it('can be made reactive by Vue', () => {
     const event = reactive(copyOfEvent());
     const count = computed(() => event.votes.length);
@@ -133,7 +169,7 @@ describe('an app with pureReads', () => {
     queries: { q: query({ run: look }) },
   });
 
-  it('gives the stored row to checks, rules and queries', () => {
+  it('gives the stored row, frozen, to checks, rules and queries', () => {
     const rows = rowsOf(app);
     const update = { ...CALL.update, name: 'm', version: 1, args: undefined };
     execute(app, rows, { update, user: 'bob', side: 'server', dev: false });
@@ -141,6 +177,31 @@ describe('an app with pureReads', () => {
     observeCopies(app, rows, look, false);
     observe(app, rows, look);
     expect(seen.map((row) => row === rows.row('event', 'e' as never))).toEqual(Array(6).fill(true));
+    expect(Object.isFrozen(seen[0])).toBe(true);
+  });
+
+  it('freezes a row only once', () => {
+    const rows = rowsOf(app);
+    observe(app, rows, look);
+    const before = frozenValues;
+    observe(app, rows, look);
+    expect(frozenValues).toBe(before);
+  });
+
+  it('freezes the rest of a row after a run was stopped in the middle of it', () => {
+    let isStopped = true;
+    const row = {
+      id: 'e',
+      at: new Date(0),
+      get title() {
+        if (isStopped) throw new Error('stopped');
+        return 'Dinner';
+      },
+      guests: ['ann'],
+    };
+    expect(() => freezeRow(row)).toThrow('stopped');
+    isStopped = false;
+    expect(Object.isFrozen(freezeRow(row).guests)).toBe(true);
   });
 
   it('is held to its promise in development', () => {

@@ -22,15 +22,15 @@ test('an `access` rule that was stopped is not asked again for a minute, and the
 });
 
 describe('a run that was stopped for its time', () => {
-  const tables = { order: table<{ id: string; lines: number[] }>()({ key: 'id' }) };
+  const tables = { order: table<{ id: string; lines: unknown[] }>()({ key: 'id' }) };
   // reason: any text can be the id of a space in a test.
   const call: AppCall = { what: 'query', space: 'shop' as SpaceId };
 
   /** Runs a query that reads a list of this length, and needs this much time. */
-  function limitsFor(length: number, neededMs: number, pureReads = false) {
+  function limitsFor(length: number, neededMs: number, pureReads = false, line: () => unknown = () => 0) {
     const app = defineApp({ name: 'shop', version: 1, tables, pureReads, mutations: {} });
     const rows = new Tables(app);
-    rows.apply([{ table: 'order', key: 'a', row: { id: 'a', lines: Array<number>(length).fill(0) } }]);
+    rows.apply([{ table: 'order', key: 'a', row: { id: 'a', lines: Array.from({ length }, line) } }]);
     const limits: number[] = [];
     const code = new AppCode({
       limitMs: 500, elapsedMs: () => 0, stopped: () => undefined,
@@ -47,6 +47,10 @@ describe('a run that was stopped for its time', () => {
 
   test('runs again with more time if it has copied much', () => {
     expect(limitsFor(400_000, 700)).toEqual({ kind: 'done', limits: [500, 901] });
+  });
+
+  test('runs again with more time if it has frozen much', () => {
+    expect(limitsFor(300_000, 700, true, () => ({}))).toEqual({ kind: 'done', limits: [500, 801] });
   });
 
   test('is stopped again after at most two more seconds if it never ends', () => {

@@ -3,7 +3,7 @@
  * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
  * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
-import { copiedValues } from '@oxbow/sdk/internal';
+import { copiedValues, frozenValues } from '@oxbow/sdk/internal';
 import type { Guard } from '@oxbow/sdk/model';
 import type { SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 
@@ -63,7 +63,7 @@ const UNFINISHED = new Error('An index is still being built. This run does not c
 /** Clients ask for a right or a space again and again. Such a call is not repeated for so long. */
 const REMEMBERED_MS = 60_000;
 const CHECKED_SHARE = 0.25;
-/** Several times what it takes to copy a field or an item of a row, even on a slow machine. */
+/** Several times what it takes to copy or freeze a part of a row, even on a slow machine. */
 const COPY_MS_PER_VALUE = 0.001;
 /** A node stops sending pulses after twice the limit plus 3 s, and both runs must end before. */
 const COPY_MS_MAX = 2_000;
@@ -156,14 +156,14 @@ export class AppCode {
   }
 
   /**
-   * Such a run gets copies of the rows that it reads, which must not get it stopped either. If they
-   * can have taken half of its time, it runs once more, with time for them on top of the limit.
+   * The rows that such a run reads are copied or frozen, which must not get it stopped either. If
+   * that can have taken half of its time, it runs once more, with that time on top of the limit.
    */
   #unchecked<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
     const { asApp = plainly } = this.#parts;
-    const copiedBefore = copiedValues;
+    const valuesBefore = copiedValues + frozenValues;
     const ran = asApp(call, limitMs, () => run(false));
-    const copyMs = Math.ceil((copiedValues - copiedBefore) * COPY_MS_PER_VALUE);
+    const copyMs = Math.ceil((copiedValues + frozenValues - valuesBefore) * COPY_MS_PER_VALUE);
     if (!isTooSlow(ran) || this.isVoid || copyMs < limitMs / 2) return ran;
     return asApp(call, limitMs + Math.min(copyMs, COPY_MS_MAX), () => run(false));
   }

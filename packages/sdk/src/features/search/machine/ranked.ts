@@ -6,7 +6,6 @@
  */
 import type { ScanOf } from '../../../model/index.js';
 import type { Scan, Search } from '../../../model/rows/scan.js';
-import { freezeValue } from '../../../model/values/freeze.js';
 import { compareTexts } from '../../../model/values/key.js';
 import { plainFormOf } from '../../../model/words/pairs.js';
 import { eachText } from '../../../model/words/texts.js';
@@ -78,7 +77,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   }
 
   const isWanted = (row: Row): boolean => {
-    const verdict = where(transaction.dev ? freezeValue(row) : transaction.forApp(row));
+    const verdict = where(transaction.forApp(row));
     // A promise would count as true, and let every row pass.
     if (typeof verdict !== 'object' || typeof Object(verdict).then !== 'function') return verdict;
     throw badQuery('`where` has returned a promise. It must decide at once, without `async`');

@@ -5,8 +5,9 @@
  * Each key has one entry, with the row that the caller has got last and the present row. So the
  * memory is bounded by the number of rows, however seldom the caller takes the changes.
  */
-import { ALL, freezeValue, isInRange, keyValue, PRIMARY } from '../../../model/index.js';
+import { ALL, isInRange, keyValue, PRIMARY } from '../../../model/index.js';
 import type { AppDefinition, Key, Range, Reader, ReadSet } from '../../../model/index.js';
+import { freezeRow } from '../../../model/values/freeze.js';
 import { startBounds } from '../../../model/values/key.js';
 import { sharedCopy } from '../../../model/values/working-copy.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
@@ -139,7 +140,10 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
     for (const [space, entries] of changed) {
       for (const [key, { before, now }] of entries) {
         changes.push({
-          space, key: keyValue(key), before: this.#shared(before), now: this.#shared(now),
+          space,
+          key: keyValue(key),
+          before: before && this.#shared(before),
+          now: now && this.#shared(now),
         });
       }
     }
@@ -158,8 +162,7 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
     return { kind: 'all', rows: [...bySpace.values()].flat(), bySpace };
   }
 
-  #shared<T>(row: T): T {
-    if (this.#of.dev) return freezeValue(row);
-    return this.#of.app?.pureReads ? row : sharedCopy(row);
+  #shared(row: Row): Row {
+    return this.#of.dev || this.#of.app?.pureReads ? freezeRow(row) : sharedCopy(row);
   }
 }
