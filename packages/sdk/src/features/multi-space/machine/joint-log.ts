@@ -23,6 +23,8 @@ export interface Joint {
   readonly log: JointLog;
   /** Undefined if that space is not open here. */
   readonly find: (space: SpaceId) => Neighbour | undefined;
+  /** Must be called when a rebase has run an update of this log. */
+  ranAgain(entry: LogEntry): void;
 }
 
 /** Another open space. */

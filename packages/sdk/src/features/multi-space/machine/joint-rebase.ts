@@ -149,6 +149,7 @@ export class JointRebase extends Rebase {
     const execution = run(layers, entry, reader, this.#othersAt(lane, entry));
     if (lay(layers, entry, above, execution)) lane.changed.push(entry);
     this.#layParts(entry, execution);
+    lane.joint.ranAgain(entry);
   }
 
   #find(space: SpaceId): Neighbour | undefined {

@@ -91,6 +91,10 @@ export class JointSpace implements Neighbours, Joint {
     this.#order.predecessors.add({ home: this.space, entry: whole });
   }
 
+  ranAgain(entry: LogEntry): void {
+    if (!entry.isAwaited) this.#order.predecessors.ofPeers.ranAgain({ home: this.space, entry });
+  }
+
   done({ runner: { app } }: Layers, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
     const { parsed } = whole;
     const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;

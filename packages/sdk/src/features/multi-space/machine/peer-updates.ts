@@ -4,7 +4,8 @@
  * another space and uses a space in common with it.
  *
  * A device may hold 100,000 updates of peers, so a write must not go through the logs. It looks
- * only at the last update of each peer that uses one of its spaces, and at the rows it touches.
+ * only at the last update of each peer that uses one of its spaces, at the rows it touches, and
+ * at the last update of each peer that has written to a table that it searches.
  */
 import type { Execution } from '../../../model/index.js';
 import type { SpaceId } from '../../../protocol/index.js';
@@ -38,6 +39,8 @@ export class PeerUpdates {
   readonly #layersOf: (space: SpaceId) => Layers | undefined;
   /** By space, and then by `laneOf`. Undefined: the logs must be read again. */
   #heads: Map<SpaceId, Map<string, Head>> | undefined;
+  /** The last updates that have written to a table, by `tableIn` and then by `laneOf`. */
+  readonly #writers = new Map<string, Map<string, Placed>>();
   /** The spaces of an update are known only after its first run, so it waits here until a write. */
   #arrived: Placed[] = [];
   /** Settled updates stay behind in `#heads`. After so many more arrivals, it is made anew. */
@@ -52,6 +55,7 @@ export class PeerUpdates {
   /** Call it when a space was opened or closed. */
   forget(): void {
     this.#heads = undefined;
+    this.#writers.clear();
     this.#arrived = [];
   }
 
@@ -62,6 +66,11 @@ export class PeerUpdates {
     else this.#arrived.push(placed);
   }
 
+  /** Call it when an update of a peer has run again, because it may write to other tables now. */
+  ranAgain(placed: Placed): void {
+    if (this.#heads !== undefined) this.#noteWrites(placed);
+  }
+
   /** `run`: the first run of the new update, which is in no log yet. */
   followedBy(made: Placed, run: Execution): Followed {
     if (this.#read().size === 0) return NOBODY;
@@ -69,7 +78,8 @@ export class PeerUpdates {
     const seen = new Map<string, Placed>();
     for (const space of spacesOf(made, run)) {
       const isInContext = ({ home }: Placed): boolean => space === made.home && home === made.home;
-      const heads = this.#headsIn(space).filter((head) => !isInContext(head));
+      const heads = this.#pendingOf(() => this.#heads?.get(space))
+        .filter((head) => !isInContext(head));
       if (heads.length === 0) continue;
       const touched = space === made.home ? run : run.parts?.get(space);
       const writers = touched === undefined ? [] : this.#writersIn(space, touched) ?? heads;
@@ -98,16 +108,18 @@ export class PeerUpdates {
   }
 
   /**
-   * The updates of peers that have written any version of the touched rows. Returns undefined if
-   * only a search of the log could tell that, or if the space is closed.
+   * The updates of peers that have written any version of the touched rows, or to a table that was
+   * searched. Returns undefined if only a search of the log could tell, or if the space is closed.
    */
   #writersIn(space: SpaceId, { reads, effects }: Touched): Placed[] | undefined {
     const rows = [...reads.keys]
       .flatMap(([table, keys]) => [...keys].map((key) => ({ table, key })));
     if (rows.length + effects.length + reads.ranges.length === 0) return [];
     const overlay = this.#layersOf(space)?.overlay;
-    if (overlay === undefined || reads.ranges.length > 0) return undefined;
-    const writers: Placed[] = [];
+    if (overlay === undefined) return undefined;
+    const searched = new Set(reads.ranges.map(({ table }) => table));
+    const writers = [...searched].flatMap((table) =>
+      this.#pendingOf(() => this.#writers.get(tableIn(space, table))));
     for (const { table, key } of [...rows, ...effects]) {
       const row = overlay.written(table, key);
       let version = row?.below(Infinity);
@@ -123,17 +135,19 @@ export class PeerUpdates {
     return writers;
   }
 
-  #headsIn(space: SpaceId): Head[] {
-    const heads = this.#read().get(space) ?? new Map<string, Head>();
-    for (const [lane, head] of heads) {
-      if (!head.entry.removed) continue;
-      if (!this.#hasEarlier(head)) heads.delete(lane);
+  /** The last pending update of each lane, out of a part of `#heads` or `#writers`. */
+  #pendingOf<T extends Placed>(select: () => Map<string, T> | undefined): T[] {
+    const lasts = select() ?? new Map<string, T>();
+    for (const [lane, last] of lasts) {
+      if (!last.entry.removed) continue;
+      if (!this.#hasEarlier(last)) lasts.delete(lane);
       else {
         this.forget();
-        return [...this.#read().get(space)?.values() ?? []];
+        this.#read();
+        return [...select()?.values() ?? []];
       }
     }
-    return [...heads.values()];
+    return [...lasts.values()];
   }
 
   /** True if the update was dropped from its log, which still has earlier ones of its lane. */
@@ -152,6 +166,7 @@ export class PeerUpdates {
     const all = this.#heads ??= new Map<SpaceId, Map<string, Head>>();
     for (const placed of this.#arrived.splice(0)) {
       if (placed.entry.removed) continue;
+      this.#noteWrites(placed);
       for (const space of spacesOf(placed)) {
         const heads = all.get(space) ?? new Map<string, Head>();
         all.set(space, heads.set(laneOf(placed.home, placed.entry.firstId.replica), { ...placed }));
@@ -159,7 +174,21 @@ export class PeerUpdates {
     }
     return all;
   }
+
+  #noteWrites(placed: Placed): void {
+    const { execution } = placed.entry;
+    const runs = [[placed.home, execution] as const, ...execution.parts ?? []];
+    for (const [space, { effects }] of runs) {
+      for (const table of new Set(effects.map((effect) => effect.table))) {
+        const writers = this.#writers.get(tableIn(space, table)) ?? new Map<string, Placed>();
+        this.#writers.set(tableIn(space, table), writers);
+        keepLast(writers, placed);
+      }
+    }
+  }
 }
+
+const tableIn = (space: SpaceId, table: string): string => `${space} ${table}`;
 
 /** An update that has left its log without a commit no longer stands for those before it. */
 const isFollowed = ({ followedBy }: Head): boolean =>
