@@ -1,5 +1,6 @@
 /** An update follows the updates of peers that its author saw, also if they have other homes. */
-import { describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Patience } from '../../packages/sdk/src/features/multi-space/machine/patience.js';
 import { PeerUpdates } from '../../packages/sdk/src/features/multi-space/machine/peer-updates.js';
 import { needsMax } from '../../packages/sdk/src/protocol/data/limits.js';
 import { decodeUpdate, type SignedUpdate, type Update } from '../../packages/sdk/src/protocol/index.js';
@@ -22,6 +23,10 @@ function join(world: World, user: string, ...spaces: string[]): Member {
 /** Overwrites the money in `space` without reading it, by an update of `home`. */
 const set = (member: Member, home: string, space: string, total: number) =>
   member.open(home).mutate('setMoney', { [space]: total }, 1);
+
+/** Searches the bookings of the space, and adds one. */
+const book = (member: Member, space = 'team', id = 'lunch') =>
+  member.open(space).mutate('book', { id, room: 'blue', hour: 12 }, 1);
 
 const conflictsOf = (member: Member, space: string) =>
   member.open(space).conflicts().map(({ name, changed }) => `${name} ${changed}`);
@@ -184,13 +189,28 @@ describe('an edit whose predecessor only its absent author can bring', () => {
     expect(conflictsOf(bob, 'team')).toEqual(['setMoney order', 'setMoney order']);
   });
 
-  it('is a conflict if it has searched a table in which the peer may have written', () => {
+  it('is no conflict if it has searched only a table in which the peer has not written', () => {
     const { world, bob } = scene();
-    bob.open('team').mutate('book', { id: 'lunch', room: 'blue', hour: 12 }, 1);
+    const booking = book(bob);
 
     returnAlone(world, bob, 40);
 
-    expect(conflictsOf(bob, 'team')).toEqual(['book order']);
+    expect([booking.stage, conflictsOf(bob, 'team')]).toEqual(['committed', []]);
+  });
+
+  it('is a conflict if it has searched a table in which the peer has written', () => {
+    const world = new World();
+    const ann = join(world, 'ann', 'other', 'anns', 'home/bob');
+    const bob = join(world, 'bob', 'other', 'home/bob');
+    world.connect(ann, bob);
+    set(ann, 'anns', 'other', 0);
+    ann.open('other').mutate('invite', { id: 'talk', people: ['bob'], hour: 9 }, 1);
+    world.settle();
+    book(bob, 'home/bob');
+
+    returnAlone(world, bob, 40);
+
+    expect(conflictsOf(bob, 'home/bob')).toEqual(['book order']);
   });
 
   it('does not count the time without a server as waiting', () => {
@@ -217,6 +237,56 @@ describe('an edit whose predecessor only its absent author can bring', () => {
 
     expect(bob.money('team', 'committed')).toBe(2);
     expect(conflictsOf(bob, 'other')).toEqual(['setMoney order']);
+  });
+});
+
+describe('a user whose visits are short', () => {
+  // A device forgets with each run how long it has waited. The simulation really restarts it.
+  beforeEach(() => void vi.spyOn(Patience.prototype, 'hasRunOut').mockReturnValue(false));
+  afterEach(() => vi.restoreAllMocks());
+
+  /** Bob is online for five seconds. Returns how many of his updates are still pending. */
+  function visit(world: World, bob: Member, pauseMs: number): number {
+    returnAlone(world, bob, 5);
+    const { awaitedCount } = bob.open('team');
+    bob.offline();
+    world.server.pass(pauseMs);
+    world.pass(1);
+    return awaitedCount;
+  }
+
+  it.each([
+    ['another home', 'other'], ['the same home', 'team'],
+  ])('gets past an absent peer who wrote from %s, although the space leaves the memory', (_, annsHome) => {
+    const world = new World();
+    const ann = join(world, 'ann', 'other', 'anns');
+    const bob = join(world, 'bob', 'other');
+    world.connect(ann, bob);
+    set(ann, 'anns', annsHome, 0);
+    set(ann, annsHome, 'team', 1);
+    world.settle();
+    set(bob, 'team', 'team', 2);
+
+    const pending = Array.from({ length: 5 }, () => visit(world, bob, 3_600_000));
+
+    expect([pending.at(0), pending.at(-1)]).toEqual([1, 0]);
+    expect(bob.money('team', 'committed')).toBe(2);
+  });
+
+  it('gets past an update that the device cannot bring', () => {
+    const world = new World();
+    const ann = join(world, 'ann', 'other');
+    const bob = join(world, 'bob', 'other');
+    world.connect(ann, bob);
+    set(ann, 'other', 'team', 1);
+    world.settle();
+    set(bob, 'team', 'team', 2);
+    world.server.tokens.set('bob', { user: 'bob', spaces: { team: 'rw' } });
+
+    const pending = Array.from({ length: 5 }, () => visit(world, bob, 1_000));
+
+    expect([pending.at(0), pending.at(-1)]).toEqual([1, 0]);
+    expect(conflictsOf(bob, 'team')).toEqual(['setMoney order']);
   });
 });
 
@@ -317,6 +387,30 @@ describe('the record of an update', () => {
     expect(reads.mock.contexts).not.toContain(log);
     expect(recordOf(bob, 'team')?.follows).toMatchObject([{ seq: 51, ofPeer: 'used' }]);
     reads.mockRestore();
+  });
+
+  it('names a peer whose update writes to the searched table only since it has run again', () => {
+    const world = new World();
+    const ann = join(world, 'ann', 'other', 'home/bob');
+    const bob = join(world, 'bob', 'other', 'home/bob');
+    const cleo = join(world, 'cleo', 'home/bob');
+    // Cleo's two updates have the lowest stamps, so they come before Ann's wherever they arrive.
+    const placeTalk = (hour: number) => cleo.open('home/bob').mutate('book', { id: 'talk', room: '', hour }, 1);
+    placeTalk(9);
+    for (let i = 0; i < 3; i++) ann.add(1, 'other');
+    ann.open('other').mutate('invite', { id: 'chat', people: ['bob'], hour: 9 }, 1);
+    world.connect(cleo, bob);
+    cleo.leavePeers();
+    world.connect(ann, bob);
+    bob.add(1);
+    expect(bob.bookings('home/bob')).toEqual(['talk']);
+
+    placeTalk(10);
+    world.connect(cleo, bob);
+    expect(bob.bookings('home/bob')).toEqual(['chat', 'talk']);
+    book(bob, 'home/bob');
+
+    expect(recordOf(bob, 'home/bob')?.follows).toMatchObject([{ space: 'other', ofPeer: 'used' }]);
   });
 
   it('makes a conflict, and no error, if more peers have written its rows than it can name', () => {

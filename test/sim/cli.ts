@@ -48,6 +48,7 @@
  * --world recovery: the devices bring a lost day back after `restore --recover` (recovery/).
  * --world mesh-restore: peers work on while their server is restored without a recovery.
  * --world mesh-across: peers write to each other's rows from different homes.
+ * --world absent-peer: one of them then stays away, and the others only pay short visits.
  * --world morning: peers close the app while they are online, and start it during an outage.
  * --world train: large transfers over a slow link that never stops breaking (train/).
  * --train '{"bytesPerMs":12}': the same, with some values of the ride fixed (train/draw.ts).

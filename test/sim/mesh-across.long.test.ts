@@ -2,7 +2,10 @@
 import { test } from 'vitest';
 import { FOLLOWS_ACROSS } from './checks/shown.js';
 import { mustHold } from './sweep.js';
-import { MESH_ACROSS } from './worlds.js';
+import { ABSENT_PEER, MESH_ACROSS } from './worlds.js';
 
 test('an update follows the updates of peers that its author saw in other homes', () =>
   mustHold(11, 21, MESH_ACROSS, [FOLLOWS_ACROSS]));
+
+test('a peer who stays away holds up nobody for good, however short the visits are', () =>
+  mustHold(1, 4, ABSENT_PEER, [FOLLOWS_ACROSS]));

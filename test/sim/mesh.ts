@@ -32,6 +32,8 @@ export interface Mesh {
   readonly isGathering: boolean;
   /** The faults end with a start during an outage (morning.ts). */
   readonly isMorning?: boolean;
+  /** The run ends with a peer who stays away, and short visits of the others (absence.ts). */
+  readonly hasAbsentee?: boolean;
   /** How often a program takes a snapshot. If it is set, the run must have no tabs. */
   readonly snapshotEveryMs?: number;
 }

@@ -13,6 +13,7 @@
  * gives the same run. To add a kind of client, write a `Part` (setting.ts) and list it here. To add
  * a fault, see swarm.ts. A check is a function that throws a `Violation` (checks/checkers.ts).
  */
+import { playAbsence } from './absence.js';
 import { Backends } from './backends/backends.js';
 import { spacesOf } from './backends/draw.js';
 import { Callers } from './calls/callers.js';
@@ -291,6 +292,7 @@ class Run {
     this.#checkPresence();
     this.#sufferOutage();
     this.#checkKeeping();
+    this.#missPeer();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
     checkUniqueIds(this.#setting.truths);
@@ -362,6 +364,13 @@ class Run {
   #checkKeeping(): void {
     if (this.#keep === undefined || !(this.#servers instanceof Servers)) return;
     this.#keep.play(this.#servers.nodes, [...this.#programs.names, ...this.#browsers.names]);
+    this.#settle();
+  }
+
+  #missPeer(): void {
+    const { nearby, devices } = this.#programs;
+    if (nearby === undefined || this.#setting.swarm.mesh?.hasAbsentee !== true) return;
+    playAbsence(this.#setting, nearby, devices);
     this.#settle();
   }
 

@@ -49,6 +49,21 @@ export const MESH_ACROSS: Scene = {
   },
 };
 
+/** The same without lost disks or rights, and then one of the peers stays away. */
+export const ABSENT_PEER: Scene = {
+  ...MESH_ACROSS, browsers: 0, rights: 0, erasure: 0, files: 0,
+  faults: {
+    ...MESH_ACROSS.faults, turmoilMs: 2_000, restore: undefined, app: { upgradeAtMs: Infinity },
+    mesh: {
+      ...MESH_ACROSS.faults?.mesh, liars: 0, hasNewcomer: false, revoked: undefined, isGathering: false, hasAbsentee: true,
+    },
+    programs: {
+      isCopied: false, powerLoss: 0, runs: { everyMs: 0, activeMax: 1_000 },
+      store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
+    },
+  },
+};
+
 /** Commits expire while devices are away, and a restarted server has only those that are left. */
 export const EXPIRY = { keptMs: 400, servers: { crashEveryMs: 2_000 } };
 
@@ -65,6 +80,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   mesh: { servers: 1, browsers: 0, peers: 1, reads: 1 },
   'mesh-restore': MESH_RESTORE,
   'mesh-across': MESH_ACROSS,
+  'absent-peer': ABSENT_PEER,
   morning: MORNING,
   healing: HEALING,
   combined: { combined: 1, reads: 1 },

@@ -1,8 +1,9 @@
 /** Planted bugs in the order of updates across spaces. */
+import { NOBODY_HOLDS_UP } from '../absence.js';
 import { FOLLOWS_ACROSS } from '../checks/shown.js';
 import { SHARED_MONEY, type Sharing } from '../sharing.js';
 import type { Scene } from '../swarm.js';
-import { MESH_ACROSS } from '../worlds.js';
+import { ABSENT_PEER, MESH_ACROSS } from '../worlds.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const order = 'packages/sdk/src/features/multi-space/machine';
@@ -98,8 +99,8 @@ const bugsBetweenGroups: readonly ListedBug[] = [
     what: 'a leader executes an update before another group has committed the one that it follows',
     breaks: "an author's updates take effect in their order in every space",
     file: atServer,
-    find: 'else if (!isHere) elsewhere.push({ ...one, readers });',
-    put: 'else if (!isHere) continue;',
+    find: 'elsewhere.push({ ...one, readers: found.readers });',
+    put: 'continue;',
   },
 ];
 
@@ -122,7 +123,27 @@ const bugsAmongPeers: readonly ListedBug[] = [
   },
 ];
 
+const bugsWithAbsentPeer: readonly ListedBug[] = [
+  {
+    name: 'server-waits-for-a-peer-for-ever',
+    what: "only the device counts the wait for a peer's update, and starts again with each run",
+    breaks: NOBODY_HOLDS_UP,
+    file: 'packages/server/src/group/peer-patience.ts',
+    find: 'allowance.spentMs >= PATIENCE_MS',
+    put: 'false',
+  },
+  {
+    name: 'server-gives-up-a-peer-silently',
+    what: "the server runs an update without a peer's update whose rows it has used, and tells nobody",
+    breaks: FOLLOWS_ACROSS,
+    file: atServer,
+    find: "isEarly ||= one.ofPeer === 'used';",
+    put: '',
+  },
+];
+
 export const AUTHOR_ORDER_BUGS: readonly PlantedBug[] = [
   ...inScene(OFFLINE, bugs), ...inScene({ ...OFFLINE, servers: 3, partitions: 4 }, bugsBetweenGroups),
   ...inScene({ ...MESH_ACROSS, servers: 1, browsers: 0 }, bugsAmongPeers),
+  ...inScene({ ...ABSENT_PEER, servers: 1 }, bugsWithAbsentPeer),
 ];

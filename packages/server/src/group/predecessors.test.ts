@@ -76,3 +76,51 @@ describe.each([
     expect([eve.fails, eve.entries('second'), groups.arrived]).toEqual([['update-waits'], [], []]);
   });
 });
+
+describe.each([
+  ['the same group', [['first', 'second']]], ['another group', [['first'], ['second']]],
+])("an update that follows an absent peer's update in %s", (_, spaces) => {
+  const ofPeer = (seq: number) =>
+    ({ space: spaceOf('first'), replica: replicaOf('r1'), seq, at: 5, ofPeer: 'used' as const });
+
+  /** Ann's app runs for a moment, and sends her first update that is not committed. */
+  function visit(groups: TestGroups, updates: readonly Partial<Update>[]): number {
+    const server = groups.of('second');
+    const committed = () => server.store.stored(spaceOf('second'))?.head.csn ?? 0;
+    const client = server.client('r2', 'ann').open('second');
+    const seq = committed() + 1;
+    const id = { replica: client.replica, seq };
+    client.bring('second', client.update('add', ADD, { ...updates[seq - 1], id, lamport: seq }));
+    groups.settle(7_000);
+    return committed();
+  }
+
+  function visitsFor(groups: TestGroups, updates: readonly Partial<Update>[]): number {
+    let visits = 1;
+    while (visit(groups, updates) < updates.length && visits < 50) visits++;
+    return visits;
+  }
+
+  const madeAt = (csn: number, ...follows: ReturnType<typeof ofPeer>[]): Partial<Update> =>
+    ({ context: { csn, vector: {} }, order: { follows } });
+
+  it('goes ahead after a few visits, however short they are', () => {
+    expect(visitsFor(new TestGroups(spaces), [madeAt(0, ofPeer(1))])).toBe(6);
+  });
+
+  it('shares its wait with the updates that were pending behind it', () => {
+    const updates = [1, 2, 3].map((seq) => madeAt(0, ofPeer(seq)));
+
+    expect(visitsFor(new TestGroups(spaces), updates)).toBe(6 + 2);
+  });
+
+  it('leaves a whole wait to an update that is made afterwards', () => {
+    const updates = [madeAt(0, ofPeer(1)), madeAt(1, ofPeer(2))];
+
+    expect(visitsFor(new TestGroups(spaces), updates)).toBe(6 + 6);
+  });
+
+  it('does not give up an earlier update of its own author', () => {
+    expect(visitsFor(new TestGroups(spaces), [following()])).toBe(50);
+  });
+});

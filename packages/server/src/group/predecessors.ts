@@ -12,7 +12,8 @@
  *            ◄──────────────────────────────   settled
  * ```
  *
- * If a predecessor does not come, the update goes back to its sender, who knows why.
+ * If a predecessor does not come, the update goes back to its sender, who knows why. Only the wait
+ * for a peer's update also has a bound here (peer-patience.ts).
  */
 import { refusalByPredecessors } from '@oxbow/sdk/model';
 import type { Standing } from '@oxbow/sdk/model';
@@ -25,6 +26,7 @@ import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
 import type { GroupContext } from './parts/config.js';
 import type { Wait } from './group-transactions.js';
+import { PeerPatience } from './peer-patience.js';
 import { includesRead } from '../space/running/right.js';
 import type { SpaceDirectory } from './spaces/space-directory.js';
 import { SpaceOpener } from './spaces/space-opener.js';
@@ -46,6 +48,18 @@ export type Checked =
 
 /** See `OrderMessage.readers`. */
 type Readers = OrderMessage['readers'];
+
+/** What this leader knows of a predecessor. */
+type Found =
+  | { readonly kind: 'settled'; readonly standing: Standing; readonly isUnchosen: boolean }
+  /** It has not arrived, or the author may not learn whether it has. */
+  | { readonly kind: 'absent' }
+  /** This space must be read from the store first. */
+  | { readonly kind: 'unread'; readonly space: SpaceId }
+  /** Another group must be asked. */
+  | { readonly kind: 'elsewhere'; readonly readers: Readers };
+
+const ABSENT: Found = { kind: 'absent' };
 
 /** A question about the update `id` in `space`. The leader of `home` asks it. */
 interface Question {
@@ -77,6 +91,7 @@ export class Predecessors {
   readonly #answers = new Map<string, Standing>();
   /** Questions of other groups. */
   readonly #heard = new Map<string, Heard>();
+  readonly #patience = new PeerPatience();
 
   constructor(node: GroupContext, spaces: SpaceDirectory, rule?: AccessRule) {
     this.#rule = rule;
@@ -90,45 +105,68 @@ export class Predecessors {
     const standings = new Map<Predecessor, Standing>();
     const missing = new Set<SpaceId>();
     const elsewhere: Remote[] = [];
+    const ofAbsentPeers: Predecessor[] = [];
+    let refusedFor: SpaceId | undefined;
     let isAfterUnchosen = false;
     let isEarly = update.order?.isIncomplete === true;
     for (const one of update.order?.follows ?? []) {
-      const { space } = one;
       // The answer would tell what has happened in that space.
-      const readers = this.#readersOf(space, author);
+      const readers = this.#readersOf(one.space, author);
       if (one.standing !== undefined) {
         isEarly ||= one.ofPeer === 'used' && !this.#hasComeAfterAll(one, readers);
         continue;
       }
-      if (readers === 'refused') return this.#refusal(update, space);
-      const isHere = this.#hasSpace(space);
-      const mayRead = !isHere || this.#mayRead(space, readers);
-      if (mayRead === false) return this.#refusal(update, space);
-      if (mayRead !== true) {
-        missing.add(mayRead);
-        continue;
+      // A peer that only carries the update gives it back, because its author may have more.
+      const mayGiveUp = one.ofPeer !== undefined && author.signature === undefined;
+      const found = this.#lookFor(one, readers);
+      if (found.kind === 'unread') missing.add(found.space);
+      else if (found.kind === 'settled') {
+        standings.set(one, found.standing);
+        isAfterUnchosen ||= found.isUnchosen;
+        if (mayGiveUp) this.#patience.noteFound(home, update, one);
+      } else if (mayGiveUp && this.#patience.givesUp(home, update, one)) {
+        isEarly ||= one.ofPeer === 'used';
+      } else {
+        if (mayGiveUp) ofAbsentPeers.push(one);
+        if (found.kind === 'elsewhere') elsewhere.push({ ...one, readers: found.readers });
+        else refusedFor ??= one.space;
       }
-      const actor = isHere ? this.#spaces.actor(space) : undefined;
-      const standing = isHere
-        ? actor?.standingOf(one) : this.#answers.get(keyOf(space, one, readers));
-      if (standing !== undefined) standings.set(one, standing);
-      else if (!isHere) elsewhere.push({ ...one, readers });
-      else if (actor === undefined) missing.add(space);
-      else return this.#refusal(update, space);
-      isAfterUnchosen ||= actor !== undefined && actor.entriesInFlight > 0;
     }
-    if (missing.size > 0) return { kind: 'spaces-missing', spaces: [...missing] };
+    if (refusedFor === undefined && missing.size > 0) {
+      return { kind: 'spaces-missing', spaces: [...missing] };
+    }
+    if (ofAbsentPeers.length > 0) {
+      const nextCsn = this.#spaces.actor(home)?.nextCsn ?? 0;
+      const atMs = this.#node.turn.elapsedMs;
+      this.#patience.spend(home, update, ofAbsentPeers, { atMs, nextCsn });
+    }
+    if (refusedFor !== undefined) return this.#refusal(update, refusedFor);
     if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
     const refusal = refusalByPredecessors(update, (one) => standings.get(one) ?? 'unknown');
     return { kind: 'ready', refusal, isEarly, isAfterUnchosen };
   }
 
+  #lookFor(one: Predecessor, readers: Readers | 'refused'): Found {
+    const { space } = one;
+    if (readers === 'refused') return ABSENT;
+    if (!this.#hasSpace(space)) {
+      const standing = this.#answers.get(keyOf(space, one, readers));
+      if (standing === undefined) return { kind: 'elsewhere', readers };
+      return { kind: 'settled', standing, isUnchosen: false };
+    }
+    const mayRead = this.#mayRead(space, readers);
+    if (mayRead === false) return ABSENT;
+    if (mayRead !== true) return { kind: 'unread', space: mayRead };
+    const actor = this.#spaces.actor(space);
+    if (actor === undefined) return { kind: 'unread', space };
+    const standing = actor.standingOf(one);
+    if (standing === undefined) return ABSENT;
+    return { kind: 'settled', standing, isUnchosen: actor.entriesInFlight > 0 };
+  }
+
   /** For a predecessor that the sender has given up. Nobody waits for another group's answer. */
   #hasComeAfterAll(one: Predecessor, readers: Readers | 'refused'): boolean {
-    const { space } = one;
-    if (readers === 'refused' || !this.#hasSpace(space)) return false;
-    const standing = this.#spaces.actor(space)?.standingOf(one);
-    return standing !== undefined && this.#mayRead(space, readers) === true;
+    return this.#hasSpace(one.space) && this.#lookFor(one, readers).kind === 'settled';
   }
 
   /** The users whom the app's `access` must let read the space. Undefined: the token does. */

@@ -15,6 +15,7 @@ import { AppCode } from '../../space/running/app-code.js';
 import { SpaceActor } from '../../space/actor.js';
 import type { ActorConfig } from '../../space/actor.js';
 import { SPACE_IMPORTING } from '../../space/import-mark.js';
+import { ParkedWaits } from '../../space/shown/awaited-peers.js';
 import type { LoadedSpace } from '../../space/store/loaded-rows.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
 import type { GroupContext } from '../parts/config.js';
@@ -125,6 +126,7 @@ export class SpaceDirectory {
    * unused one comes first.
    */
   readonly #idle = new Map<SpaceId, number>();
+  readonly #parkedWaits = new ParkedWaits();
   /**
    * The memory that each space takes, as measured at the last tick. It includes memory that is
    * reserved for spaces that are being read.
@@ -426,6 +428,7 @@ export class SpaceDirectory {
   #hydrated(space: SpaceId, stored: LoadedSpace | undefined): SpaceActor | undefined {
     try {
       const actor = new SpaceActor(space, this.#configOf(space), stored);
+      actor.peers.waits = this.#parkedWaits.take(space);
       this.#node.budgets.damage.wasRead(space);
       if (stored?.unreadableCsn !== undefined) this.#commitUnreadable(actor, stored.unreadableCsn);
       return actor;
@@ -542,7 +545,10 @@ export class SpaceDirectory {
 
   #remove(space: SpaceId): void {
     const held = this.#spaces.get(space);
-    if (held?.kind === 'open') held.actor.closed();
+    if (held?.kind === 'open') {
+      held.actor.closed();
+      this.#parkedWaits.park(space, held.actor.peers);
+    }
     this.#spaces.delete(space);
     this.#idle.delete(space);
     for (const figures of [this.#memory, this.#keptChars, this.#fullness]) figures.delete(space);

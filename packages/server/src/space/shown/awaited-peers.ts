@@ -4,7 +4,7 @@
  * can. Those may be gone for good, so the wait has a bound, and overtaken.ts covers the latecomers.
  */
 import { byReplica, isOfKey, limits } from '@oxbow/sdk/protocol';
-import type { ReplicaId, Update, UpdateId, VersionVector } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId, Update, UpdateId, VersionVector } from '@oxbow/sdk/protocol';
 
 /** Within this time, every device that is online has connected again. */
 export const PEERS_MS = 2 * limits.reconnectMsMax;
@@ -16,13 +16,21 @@ const KNOWN_MAX = 10_000;
 /** How long a courier's update waits for its author's earlier one in another space. */
 const CARRIED_MS = 10_000;
 const CARRIED_MAX = 256;
+/** The most waits that a group remembers for all its spaces that are not in memory. */
+const PARKED_MAX = 4 * KNOWN_MAX;
+
+/** Since when the updates of one space have waited. */
+interface Waits {
+  /** For carried updates, by their signatures. A new link must not begin anew. */
+  readonly carried: Map<string, number>;
+  /** For each awaited replica, the update that was first missed, and when. */
+  readonly missed: Map<ReplicaId, { readonly seq: number; readonly at: number }>;
+}
 
 export class AwaitedPeers {
-  /** Since when carried updates wait, by their signatures. A new link must not begin anew. */
-  #carried: Map<string, number> | undefined;
+  /** Undefined until an update has waited. */
+  waits: Waits | undefined;
   readonly #hasReached: (first: UpdateId) => boolean;
-  /** For each awaited replica, the update that was first missed, and when. */
-  readonly #missed = new Map<ReplicaId, { readonly seq: number; readonly at: number }>();
   /** When the updates of a replica have last been told to wait. */
   readonly #waitedAt = new Map<ReplicaId, number>();
 
@@ -37,7 +45,7 @@ export class AwaitedPeers {
   }
 
   mayCarriedWait(signature: string, elapsedMs: number): boolean {
-    const carried = this.#carried ??= new Map<string, number>();
+    const { carried } = this.waits ??= noWaits();
     const sinceMs = carried.get(signature) ?? elapsedMs;
     const [oldest = signature] = carried.set(signature, sinceMs).keys();
     if (carried.size > CARRIED_MAX) carried.delete(oldest);
@@ -63,12 +71,45 @@ export class AwaitedPeers {
 
   /** The wait begins anew whenever the replica has brought what was missed. */
   #missedAt({ replica, seq }: UpdateId, now: number): number {
-    const known = this.#missed.get(replica);
+    const { missed } = this.waits ??= noWaits();
+    const known = missed.get(replica);
     if (known !== undefined && !this.#hasReached({ replica, seq: known.seq })) return known.at;
-    keep(this.#missed, replica, { seq, at: now });
+    keep(missed, replica, { seq, at: now });
     return now;
   }
 }
+
+/**
+ * Keeps the waits of spaces that have left the memory. A space does so between the visits of its
+ * only user, whose wait would otherwise start again each time.
+ */
+export class ParkedWaits {
+  readonly #bySpace = new Map<SpaceId, Waits>();
+  #size = 0;
+
+  park(space: SpaceId, peers: AwaitedPeers): void {
+    const { waits } = peers;
+    if (waits === undefined) return;
+    peers.waits = undefined;
+    this.take(space);
+    this.#bySpace.set(space, waits);
+    this.#size += sizeOf(waits);
+    for (const oldest of this.#bySpace.keys()) {
+      if (this.#size <= PARKED_MAX) return;
+      this.take(oldest);
+    }
+  }
+
+  take(space: SpaceId): Waits | undefined {
+    const waits = this.#bySpace.get(space);
+    if (waits !== undefined) this.#size -= sizeOf(waits);
+    this.#bySpace.delete(space);
+    return waits;
+  }
+}
+
+const noWaits = (): Waits => ({ carried: new Map(), missed: new Map() });
+const sizeOf = ({ carried, missed }: Waits): number => carried.size + missed.size;
 
 function keep<T>(all: Map<ReplicaId, T>, replica: ReplicaId, value: T): void {
   const [oldest] = all.set(replica, value).keys();

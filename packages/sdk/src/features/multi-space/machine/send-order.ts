@@ -188,6 +188,10 @@ export class SendOrder implements AuthorOrder {
       return { ...one, ...held.update.id };
     }
     if (isOwnOrder && !isSent && this.#isInVain(placed, before)) return without(one, 'refused');
+    // The server counts the wait across the runs of the app, but only for an update that it gets.
+    const isLeftToServer = link.keepsOrder && placed.entry.isAwaited && !held.isAwaited
+      && one.ofPeer !== undefined && !this.#canBring(placed, before, link);
+    if (isLeftToServer) return { ...one, ...held.update.id };
     return this.#waits(placed, space, isSent ? undefined : held);
   }
 
@@ -195,20 +199,26 @@ export class SendOrder implements AuthorOrder {
    * For a predecessor that is here, if a peer has made one of the two. As long as this device can
    * bring the predecessor, the update waits, however slow the link is.
    */
-  #abandons({ home, entry }: Placed, { home: space, entry: held }: Placed, link: Sending): boolean {
+  #abandons(placed: Placed, before: Placed, link: Sending): boolean {
+    const { home, entry } = placed;
+    const { entry: held } = before;
     // Only a refusal shows that a predecessor which was sent has not been executed.
     if (entry.isAwaited) this.#asking.add(home);
-    const canBring = held.isAwaited || link.carries?.(space, held.update.id) === true;
-    const isRefused = this.#refused.has(entry)
-      || (space !== home && (this.#refusalOf(space) ?? this.stallOf(space)) !== undefined);
-    // A peer may have made up its record. Updates that wait only for lower stamps form no circle.
-    const isOlder = held.update.lamport < entry.update.lamport;
-    if (canBring && isOlder && !isRefused) return false;
+    if (this.#canBring(placed, before, link) && !this.#refused.has(entry)) return false;
     if (this.#abandoned.has(held)) return true;
     this.#patience.spend(home, this.#machine.now);
     if (!this.#patience.hasRunOut(home)) return false;
     this.#abandoned.add(held);
     return true;
+  }
+
+  /** True if nothing keeps this device from bringing the predecessor before the update. */
+  #canBring({ home, entry }: Placed, { home: space, entry: held }: Placed, link: Sending): boolean {
+    const isTaken = held.isAwaited || link.carries?.(space, held.update.id) === true;
+    const isRefused = space !== home
+      && (this.#refusalOf(space) ?? this.stallOf(space)) !== undefined;
+    // A peer may have made up its record. Updates that wait only for lower stamps form no circle.
+    return isTaken && !isRefused && held.update.lamport < entry.update.lamport;
   }
 
   /**
