@@ -97,6 +97,8 @@ export interface Neighbours {
   run(layers: Layers, entry: LogEntry): Execution;
   /** Adds a new update to the logs of the other spaces that it writes to. */
   layOnTop(entry: LogEntry, run: Execution): void;
+  /** Must be called when an update of this space has run again. */
+  ranAgain(entry: LogEntry): void;
   /**
    * What the update has done in other spaces. Needed to undo it. `parts`: set if the update is
    * committed.

@@ -146,7 +146,9 @@ export function replayAll(layers: Layers): LogEntry[] {
     const ran = entry.isPart
       ? undefined : run(layers, entry, overlay.top, neighbours?.onTop(layers));
     for (const effect of (ran ?? entry.execution).effects) overlay.put(effect, entry);
-    if (ran !== undefined && entry.ran(ran)) changed.push(entry);
+    if (ran === undefined) continue;
+    if (entry.ran(ran)) changed.push(entry);
+    neighbours?.ranAgain(entry);
   }
   watch?.replayed();
   return changed;
