@@ -84,7 +84,7 @@ export interface JointSpaces {
   /** What a space that is being opened needs to reach the others. */
   neighboursOf(space: SpaceId): Neighbours;
   /** Must be called after a space was opened. */
-  opened(): void;
+  opened(space: SpaceId): void;
   closed(space: SpaceId): void;
   /** True if closing the space would hide a part of an own update that is not settled there. */
   isNeeded(space: SpaceId): boolean;
@@ -370,7 +370,7 @@ implements SessionOwner, SyncLinkOwner {
       state.others = this.#openStates;
       state.migrations.tell(this);
       this.spaces.set(space, opened);
-      this.joint?.opened();
+      this.joint?.opened(space);
       this.attach(opened);
       if (opened.damage !== undefined) this.out.report(opened.damage);
       for (const extension of this.extensions) extension.onOpened?.(space, stored);

@@ -31,6 +31,8 @@ export class JointSpace implements Neighbours, Joint {
   readonly log: JointLog;
   readonly find: Joint['find'];
   readonly #order: AuthorOrder;
+  /** See `mayUse`. It may have more spaces than that, until the log is empty. */
+  readonly #used = new Set<SpaceId>();
   #isForbidden = false;
 
   constructor(space: SpaceId, find: Joint['find'], order: AuthorOrder) {
@@ -54,6 +56,7 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   run(layers: Layers, entry: LogEntry): Execution {
+    if (this.log.size === 0) this.#used.clear();
     const run = layers.runner.run(entry, layers.overlay.top, this.onTop(layers));
     let { lamport, context } = entry.update;
     // Only an update that repeats a lost commit has a date already. It is as old as that commit.
@@ -88,11 +91,23 @@ export class JointSpace implements Neighbours, Joint {
       neighbour.wrote(changes.filter(({ before, now }) => before !== now));
     }
     if (partsIn.size > 0) whole.partsIn = partsIn;
+    this.#noteUsed(whole, parts);
     this.#order.predecessors.add({ home: this.space, entry: whole });
   }
 
   ranAgain(entry: LogEntry): void {
+    this.#noteUsed(entry, entry.execution.parts);
     if (!entry.isAwaited) this.#order.predecessors.ofPeers.ranAgain({ home: this.space, entry });
+  }
+
+  /** False if no update of this log reads or writes that space, or needs an update made there. */
+  mayUse(space: SpaceId): boolean {
+    return this.#used.has(space);
+  }
+
+  #noteUsed({ update }: LogEntry, parts: Execution['parts']): void {
+    for (const space of parts?.keys() ?? []) this.#used.add(space);
+    for (const one of update.order?.follows ?? []) if (one.isNeeded) this.#used.add(one.space);
   }
 
   done({ runner: { app } }: Layers, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
@@ -169,9 +184,9 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   /**
-   * Must be called in all spaces when one was opened. Adds the parts that other logs lack, and
-   * returns the updates that must run again afterwards. The runs would add the parts one by one,
-   * and each would move the rest of a log.
+   * Must be called in a space that was opened, and in those that may use it. Adds the parts that
+   * other logs lack, and returns the updates that must run again afterwards. The runs would add the
+   * parts one by one, and each would move the rest of a log.
    */
   addLackingParts(): readonly LogEntry[] {
     const lacking = new Map<SpaceId, PartEntry[]>();

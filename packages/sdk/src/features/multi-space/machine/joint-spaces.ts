@@ -40,10 +40,13 @@ export const joinSpaces: JoinSpaces = (machine) => {
   return {
     newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
     neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
-    opened: () => {
-      predecessors.spacesChanged();
+    opened: (space) => {
+      // An app may open many spaces offline, so this must not go through all logs each time.
+      if (spaces.get(space)?.replica.insides.state.layers.log.size) predecessors.spacesChanged();
       const due = new Map<JointSpace, readonly LogEntry[]>();
-      forEach((joint) => due.set(joint, joint.addLackingParts()));
+      forEach((joint) => {
+        if (joint.space === space || joint.mayUse(space)) due.set(joint, joint.addLackingParts());
+      });
       forEach((joint, { insides }) => joint.rerun(due.get(joint) ?? [], insides.settler.change));
     },
     closed: (space) => {
@@ -51,6 +54,7 @@ export const joinSpaces: JoinSpaces = (machine) => {
       sending.closed(space);
       forEach((joint, { insides: { settler } }) => {
         joint.closed(space, settler.change);
+        if (!joint.mayUse(space)) return;
         joint.rerun(joint.log.entries.filter(({ partsIn }) => partsIn?.has(space)), settler.change);
       });
     },
