@@ -63,13 +63,32 @@ describe('the guide for Node programs has', () => {
     const { save, run, titlesOnServer } = await followGuide();
     save('platform.js', `
       import { POST } from './handler.js';
-      for (const title of ['first', 'again']) {
+      for (const title of ['first', 'first', 'other']) {
         const body = JSON.stringify({ id: 'one', title });
         console.log((await POST(new Request('http://localhost', { method: 'POST', body }))).status);
       }
       process.exit();
     `);
-    expect(await run('platform.js')).toEqual({ ...QUIET, stdout: '201\n409\n' });
+    expect(await run('platform.js')).toEqual({ ...QUIET, stdout: '201\n201\n409\n' });
+    expect(await titlesOnServer()).toEqual(['first']);
+  });
+
+  test('a handler that confirms the retry of a task that was committed after a 503', async () => {
+    const { stage, save, start, titlesOnServer } = await followGuide();
+    save('platform.js', `
+      import { POST } from './handler.js';
+      const body = JSON.stringify({ id: 'one', title: 'first' });
+      for (let status; status !== 201 && status !== 409;) {
+        ({ status } = await POST(new Request('http://localhost', { method: 'POST', body })));
+        console.log(status);
+      }
+      process.exit();
+    `);
+    await stage.stop();
+    const platform = start(['platform.js']);
+    await expect.poll(() => platform.printed.stdout, { timeout: 30_000 }).toContain('503');
+    await stage.restart();
+    expect((await platform.ended).stdout).toMatch(/^(503\n)+201\n$/);
     expect(await titlesOnServer()).toEqual(['first']);
   });
 });
