@@ -1,7 +1,7 @@
 /** A replica in memory delivers its work when it is closed, or says how much is lost. */
 import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, server, type Clock, type OxbowError } from '@oxbow/sdk/node';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
 import { Stage } from '../stage/stage.js';
@@ -97,6 +97,19 @@ describe('closing a replica in memory', () => {
     await addTasks(ann, 'home', 'milk');
     const writing = setInterval(() => bobs.mutate.add({ id: crypto.randomUUID() }), 100);
     await ann.close().finally(() => clearInterval(writing));
+    expect(reports).toMatchObject([{ code: 'close-unsaved', message: expect.stringContaining('1 update.') }]);
+  });
+
+  test('gives up in real time while a test fakes the timers', async () => {
+    const reports: OxbowError[] = [];
+    const sync = [server('ws://127.0.0.1:1/sync', { token: () => new Promise<string>(() => undefined) })];
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const ann = await openReplica({ app, storage: memory(), sync, onReport: (error) => reports.push(error) });
+    (await ann.open('home')).mutate.add({ id: 'milk' });
+
+    await ann.close();
+
     expect(reports).toMatchObject([{ code: 'close-unsaved', message: expect.stringContaining('1 update.') }]);
   });
 

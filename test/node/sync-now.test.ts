@@ -1,11 +1,17 @@
 /** `replica.sync`, with a real server. */
 import { files } from '@oxbow/sdk/files';
-import { file, memory, openReplica, server, tabs, type Transport } from '@oxbow/sdk/node';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { file, memory, openReplica, OxbowError, server, tabs, type Transport } from '@oxbow/sdk/node';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
+import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
+import { Obstacles } from '../../packages/sdk/src/features/stored-spaces/sync-obstacles.js';
+import { Backoff } from '../../packages/sdk/src/protocol/data/backoff.js';
+import { Reads } from '../../packages/sdk/src/replica/links/reads.js';
+import { Session } from '../../packages/sdk/src/replica/links/session.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { app as cards } from '../spaces/cards-app.js';
 import { Stage } from '../stage/stage.js';
-import { addTasks, app, idsOnServer } from './task-app.js';
+import { addTasks, app, idsOnServer, type Tasks } from './task-app.js';
 
 const incomplete = (code: string, message = '') =>
   ({ code: 'sync-incomplete', cause: { code }, message: expect.stringContaining(message) });
@@ -185,5 +191,135 @@ describe('sync', () => {
     await stage.restart();
     expect((await synced).rejected).toMatchObject([{ space: 'home', args: { id: 'milk' } }]);
     expect(await idsOnServer(stage, 'work')).toEqual(['report']);
+  });
+});
+
+describe('many calls of sync', () => {
+  /** A replica whose questions about the newest commit are counted. */
+  async function counted(stage: Stage<Tasks>, options = {}) {
+    const plain = server(stage.url, { token: 'ann' });
+    const counts = { questions: 0 };
+    const counting: Transport = {
+      ...plain,
+      connect(events, address) {
+        return plain.connect({
+          ...events,
+          opened: (link) => events.opened({
+            ...link,
+            send(frame) {
+              if (frame.startsWith('{"kind":"barrier"')) counts.questions += 1;
+              link.send(frame);
+            },
+          }),
+        }, address);
+      },
+    };
+    const ann = await openReplica({ app, storage: memory(), sync: [counting], onReport() {}, ...options });
+    onTestFinished(() => {
+      ann.goOffline();
+      return ann.close();
+    });
+    return { ann, counts };
+  }
+
+  test('share their questions to the server, and each ends after its own commit', async () => {
+    const { ann, counts } = await counted(await Stage.start(app));
+    const spaces = await Promise.all(Array.from({ length: 50 }, (_, n) => ann.open(`customer-${n}`)));
+    await ann.sync();
+    counts.questions = 0;
+
+    const stages = await Promise.all(Array.from({ length: 250 }, async (_, n) => {
+      const receipt = spaces[n % 50]?.mutate.add({ id: `task-${n}` });
+      await ann.sync();
+      return receipt?.stage;
+    }));
+
+    expect(new Set(stages)).toEqual(new Set(['committed']));
+    expect(counts.questions).toBeLessThanOrEqual(2 * 50);
+  });
+
+  test('do not share an answer that the server gave before the call', async () => {
+    const stage = await Stage.start(app);
+    const link = await stage.link();
+    const ann = await stage.device('ann', { link });
+    const home = await ann.open('home');
+    const bobs = await (await stage.device('bob')).open('home');
+    await ann.sync();
+    link.holdsAnswers = true;
+    const { up } = link.bytes;
+    const early = ann.sync();
+    await expect.poll(() => link.bytes.up).toBeGreaterThan(up);
+    await bobs.mutate.add({ id: 'milk' }).until('committed');
+    const asked = vi.spyOn(Reads.prototype, 'ask');
+    onTestFinished(() => asked.mockRestore());
+
+    const late = ann.sync();
+    link.holdsAnswers = false;
+    await Promise.all([early, late]);
+
+    expect(asked).toHaveBeenCalledTimes(1);
+    expect(home.query((tx) => tx.task.has('milk'))).toBe(true);
+  });
+
+  test('do not make an earlier call wait for the work of a later one', async () => {
+    const stage = await Stage.start(app, { rightsOf: () => ({ home: 'rw' }) });
+    const link = await stage.link();
+    const ann = await stage.device('ann', { link });
+    await ann.open('home');
+    await ann.sync();
+    link.holdsAnswers = true;
+    const { up } = link.bytes;
+    const early = ann.sync();
+    await expect.poll(() => link.bytes.up).toBeGreaterThan(up);
+    await addTasks(ann, 'secret', 'plan');
+    const late = expect(ann.sync()).rejects.toMatchObject(incomplete('forbidden', '1 update.'));
+
+    link.holdsAnswers = false;
+
+    expect(await early).toEqual({ rejected: [] });
+    await late;
+  });
+
+  test('leave nothing behind if they cannot ask the server', async () => {
+    const { ann } = await counted(await Stage.start(app));
+    const home = await ann.open('home');
+    await ann.sync();
+    const full = vi.spyOn(Reads.prototype, 'add').mockImplementation(() => {
+      throw new OxbowError('too-many-reads', 'Too many.');
+    });
+    onTestFinished(() => full.mockRestore());
+    await expect(ann.sync()).rejects.toMatchObject(incomplete('too-many-reads'));
+    full.mockRestore();
+    const looks = vi.spyOn(Obstacles.prototype, 'failedConnection');
+    onTestFinished(() => looks.mockRestore());
+
+    await home.mutate.add({ id: 'milk' }).until('committed');
+
+    expect(looks).not.toHaveBeenCalled();
+    expect(await ann.sync()).toEqual({ rejected: [] });
+  });
+
+  test('share their attempts to connect, and let the pauses grow during an outage', async () => {
+    const stage = await Stage.start(app);
+    await stage.stop();
+    // The date stands still, so all calls come at the same moment however slow this machine is.
+    const clock = { ...systemClock, now: () => 1_800_000_000_000 };
+    const { ann } = await counted(stage, { virtual: { clock, entropy: systemEntropy } });
+    await (await ann.open('home')).mutate.add({ id: 'milk' }).until('saved');
+    const hurries = vi.spyOn(Session.prototype, 'hurry');
+    const pauses = vi.spyOn(Backoff.prototype, 'nextMs');
+    const resets = vi.spyOn(Backoff.prototype, 'succeeded');
+    onTestFinished(() => void vi.restoreAllMocks());
+    const fail = () => expect(ann.sync({ timeoutMs: 5 })).rejects.toMatchObject({ code: 'sync-incomplete' });
+
+    for (let call = 0; call < 20; call++) await fail();
+    expect(hurries).toHaveBeenCalledTimes(1);
+
+    await expect.poll(() => pauses.mock.contexts.length, { timeout: 30_000 }).toBeGreaterThan(0);
+    resets.mockClear();
+    clock.now = () => 1_800_000_002_000;
+    await fail();
+    expect(hurries).toHaveBeenCalledTimes(2);
+    expect(resets.mock.contexts).not.toContain(pauses.mock.contexts[0]);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Tells a wait for the server (sync-now.ts) whether its work still moves, and if not, why. A
+ * Tells a wait for the server (sync-waits.ts) whether its work still moves, and if not, why. A
  * replica retries everything for ever, so only this file says which failures end such a wait.
  */
 import type { ReplicaHost } from '../../host/replica-host.js';
@@ -51,16 +51,19 @@ export class Obstacles<A extends AppDefinition> {
     this.#host = host;
   }
 
-  /** True if the files or one of these spaces have made progress since the last call. */
-  hasProgress(spaces: readonly SpaceId[]): boolean {
+  /**
+   * The first round whose work has made progress since the last call, or Infinity. `left`: the
+   * first round that waits for each space. All rounds wait for the files.
+   */
+  firstWithProgress(left: ReadonlyMap<SpaceId, number>): number {
     const { files, machine } = this.#host();
     const { unsynced, unsyncedBytes } = files?.health() ?? {};
     const filesMark = unsynced ? `${unsynced} ${unsyncedBytes} ${files?.partsMoved}` : '';
-    let hasMoved = filesMark !== this.#filesMark;
+    let first = filesMark === this.#filesMark ? Infinity : 0;
     this.#filesMark = filesMark;
-    for (const space of spaces) if (this.#hasMoved(space)) hasMoved = true;
-    if (hasMoved && machine.links.some(({ state }) => state === 'live')) this.#wasLinkUseful = true;
-    return hasMoved;
+    for (const [space, round] of left) if (this.#hasMoved(space)) first = Math.min(first, round);
+    this.#wasLinkUseful ||= first < Infinity && machine.links.some(({ state }) => state === 'live');
+    return first;
   }
 
   /**
@@ -95,6 +98,11 @@ export class Obstacles<A extends AppDefinition> {
     const { machine } = this.#host();
     if (!machine.isOnline) return OFFLINE;
     return machine.links.length === 0 ? NO_SERVER : undefined;
+  }
+
+  /** Call it when the replica is told to connect, so that only this attempt counts as failed. */
+  forgetAttempts(): void {
+    this.#hasTried = false;
   }
 
   /**

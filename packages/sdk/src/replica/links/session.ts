@@ -336,8 +336,9 @@ export class Session {
   /**
    * Connects now, unless an attempt is under way: at the start, at `goOnline`, or when the network
    * may have changed. A live link is tested with a ping, because after a sleep it is often dead.
+   * `keepsBackoff`: if the attempt fails, the pauses go on growing.
    */
-  hurry(now: number): void {
+  hurry(now: number, keepsBackoff = false): void {
     this.#nowMs = now;
     const state = this.#state;
     if (state.kind === 'live') {
@@ -349,7 +350,7 @@ export class Session {
       return;
     }
     if (state.kind === 'asking' || this.link !== undefined) return;
-    this.#backoff.succeeded();
+    if (!keepsBackoff) this.#backoff.succeeded();
     this.#renewed = false;
     this.#addresses.begin();
     this.#beginRound(now);
