@@ -4,11 +4,15 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
 
-/** The oldest version of each library that the manual allows. */
-export const OLDEST = Object.fromEntries(
+const { typescript = '', zod = '', ...peers } = Object.fromEntries(
   [...readFileSync('docs/reference/platforms.md', 'utf8').matchAll(/`(@?[\w/-]+)@([\d.]+)`/g)]
     .map(([, name = '', version = '']) => [name, version]),
 );
+
+/** The oldest version of each library that the manual allows. */
+export const OLDEST = peers;
+/** These are tested apart, because some of the tests below need a newer Zod. */
+export const OLDEST_FOR_APPS = { typescript, zod };
 
 /** The test files that use those libraries, each with a pattern for the names of its tests. */
 export const TESTS_OF_PEERS: readonly (readonly [file: string, names: string])[] = [

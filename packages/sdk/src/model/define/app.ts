@@ -279,5 +279,5 @@ function mustBeSchema(schema: AnySchema, where: string): void {
   // reason: a schema may be an object or a function with properties, so its property is read as
   // unknown.
   const found = schema as { readonly '~standard'?: { readonly validate?: unknown } } | null;
-  must(typeof found?.['~standard']?.validate === 'function', explain(() => `${where} must be a Standard Schema`));
+  must(typeof found?.['~standard']?.validate === 'function', explain(() => `${where} must be a Standard Schema, such as one from Zod 3.24 or later`));
 }

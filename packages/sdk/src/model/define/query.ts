@@ -103,7 +103,7 @@ function checked(options: unknown): () => unknown {
   must(typeof run === 'function', 'it needs the function run');
   must(reduce === undefined || typeof reduce === 'function', 'reduce must be a function');
   must(typeof description === 'string', 'description is not a string');
-  must(args === undefined || typeof schema['~standard']?.validate === 'function', 'args must be a Standard Schema');
+  must(args === undefined || typeof schema['~standard']?.validate === 'function', 'args must be a Standard Schema, such as one from Zod 3.24 or later');
   const isRule = ([part, rule]: [string, unknown]): boolean =>
     part === 'authorize' && typeof rule === 'function';
   const isRules = typeof server === 'object' && server !== null && Object.entries(server).every(isRule);

@@ -90,7 +90,7 @@ function checked(options: unknown): () => unknown {
     throw new OxbowError('bad-app', 'Cannot define the report: it needs the functions map and reduce.');
   }
   if (args !== undefined && typeof schema['~standard']?.validate !== 'function') {
-    throw new OxbowError('bad-app', 'Cannot define the report: args must be a Standard Schema.');
+    throw new OxbowError('bad-app', 'Cannot define the report: args must be a Standard Schema, such as one from Zod 3.24 or later.');
   }
   return () => options;
 }
