@@ -176,6 +176,14 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     find: '>= patienceMs) this.#takeBack(loan);',
     put: '>= patienceMs) this.#free(loan.vote.space, loan.vote.transaction);',
   }]),
+  ...inOnly({ money: GIFTS, slowCode: 0.2, turmoilMs: 5_000 }, [{
+    name: 'lender-ignores-pulses',
+    what: 'a lender takes its loans back from a home that is in a long turn',
+    breaks: 'everything settles once the faults are over',
+    file: `${transactions}/lender.ts`,
+    find: 'loan.renewedMs = now;',
+    put: '',
+  }]),
   ...inOnly({
     money: { ...GIFTS, appends: 1 }, database: { hitsLoans: 0.1, loanFaults: ['taken-back'] }, programs: { count: 4 },
   }, [{

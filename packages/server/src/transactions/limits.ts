@@ -16,9 +16,9 @@ export interface TransactionLimits {
   readonly giveUpMs: number;
   /** If a space has waited so long for a decision, operators are told. */
   readonly stuckMs: number;
-  /** A loan without an outcome is taken back after this time (lender.ts). */
+  /** A loan is taken back after this time without an outcome or a pulse (lender.ts). */
   readonly loanMs: number;
-  /** A fence without a new loan is deleted after this time, which is longer than `loanMs`. */
+  /** A fence without a new or renewed loan is deleted after this time. It exceeds `loanMs`. */
   readonly fenceIdleMs: number;
 }
 

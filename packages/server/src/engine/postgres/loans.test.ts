@@ -154,6 +154,30 @@ it('takes a loan back after 5 s without an outcome, and finds the commit in the 
   expect(cluster.logged).not.toContain('a loan-lost');
 });
 
+it.each([6_000, 70_000])('keeps a loan while its home is in a long turn of %i ms', (turnMs) => {
+  const { cluster, bob, keepBack, give, deliver, authors, serverOf } = twoNodes();
+  keepBack('outcome');
+  give();
+  const fences = cluster.database.tables.fences();
+  cluster.passWithPulses(turnMs, 'a', 'b');
+  expect(cluster.database.tables.fences()).toEqual(fences);
+  deliver('b', 'outcome');
+  expect(bob.fails).toEqual([]);
+  expect(serverOf('b')?.stuck).toEqual([]);
+  expect(authors()).toEqual(['ann']);
+});
+
+it('takes a loan back 5 s after the last pulse of its home, whichever other node is busy', () => {
+  const { cluster, bob, keepBack, give } = twoNodes();
+  keepBack('outcome');
+  give();
+  cluster.passWithPulses(3_000, 'a', 'b');
+  cluster.passWithPulses(4_500, 'c', 'b');
+  expect(bob.fails).toEqual([]);
+  cluster.passWithPulses(1_000, 'c', 'b');
+  expect(bob.fails).toEqual(['space-contended']);
+});
+
 it('takes a loan back at once when the home is killed', () => {
   const { cluster, keepBack, give, authors } = twoNodes();
   keepBack('outcome');

@@ -1,6 +1,6 @@
 /** Nodes on one database in memory, in one process and in virtual time. */
 import { nodeLimits } from '../../../clients/limits.js';
-import type { NodeLinks } from '../../../cluster/node-links.js';
+import type { NodeLinkEvents, NodeLinks } from '../../../cluster/node-links.js';
 import type { ServerLink, ServerLinkEvents } from '../../../drivers/client-links/server-link.js';
 import type { HostClock } from '../../../drivers/process/host-clock.js';
 import { testApp } from '../../../group/testing/test-app.js';
@@ -16,6 +16,8 @@ import { MemoryDatabase, type MemoryDatabaseOptions } from './memory-database.js
 type NodeOptions =
   Partial<Pick<PostgresParts, 'settings' | 'endsPast' | 'isSynchronous' | 'kept' | 'meter' | 'member'>>;
 
+const PULSE_MS = 100;
+
 export class DatabaseCluster extends VirtualCluster {
   readonly database: MemoryDatabase;
   /** The events that the nodes have logged, as `node event`. */
@@ -25,6 +27,7 @@ export class DatabaseCluster extends VirtualCluster {
   /** Returns false for a message between nodes that must get lost. */
   lets: (message: TransactionMessage) => boolean = () => true;
   readonly #runs = new Map<string, { node: Node<PostgresEngine>; kill: () => void }>();
+  readonly #linkEvents = new Map<string, NodeLinkEvents>();
   #texts = 0;
 
   constructor(options: Partial<MemoryDatabaseOptions> = {}) {
@@ -43,7 +46,7 @@ export class DatabaseCluster extends VirtualCluster {
     const logger = {
       log: (_level: string, event: string) => void this.logged.push(`${name} ${event}`),
     };
-    const links = this.#filtered(this.network.links(name));
+    const links = this.#tapped(name, this.network.links(name));
     const database = this.database.connect();
     const node = new Node({
       name, clock, logger, app: testApp, dev: false, limits: nodeLimits,
@@ -72,7 +75,12 @@ export class DatabaseCluster extends VirtualCluster {
     return this;
   }
 
-  #filtered(links: NodeLinks): NodeLinks {
+  #tapped(name: string, links: NodeLinks): NodeLinks {
+    const start = links.start.bind(links);
+    links.start = (events) => {
+      this.#linkEvents.set(name, events);
+      start(events);
+    };
     const send = links.send.bind(links);
     links.send = (node, channel, ...parts) => {
       const bytes = Buffer.concat(parts);
@@ -81,6 +89,14 @@ export class DatabaseCluster extends VirtualCluster {
       return (message !== undefined && !this.lets(message)) || send(node, channel, ...parts);
     };
     return links;
+  }
+
+  /** Lets time pass, in which `to` hears that `from` is in a long turn. */
+  passWithPulses(ms: number, from: string, to: string): void {
+    for (let passedMs = 0; passedMs < ms; passedMs += PULSE_MS) {
+      this.#linkEvents.get(to)?.busy?.(from);
+      this.pass(PULSE_MS);
+    }
   }
 
   /** Cuts or restores the links between a node and these others. */
