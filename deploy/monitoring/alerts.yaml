@@ -289,6 +289,15 @@ groups:
           description: A node that writes nothing for 5 s is taken for dead. The log event term-ended says why.
 
       # A node may begin the history at its start, before Prometheus has seen its counter at 0.
+      - alert: OxbowLoansLost
+        expr: increase(oxbow_loans_lost_total[15m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps repeating updates over several nodes. Check its load and its links.'
+          description: >-
+            Other nodes take back the spaces that they have lent to it when it is silent for 5 s. Nothing is lost, but
+            each time it logs loan-lost and reads all its spaces again.
+
       - alert: OxbowHistoryRenewed
         expr: >-
           increase(oxbow_database_new_histories_total[1h]) > 0

@@ -136,6 +136,10 @@ const cases: Readonly<Record<string, Case>> = {
     fires: { oxbow_database_terms_total: '1x5 2x4 3x4 4x4' },
     silent: [{ oxbow_database_terms_total: '1x9 2x10' }], severity: 'warning',
   },
+  OxbowLoansLost: {
+    fires: { oxbow_loans_lost_total: '0x9 1x2 2x2 3x4' },
+    silent: [{ oxbow_loans_lost_total: '0x9 1x10' }], severity: 'warning',
+  },
   OxbowHistoryRenewed: {
     fires: { oxbow_database_new_histories_total: '_x15 1x5' },
     silent: [{ oxbow_database_new_histories_total: always(0) }], severity: 'critical',
