@@ -48,7 +48,7 @@ export function clusterCommand(): Command {
   command.addCommand(moving('add', 'Adds a running node, or gives a drained one partitions again.'));
   command.addCommand(moving('drain', 'Moves all partitions of a node to others, so that it can be removed.'));
   command.addCommand(moving('remove', 'Takes a node out of the cluster, if the others can go on without it.')
-    .option('--force', 'removes a node that is down even if it may have the only copy of a file'));
+    .option('--force', 'removes a node that is down for good, even if a file or a planned move may need it'));
   command.addCommand(admin('regroup', 'Merges the groups of a cluster that has one for each partition, while clients write.')
     .option('--preview', 'says what would happen, and changes nothing')
     .action((flags: AdminFlags) => order('regroup', ALL_NODES, flags)));

@@ -169,7 +169,7 @@ export type ClusterMessage =
   | TimeMessage;
 
 type OrderMessage = { readonly kind: 'order'; readonly tag: number } & (
-  | { readonly what: Order['kind']; readonly name: string }
+  | { readonly what: Order['kind']; readonly name: string; readonly isForced?: boolean }
   | { readonly what: SpaceOrder['kind']; readonly name: SpaceId }
 );
 
@@ -281,13 +281,14 @@ function barrierOf({ kind, tag, slot }: Fields): ClusterMessage | undefined {
   return slot === undefined || isCount(slot) ? { kind: 'barrier-slot', tag, slot } : undefined;
 }
 
-function orderOf({ tag, what, name }: Fields): ClusterMessage | undefined {
+function orderOf({ tag, what, name, isForced }: Fields): ClusterMessage | undefined {
   if (!isCount(tag)) return undefined;
   const isOfSpace = what === 'delete-space' || what === 'forget-history';
   if (isOfSpace) return isSpaceId(name) ? { kind: 'order', tag, what, name } : undefined;
   const isKnown = what === 'add' || what === 'drain' || what === 'remove' || what === 'transfer' ||
     what === 'regroup';
-  return isKnown && isNodeName(name) ? { kind: 'order', tag, what, name } : undefined;
+  if (!isKnown || !isNodeName(name)) return undefined;
+  return { kind: 'order', tag, what, name, ...(isForced === true && { isForced }) };
 }
 
 function resultOf({ tag, code, message, slot, group }: Fields): ClusterMessage | undefined {

@@ -70,6 +70,7 @@ describe('messages between the nodes of a cluster', () => {
     const exchanges = [
       { kind: 'barrier', tag: 3 }, { kind: 'barrier-slot', tag: 3, slot: 9 },
       { kind: 'barrier-slot', tag: 3, slot: undefined },
+      { kind: 'order', tag: 4, what: 'remove', name: 'b', isForced: true },
       { kind: 'order', tag: 4, what: 'remove', name: 'b' }, { kind: 'order', tag: 4, what: 'drain', name: 'b' },
       { kind: 'order-result', tag: 4, code: 'done', message: "'b' is removed." },
       { kind: 'time-question', tag: 5, listNumber: -1 },

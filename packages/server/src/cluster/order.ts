@@ -5,7 +5,7 @@ export type Order =
   | { readonly kind: 'add'; readonly name: string }
   /** Empty the node: other nodes take its partitions. */
   | { readonly kind: 'drain'; readonly name: string }
-  /** `isForced`: even if the node is down and may have the only copy of a file. */
+  /** `isForced`: the node is down for good, so neither its files nor planned moves keep it. */
   | { readonly kind: 'remove'; readonly name: string; readonly isForced?: boolean }
   | { readonly kind: 'transfer'; readonly name: string }
   /** Merge the groups of a cluster that has one for each partition. `name` is `ALL_NODES`. */

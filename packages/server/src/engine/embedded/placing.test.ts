@@ -1,6 +1,6 @@
 import { execute, Tables } from '@oxbow/sdk/model';
 import type { ReplicaId } from '@oxbow/sdk/protocol';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeLabels } from '../../cluster/node-labels.js';
 import type { Order, OrderResult } from '../../cluster/outputs.js';
 import { mapApp, MapRows } from '../../cluster/placement/map-app.js';
@@ -157,6 +157,43 @@ test('the partitions of a lost node go to others when it is removed, but not bef
 test('a lost node is not removed if partitions would never have a majority again', () => {
   for (const name of ['b', 'c']) world.up.delete(name);
   expect(world.order({ kind: 'remove', name: 'c' })).toMatchObject({ code: 'quorum-at-risk' });
+});
+
+describe('while a drain shrinks the groups, a node that is down', () => {
+  beforeEach(() => {
+    for (const { group, wish } of world.rows.map?.rows ?? []) world.voters.set(group, [...wish]);
+  });
+
+  test.each([['planned', false], ['begun', true]])('is removed only by force once the moves are %s', (_, haveBegun) => {
+    // Groups that are not settled get no new wish.
+    if (haveBegun) world.voters.clear();
+    world.order({ kind: 'drain', name: 'c' });
+    for (const { group } of world.rows.map?.rows ?? []) world.voters.set(group, ['a', 'b', 'c']);
+    expect(world.wished).toEqual(haveBegun ? { a: 16, b: 16 } : { a: 16, b: 16, c: 16 });
+    world.up.delete('a');
+    const refusal = { code: 'quorum-at-risk', message: expect.stringContaining('`oxbow cluster remove a --force`') as string };
+    expect(world.order({ kind: 'remove', name: 'a' })).toEqual(refusal);
+    expect(world.placing.preview({ kind: 'remove', name: 'a' })).toEqual(refusal);
+    expect(world.order({ kind: 'remove', name: 'a', isForced: true })).toBeUndefined();
+  });
+
+  test('is not removed if it may be one of the last two voters', () => {
+    for (const name of ['b', 'c']) world.order({ kind: 'drain', name });
+    world.up.delete('b');
+    expect(world.order({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'quorum-at-risk' });
+  });
+
+  test('is removed if it is the drained one', () => {
+    world.order({ kind: 'drain', name: 'c' });
+    world.up.delete('c');
+    expect(world.order({ kind: 'remove', name: 'c' })).toBeUndefined();
+  });
+});
+
+test('force removes neither a node that runs nor one that the present voters need', () => {
+  expect(world.order({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'node-not-empty' });
+  for (const name of ['b', 'c']) world.up.delete(name);
+  expect(world.order({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'quorum-at-risk' });
 });
 
 test('a node is not removed while a partition that may need it has no leader', () => {

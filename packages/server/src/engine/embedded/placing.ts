@@ -11,11 +11,13 @@ import type { MapChange } from '../../group/spaces/map-writer.js';
 import type { GroupReport } from '../../cluster/placement/group-report.js';
 import { mapNode, nodeChanges, type MembersView } from '../../cluster/placement/map-nodes.js';
 import { movesStatus, previewOf, type MovesStatus, type Preview } from '../../cluster/placement/moves.js';
-import { slotCount, type MapNode, type PartitionRow } from '../../cluster/placement/partition-map.js';
+import {
+  slotCount, slotsOf, type MapNode, type PartitionRow,
+} from '../../cluster/placement/partition-map.js';
 import {
   placedNodes, Placer, type NodeChange, type Placement, type Regrouping,
 } from '../../cluster/placement/placer.js';
-import { COPIES, copiesOn } from '../../cluster/placement/plan.js';
+import { COPIES, copiesOn, tableOf, type PlannedGroup } from '../../cluster/placement/plan.js';
 
 /** What this node knows of the partitions and of the members of the cluster. */
 export interface PlacingView extends MembersView, Pick<Placement, 'busy' | 'mayRegroup'> {
@@ -38,6 +40,8 @@ export interface PlacingParts {
   /** The mean size of the partitions on this node. Undefined: it has none. */
   readonly partitionBytes: () => number | undefined;
 }
+
+type Removal = Order & { readonly kind: 'remove' };
 
 const TICK_MS = 500;
 /**
@@ -96,12 +100,13 @@ export class Placing {
   }
 
   /** Carries out an order on the leader of group 0. See `Arrange`. */
-  order({ kind, name }: Order, done: (result: OrderResult) => void): boolean {
+  order(order: Order, done: (result: OrderResult) => void): boolean {
+    const { kind, name } = order;
     const view = this.#viewOfMembers();
     const node = view?.nodes.find((one) => one.name === name);
     if (view === undefined || kind === 'transfer' || kind === 'regroup') return false;
     if (kind === 'remove') {
-      const refusal = refusedRemoval(name, view);
+      const refusal = this.#refusedRemoval(order, view);
       if (refusal !== undefined) done(refusal);
       return refusal !== undefined;
     }
@@ -117,14 +122,24 @@ export class Placing {
   }
 
   /** Says what the order would move. It changes nothing. */
-  preview({ kind, name }: Order): OrderResult {
+  preview(order: Order): OrderResult {
+    const { kind, name } = order;
     const view = this.#viewOfMembers();
     const isOfNode = kind !== 'transfer' && kind !== 'regroup';
     if (view === undefined || !isOfNode) return { code: 'done', message: NOTHING_MOVES };
     const change = changeFor(kind, name, view);
     if ('code' in change) return change;
+    const refusal = kind === 'remove' ? this.#refusedRemoval(order, view) : undefined;
+    if (refusal !== undefined) return refusal;
     const preview = previewOf(this.#placement(view), change);
     return { code: 'done', message: previewText(change, preview, this.#parts.partitionBytes()) };
+  }
+
+  /** Undefined: the members of group 0 decide whether the node can be removed. */
+  #refusedRemoval({ name, isForced }: Removal, view: PlacingView): OrderResult | undefined {
+    const refusal = refusedRemoval(name, view);
+    if (refusal !== undefined || (isForced === true && !view.ready.has(name))) return refusal;
+    return refusedForMoves(name, view, this.#placer.plan(this.#placement(view)));
   }
 
   /**
@@ -205,8 +220,6 @@ const holdersOf = ({ wish }: PartitionRow, report: GroupReport | undefined): Rea
   new Set([...wish, ...report?.voters ?? [], ...report?.learners ?? []]);
 
 /**
- * Undefined: the members of group 0 decide whether the node can be removed.
- *
  * The map says which nodes should have a partition, and only its leader says which nodes do. While
  * a partition moves away from the node, the node may still have the only copy.
  */
@@ -219,11 +232,7 @@ function refusedRemoval(name: string, view: PlacingView): OrderResult | undefine
       '`oxbow cluster status` shows that it has none.';
     return { code: 'node-not-empty', message };
   }
-  const stuck = view.rows.filter(({ group, wish }) => {
-    const voters = view.reports.get(group)?.voters ?? wish;
-    const up = voters.filter((voter) => voter !== name && view.ready.has(voter));
-    return voters.includes(name) && up.length <= voters.length / 2;
-  });
+  const stuck = view.rows.filter((row) => isNeededBy(votersOf(row, view), name, view));
   if (stuck.length > 0) {
     const message = `Without '${name}', ${countOf(slotCount(stuck))} would never have a majority again. Start this node or others that ` +
       'are down, with their data. If the data is lost for good, restore a backup.';
@@ -233,6 +242,41 @@ function refusedRemoval(name: string, view: PlacingView): OrderResult | undefine
   const message = `'${name}' may have the only copy of ${countOf(unknown)}: no leader has said yet which nodes have them. Try again in a ` +
     'moment. If this lasts, `oxbow cluster doctor` says which nodes are missing.';
   return { code: 'no-leader', message };
+}
+
+/**
+ * A node that is only cut off may return before it learns of its removal. The moves then go on, and
+ * can leave it in a group that is too small to do without it.
+ */
+function refusedForMoves(
+  name: string, view: PlacingView, plan: readonly PlannedGroup[],
+): OrderResult | undefined {
+  const planned = tableOf(plan);
+  const stuck = view.rows.filter((row) => {
+    const voters = votersOf(row, view);
+    const goals = [row.wish, ...slotsOf(row).map((slot) => planned[slot] ?? row.wish)];
+    return goals.some((goal) => {
+      // A group shrinks by one voter at a time, and this one may be the last to leave.
+      const isLast = voters.includes(name) && !goal.includes(name) && goal.length < voters.length;
+      return isNeededBy(isLast ? [...goal, name] : goal, name, view);
+    });
+  });
+  if (stuck.length === 0) return undefined;
+  const cure = view.ready.has(name)
+    ? `Run \`oxbow cluster drain ${name}\` first.`
+    : 'Start it, and let the moves end. If it is gone for good, make sure that it cannot start again, and run ' +
+      `\`oxbow cluster remove ${name} --force\`.`;
+  const message = `After the moves that are planned, ${countOf(slotCount(stuck))} could have no majority without '${name}'. ${cure}`;
+  return { code: 'quorum-at-risk', message };
+}
+
+const votersOf = ({ group, wish }: PartitionRow, { reports }: PlacingView): readonly string[] =>
+  reports.get(group)?.voters ?? wish;
+
+/** True if the node is one of these voters, and the others that run are no majority. */
+function isNeededBy(voters: readonly string[], name: string, { ready }: PlacingView): boolean {
+  const up = voters.filter((voter) => voter !== name && ready.has(voter));
+  return voters.includes(name) && up.length <= voters.length / 2;
 }
 
 function refusedDrain(name: string, { nodes }: PlacingView): OrderResult | undefined {
@@ -253,7 +297,7 @@ function changeFor(
     return { name, node: { ...mapNode(name, labels, node), isDrained: false } };
   }
   if (node === undefined) return members.includes(name) ? { name, node } : unknownNode(name);
-  if (kind === 'remove') return refusedRemoval(name, view) ?? { name, node: undefined };
+  if (kind === 'remove') return { name, node: undefined };
   return refusedDrain(name, view) ?? { name, node: { ...node, isDrained: true } };
 }
 

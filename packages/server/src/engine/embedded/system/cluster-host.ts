@@ -291,9 +291,10 @@ export class ClusterHost {
   /** Gives an operator's command to the node `name`, which leads. */
   passOn(name: string, order: Order | SpaceOrder, done: (result: OrderResult) => void): void {
     const tag = this.#orders.ask(done, { ms: ORDER_MS, answer: unanswered(name) });
+    const isForced = order.kind === 'remove' && order.isForced === true;
     this.#tell(name, isOfSpace(order)
       ? { kind: 'order', tag, what: order.kind, name: order.name }
-      : { kind: 'order', tag, what: order.kind, name: order.name });
+      : { kind: 'order', tag, what: order.kind, name: order.name, ...(isForced && { isForced }) });
   }
 
   /**
@@ -627,9 +628,13 @@ export class ClusterHost {
 const isOfSpace = (order: Order | SpaceOrder): order is SpaceOrder =>
   order.kind === 'delete-space' || order.kind === 'forget-history';
 
-const orderIn = (message: ClusterMessage & { readonly kind: 'order' }): Order | SpaceOrder =>
-  (message.what === 'delete-space' || message.what === 'forget-history'
-    ? { kind: message.what, name: message.name } : { kind: message.what, name: message.name });
+function orderIn(message: ClusterMessage & { readonly kind: 'order' }): Order | SpaceOrder {
+  if (message.what === 'remove') {
+    return { kind: 'remove', name: message.name, isForced: message.isForced === true };
+  }
+  return message.what === 'delete-space' || message.what === 'forget-history'
+    ? { kind: message.what, name: message.name } : { kind: message.what, name: message.name };
+}
 
 function memberDisk(self: Member, { cluster, first }: MemberNote & { kind: 'member' }): Disk {
   return { kind: 'member', belonging: { cluster, self, first } };

@@ -129,6 +129,11 @@ export class DividingCluster extends VirtualCluster {
     return this.#resultOf((done) => this.#leader?.order(order, done));
   }
 
+  /** The same with a node of the test's choice, which passes the order on unless it leads. */
+  orderAt(name: string, order: Order): string | undefined {
+    return this.#resultOf((done) => this.#runs.get(name)?.node.engine.order(order, done));
+  }
+
   /** Gives an order about a space to the node that leads group 0, which passes it on. */
   erase(order: SpaceOrder): string | undefined {
     return this.#resultOf((done) => this.#leader?.order(order, done));
