@@ -242,6 +242,17 @@ it('a feed says so if the server is too old, and sends it no frame that it does 
   expect(frames.filter((frame) => frame.startsWith('{"kind":"heads"'))).toEqual([]);
 });
 
+it('a feed says so while the server does not finish the list of spaces, and begins when it does', async () => {
+  let isSlow = true;
+  const hear = (frame: string): string => (isSlow ? frame.replace('"isListed":true', '"isListed":false') : frame);
+  const { lines, reports } = await follow({ hear });
+  await expect.poll(() => reports, WAIT).toEqual(['no-progress']);
+  expect(lines).toEqual([]);
+  isSlow = false;
+  await (await connect()).put('team', 1);
+  await expect.poll(() => lines, WAIT).toContain('rows team 1=x');
+}, 60_000);
+
 it('a feed rejects bad arguments and a token without the right `all`, and ends with its replica', async () => {
   const { replica } = await connect();
   const codeOf = (options: Partial<FeedOptions>, on = replica) =>

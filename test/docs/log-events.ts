@@ -35,6 +35,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'link-ended': 'The connection of a client has ended, with this `code`.',
   'request-answered-twice': 'Your own HTTP server has answered a request for a file after `handleRequest` took it. Mount the server before all middleware.',
   'reauthorized': 'The connections of a user were checked again. `unanswered` names the nodes that did not confirm it.',
+  'heads-slow': 'The store has been listing the heads of spaces for `ms`, so new feeds and reports start late. It is logged at most once a minute for each group.',
   'names-not-read': 'The store could not be read for `replica.spaces`. The client asks again.',
   'rights-changed': 'A user came back with other rights than before.',
   'space-forbidden': 'A client asked for a space to which it has no right. Repeats are logged as one `count` when the link ends.',

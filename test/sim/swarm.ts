@@ -733,7 +733,10 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
 /** Backends can also join a run of another kind, such as one with regroupings. */
 function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
   const role = scene.role && { roles: [scene.role] };
-  const backends = { ...drawBackends(random.fork('backends')), ...role, ...scene.faults?.backends };
+  const drawn = { ...drawBackends(random.fork('backends')), ...role };
+  const isSlow = drawn.roles.join() === 'feed' && random.fork('listing').chance(0.15);
+  // The quiet scenes of planted bugs give their own backends.
+  const backends = { ...drawn, ...scene.faults?.backends ?? (isSlow && { listingMs: 5_000 }) };
   const { servers, money } = swarm;
   if (!backends.roles.includes('reports')) return { ...swarm, backends };
   // Reports need the past, and clocks that do not drift apart for good.

@@ -35,6 +35,8 @@ export interface BackendSwarm {
   readonly newTableAtMs?: number;
   /** The feed gets the right to this space only when it has copied all other spaces. */
   readonly lateSpace?: string;
+  /** How much longer a node's own store takes to list heads, even after the faults. Default: 0. */
+  readonly listingMs?: number;
 }
 
 /** Most runs have one role, because a short run finds more than a crowded one. */

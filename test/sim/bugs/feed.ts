@@ -26,6 +26,15 @@ const bugs: readonly ListedBug[] = [
     put: '{ ...question.cursor, listFrom: found.until, told: endOf(question.journal) }',
   },
   {
+    name: 'slow-list-begins-again',
+    what: 'a leader reads the list again for each question, so that a slow store never ends it',
+    breaks: 'backends work once the faults are over',
+    faults: { ...BUSY, backends: { ...BUSY.backends, listingMs: 5_000 } },
+    file: `${server}/group/heads/head-changes.ts`,
+    find: 'if (pages.get(watch)?.from === listFrom) return;',
+    put: '',
+  },
+  {
     name: 'list-once',
     what: 'a leader with a new journal only watches, and does not list the heads again',
     breaks: 'a mark comes after all earlier heads',

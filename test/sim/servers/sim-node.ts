@@ -487,6 +487,7 @@ export class SimNode {
       keptChars: keptCharsMaxOf(swarm),
       historyMs: swarm.servers.historyMs,
       isTimed: swarm.servers.hasClocks,
+      listingMs: swarm.backends?.listingMs ?? 0,
       onDamaged: (error) => {
         if (store === this.store) this.#engine?.damaged(error, 'state');
         // The store of a partition may have been set aside.

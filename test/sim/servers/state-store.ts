@@ -38,6 +38,8 @@ export interface SimStateStoreOptions {
   /** See `StoreOptions.historyMs`. */
   readonly historyMs?: number;
   readonly isTimed?: boolean;
+  /** See `BackendSwarm.listingMs`. */
+  readonly listingMs?: number;
   /** A disk with data. Default: an empty one. */
   readonly disk?: MemoryDisk;
   /** See `StoreOptions.onDamaged`. */
@@ -55,6 +57,7 @@ export class SimStateStore implements StateStore {
   readonly #world: World;
   readonly #process: Process;
   readonly #random: Random;
+  readonly #listingMs: number;
   #store: MemoryStore;
   #lastDoneAt = 0;
   #crashes = 0;
@@ -67,6 +70,7 @@ export class SimStateStore implements StateStore {
     this.#world = world;
     this.#process = process;
     this.#random = options.random;
+    this.#listingMs = options.listingMs ?? 0;
     this.#onDamaged = options.onDamaged;
     this.faults = options.faults;
     this.lostWrites = options.lostWrites ?? 0;
@@ -162,7 +166,9 @@ export class SimStateStore implements StateStore {
   }
 
   readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
-    this.#store.readNames(ask, done);
+    if (ask.wantsHeads !== true || this.#listingMs === 0) return this.#store.readNames(ask, done);
+    this.#store.readNames(ask, (...answer) =>
+      this.#process.clock.after(this.#listingMs, () => done(...answer)));
   }
 
   expireCommits(ask: ExpiryAsk, done: (expired?: Expired, error?: Error) => void): void {

@@ -1,13 +1,15 @@
 /**
- * A leader's part in watching heads (host/questions/head-watch.ts). The leader keeps nothing for a
- * watch. It has one journal of its recent commits, and each question brings a cursor into that
- * journal. A cursor that does not fit begins again, with the list of all heads from the store:
+ * A leader's part in watching heads (host/questions/head-watch.ts). The leader has one journal of
+ * its recent commits, and each question brings a cursor into that journal. A cursor that does not
+ * fit begins again, with the list of all heads from the store:
  *
  * 1. The cursor is placed before the list is read, so no commit falls between the two.
  * 2. A journal belongs to one leadership and one share of the partitions. Whenever other nodes may
  *    have made commits in its spaces, a new journal begins.
  * 3. A mark is answered after the list, under the conditions of past-reads.ts. It does not wait for
  *    transactions, but names their spaces.
+ * 4. Every question is answered in time, however slow the store is. The next question then waits
+ *    for the same read, because a new one would be just as late.
  *
  * The lists of devices (listed-heads.ts) hear of the same commits, and end with the journal.
  */
@@ -69,7 +71,18 @@ interface Journal {
   readonly commits: SpaceAndCsn[];
   /** Spaces that have changed in the store, and whose heads are being read. */
   readonly unread: SpaceId[];
+  /** By watch. */
+  readonly pages: Map<string, Page>;
   askedMs: number;
+}
+
+/** A part of the list that the store reads for a watch. */
+interface Page {
+  /** See `HeadsCursor.listFrom`. */
+  readonly from: string;
+  readonly sinceMs: number;
+  /** Set once the store has answered. `found` is undefined if it has failed. */
+  read?: { readonly found: NamesFound | undefined; readonly atMs: number };
 }
 
 interface Question {
@@ -84,6 +97,13 @@ interface Question {
 
 /** A question is answered after this time even without news, so that a lost one is noticed. */
 const HEADS_WAIT_MS = 2_000;
+/** A page that the store has read is dropped if its watch does not ask for it within this time. */
+const UNCLAIMED_MS = 5_000;
+/** Operators are told of a page that takes longer than this, at most once a minute. */
+const SLOW_PAGE_MS = 4_000;
+const SLOW_LOG_MS = 60_000;
+const SLOW = 'The store is slow to list the heads of spaces, so new feeds and reports start late. Check the load of ' +
+  'the disk or the database.';
 const JOURNAL_MAX = 64 * 1_024;
 /** A journal for which nobody has asked for this long is dropped. */
 const UNUSED_MS = 30_000;
@@ -97,6 +117,7 @@ export class HeadChanges {
   readonly #lists: ListedHeads;
   #journal: Journal | undefined;
   #journals = 0;
+  #slowLoggedMs = -Infinity;
 
   constructor(parts: HeadChangesParts) {
     this.#parts = parts;
@@ -149,6 +170,8 @@ export class HeadChanges {
     if (journal === undefined || this.#questions.size >= QUESTIONS_MAX) return done(undefined);
     journal.askedMs = elapsedMs;
     const fits = ask.cursor?.journal === journal.name && ask.cursor.told >= journal.dropped;
+    // A page that was begun before the new cursor could lack commits.
+    if (!fits) journal.pages.delete(ask.watch);
     const cursor = fits
       ? ask.cursor : { journal: journal.name, told: endOf(journal), listFrom: '' };
     const question: Question = { ask, journal, done, cursor, sinceMs: elapsedMs, awaits: 'news' };
@@ -174,25 +197,53 @@ export class HeadChanges {
     if (leadership === undefined) return undefined;
     this.#journal ??= {
       name: `${leadership} ${++this.#journals}`, share, dropped: 0, commits: [], unread: [],
-      askedMs: turn.elapsedMs,
+      pages: new Map(), askedMs: turn.elapsedMs,
     };
     return this.#journal;
   }
 
   #list(question: Question, listFrom: string): void {
-    const { ask: { max, ranges: all }, journal: { share } } = question;
+    const { ask: { watch, max, ranges: all }, journal: { share, pages } } = question;
+    const { outputs, turn } = this.#parts.node;
+    question.awaits = 'store';
+    if (share.served.length === 0) return this.#listed(question, { names: [], heads: [] });
+    if (pages.get(watch)?.from === listFrom) return;
+    if (pages.size >= QUESTIONS_MAX) return this.#end(question, undefined);
+    const page: Page = { from: listFrom, sinceMs: turn.elapsedMs };
+    pages.set(watch, page);
     const ranges = all.filter(({ to }) => to > listFrom)
       .map(({ from, to }) => ({ from: from > listFrom ? from : listFrom, to }));
-    const listed = (found: NamesFound | undefined): void => {
-      if (found?.heads === undefined) return this.#end(question, undefined);
-      question.cursor = { ...question.cursor, listFrom: found.until };
-      // The store may have spaces of other groups, and old copies.
-      const heads = found.heads.filter(([space]) => this.#serves(space));
-      this.#answer(question, { heads, share: found.until === undefined ? share : undefined });
-    };
-    question.awaits = 'store';
-    if (share.served.length === 0) listed({ names: [], heads: [] });
-    else this.#parts.node.outputs.readHeads({ ranges, max }, listed);
+    outputs.readHeads({ ranges, max }, (found) => {
+      page.read = { found, atMs: turn.elapsedMs };
+    });
+  }
+
+  #listed(question: Question, found: NamesFound | undefined): void {
+    if (found?.heads === undefined) return this.#end(question, undefined);
+    question.cursor = { ...question.cursor, listFrom: found.until };
+    // The store may have spaces of other groups, and old copies.
+    const heads = found.heads.filter(([space]) => this.#serves(space));
+    const share = found.until === undefined ? question.journal.share : undefined;
+    this.#answer(question, { heads, share });
+  }
+
+  /** Gives the pages that the store has read to the questions that wait for them. */
+  #deliverPages({ pages }: Journal): void {
+    const { outputs, turn: { elapsedMs } } = this.#parts.node;
+    for (const [watch, { from, sinceMs, read }] of pages) {
+      const question = this.#questions.get(watch);
+      if (read === undefined) {
+        const ms = elapsedMs - sinceMs;
+        if (ms < SLOW_PAGE_MS || elapsedMs - this.#slowLoggedMs < SLOW_LOG_MS) continue;
+        this.#slowLoggedMs = elapsedMs;
+        outputs.log('warn', 'heads-slow', { ms, message: SLOW });
+      } else if (question?.cursor.listFrom === from) {
+        pages.delete(watch);
+        this.#listed(question, read.found);
+      } else if (elapsedMs - read.atMs >= UNCLAIMED_MS) {
+        pages.delete(watch);
+      }
+    }
   }
 
   #mark(question: Question, atUs: number | 'now'): void {
@@ -218,11 +269,12 @@ export class HeadChanges {
     if (this.#journal === undefined) return;
     if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();
     this.#lists.told();
+    this.#deliverPages(this.#journal);
     for (const question of [...this.#questions.values()]) {
       const { awaits, journal: { share }, sinceMs } = question;
       if (typeof awaits === 'object' && pipeline.hasChosen(awaits.added)) {
         this.#answer(question, { share, held: awaits.held });
-      } else if (awaits !== 'store' && elapsedMs - sinceMs >= HEADS_WAIT_MS) {
+      } else if (elapsedMs - sinceMs >= HEADS_WAIT_MS) {
         this.#answer(question, {});
       } else if (awaits === 'news') {
         const heads = this.#takeChanges(question);

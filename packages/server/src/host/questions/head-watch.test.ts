@@ -11,7 +11,7 @@ import type { GroupOutputs } from '../../group/parts/outputs.js';
 import { headsFound } from '../../space/store/state-store.js';
 import { HeadWatches } from './head-watches.js';
 import type { NodeQuestions } from './node-questions.js';
-import type { Question } from './question-kinds.js';
+import { QUESTION_KINDS, type Question } from './question-kinds.js';
 
 const PARTITIONS = 4;
 const namesOf = (count: number): SpaceId[] =>
@@ -31,16 +31,20 @@ function scene(names: readonly SpaceId[]) {
     tasks.add(timer);
     return () => void tasks.delete(timer);
   };
+  const disk = { readMs: 1, reads: 0 };
+  const network = { losesAnswers: false };
+  const logged: string[] = [];
   const readHeads: GroupOutputs['readHeads'] = ({ ranges, max }, done) => {
     const found = headsFound([...store]
       .filter(([space]) => ranges.some(({ from, to }) => from <= space && space < to))
       .map(([space, csn]) => ({ space, csn })), max);
-    after(1, () => done(found));
+    disk.reads += 1;
+    after(disk.readMs, () => done(found));
   };
   const leaders = [0, 1, 2].map((group) => new HeadChanges({
     // reason: the journal uses nothing else of a node.
     node: {
-      turn, outputs: { readHeads },
+      turn, outputs: { readHeads, log: (_level: string, event: string) => logged.push(event) },
       config: {
         history: 'h', hasSpace: (space: SpaceId) => ownerOf(space) === group,
         share: () => shareWhere(PARTITIONS, (partition) => owners[partition] === group),
@@ -61,8 +65,14 @@ function scene(names: readonly SpaceId[]) {
     questions: {
       ask: ((_node: string, question: Question<'heads'> | Question<'listed-heads'>, done: (found: unknown) => void) => {
         const answer = (found: unknown): void => void after(0, () => done(found));
-        if (question.what === 'heads') leaders[question.group]?.ask(question.ask, answer);
-        else if (outdated.has(question.group)) answer(undefined);
+        if (question.what === 'heads') {
+          const cancel = after(QUESTION_KINDS.heads.patienceMs(question), () => answer(undefined));
+          leaders[question.group]?.ask(question.ask, (found) => {
+            if (network.losesAnswers) return;
+            cancel();
+            answer(found);
+          });
+        } else if (outdated.has(question.group)) answer(undefined);
         else leaders[question.group]?.askOfList(question.ask, answer);
       }) as NodeQuestions['ask'],
     },
@@ -98,7 +108,7 @@ function scene(names: readonly SpaceId[]) {
     const news = () => answers.flatMap((answer) => ('code' in answer ? [] : [answer]));
     return { own, answers, news, heads, state, ask, marks: () => news().flatMap(({ mark }) => mark ?? []) };
   };
-  return { store, outdated, owners, servingGroups, held, watches, pass, commit, connect };
+  return { store, disk, network, logged, outdated, owners, servingGroups, held, watches, pass, commit, connect };
 }
 
 test('a long list comes in bounded answers, and lacks no commit that is made meanwhile', () => {
@@ -116,6 +126,39 @@ test('a long list comes in bounded answers, and lacks no commit that is made mea
   expect(Math.max(...news.map(({ heads }) => heads.length))).toBeLessThanOrEqual(HEADS_PER_ANSWER_MAX);
   const untilListed = news.slice(0, news.findIndex(({ isListed }) => isListed) + 1);
   expect(new Set(untilListed.flatMap(({ heads }) => heads.map(([space]) => space))).size).toBe(names.length);
+});
+
+test('a list arrives although the store is slower than the patience of a question, and the log says so', () => {
+  const names = namesOf(20);
+  const { store, disk, logged, pass, commit, connect } = scene(names);
+  disk.readMs = 9_000;
+  const client = connect();
+  client.ask();
+  for (const space of names) {
+    pass(5, 100);
+    commit(space);
+  }
+  pass(5, 100);
+  expect(client.news().at(-1)?.isListed).toBe(true);
+  expect(client.heads).toEqual(store);
+  // Once for each of the two groups.
+  expect(disk.reads).toBe(2);
+  expect(logged).toEqual(['heads-slow', 'heads-slow']);
+});
+
+test('a slow list is read again if the cursor from before it is lost', () => {
+  const names = namesOf(20);
+  const { store, disk, network, pass, commit, connect } = scene(names);
+  disk.readMs = 6_000;
+  network.losesAnswers = true;
+  const client = connect();
+  client.ask();
+  pass(30, 100);
+  network.losesAnswers = false;
+  for (const space of names) commit(space);
+  pass(100, 100);
+  expect(client.news().at(-1)?.isListed).toBe(true);
+  expect(client.heads).toEqual(store);
 });
 
 test('a client that falls out of the journals gets the list again', () => {

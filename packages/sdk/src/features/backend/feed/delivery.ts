@@ -24,6 +24,8 @@ const SAVE_MS = 1_000;
 const PAUSES = { baseMs: 100, maxMs: 30_000 };
 /** A refusal that passes by itself is reported from this attempt on, after about six seconds. */
 const PASSING_ATTEMPTS = 7;
+/** A feed that has had no list of heads for this many beats says so. */
+const UNLISTED_BEATS = 10;
 
 export type Abort = (reason: unknown) => void;
 /** Starts a function of the app, and calls `done` in a later turn. Returns how to abort it. */
@@ -141,6 +143,7 @@ export class Delivery {
   #isBeginning = false;
   #isTurnAsked = false;
   #toldObstacle: string | undefined;
+  #unlistedBeats = 0;
   #onDrained: (() => void) | undefined;
   #isEnded = false;
 
@@ -190,6 +193,11 @@ export class Delivery {
       this.#parts.space.report(serverOutdated());
     }
     this.#toldObstacle = obstacle;
+    const isUnlisted = obstacle !== undefined && obstacle !== 'server-outdated';
+    this.#unlistedBeats = isUnlisted ? this.#unlistedBeats + 1 : 0;
+    if (isUnlisted && this.#unlistedBeats === UNLISTED_BEATS) {
+      this.#parts.space.report(notListed(obstacle));
+    }
     for (const space of this.#dueSince.keys()) {
       if (this.#isDue(space)) continue;
       this.#dueSince.delete(space);
@@ -546,6 +554,10 @@ const AHEAD = 'history-ahead';
 
 const ahead = (space: string): OxbowError => new OxbowError(
   AHEAD, `The feed has delivered commits of '${space}' that the server lacks, and waits. Bring back the server's right data, or run \`oxbow accept\`.`,
+);
+
+const notListed = (obstacle: string): OxbowError => new OxbowError(
+  'no-progress', `The server has not listed the feed's spaces for ten seconds (${obstacle}), so the feed may be behind. It keeps asking. Check the server's log.`,
 );
 
 const outdated = (space: string): OxbowError => new OxbowError(
