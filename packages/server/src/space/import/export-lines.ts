@@ -76,7 +76,7 @@ function fieldsIn(text: string, number: number): Fields {
   } catch {
     const isSpread = /^[[{]$/.test(text);
     throw badLine(number, isSpread
-      ? 'begins JSON that goes on in further lines. Each object must be on one line, as `jq -c` writes it.'
+      ? `begins JSON that goes on in further lines. Each object must be on one line, as \`jq -c${text === '[' ? " '.[]'" : ''}\` writes it.`
       : 'is not JSON. Each line must be one JSON object. If the file is cut off, copy or export it again.');
   }
   if (!isFields(value)) throw badLine(number, 'is not a JSON object. Each row needs a line of its own.');
