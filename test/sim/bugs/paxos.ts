@@ -55,6 +55,19 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
       return false;
     }`,
     put: '',
+    without: {
+      file: `${paxos}/slots/acceptor.ts`,
+      find: "    invariant(!this.refuses(ballot), 'a promise is never lowered');\n",
+      put: '',
+    },
+  },
+  {
+    name: 'promise-lowered',
+    what: 'a member forgets a round that it has promised, and later stands with a lower one',
+    breaks: 'a promise is never lowered',
+    file: `${paxos}/group.ts`,
+    find: '    this.#note(message.ballot);\n',
+    put: '',
   },
   {
     name: 'read-without-a-quorum',

@@ -11,6 +11,7 @@
  * reached that slot. It begins with the oldest run. So whatever the order of the slots, the log may
  * keep too much, but never too little.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import { readRecord, recordSize, writeRecord } from '../paxos/codec/record-codec.js';
 import { compareBallots } from '../paxos/data/ballot.js';
 import type { Ballot } from '../paxos/data/ballot.js';
@@ -83,12 +84,9 @@ export class MemberDisk {
     this.#note(index, record);
   }
 
-  /**
-   * Call this when the slots up to `base.slot` are no longer needed, and `persist` has written that
-   * to the log.
-   */
+  /** Call this when the slots up to `base.slot` are no longer needed. */
   trimmed(base: Base): void {
-    this.#base = base;
+    invariant(this.#base?.slot === base.slot, 'a base is written before its slots are deleted');
     if (this.#bytesSince >= this.#options.checkpointBytes) this.checkpoint();
   }
 

@@ -170,7 +170,7 @@ export class SpaceActor {
   readonly #deleted: Deletion | undefined;
   /** The number and time of the last executed commit. */
   #head: SpaceHead;
-  // The number of the last chosen commit. It is never above `head.csn`.
+  /** The number of the last chosen commit. */
   #chosenCsn: number;
   /**
    * The times of that commit, which may not be in memory itself. A deputy that has taken over with
@@ -340,6 +340,8 @@ export class SpaceActor {
 
   #executed(done: Executed, update: Stamped, user: string | null): Executed {
     const { entry } = done;
+    invariant(entry.csn === this.nextCsn, 'a space does not change between a plan and its commit');
+    invariant(entry.at >= this.#head.at, 'the times of commits never go back');
     this.snapshots.changing(update.id.replica);
     this.#config.changing?.(this.space, entry.effects, this.#tables);
     const bytesBefore = this.#size.bytes;
@@ -514,10 +516,10 @@ export class SpaceActor {
     return this.#draftOwn(PART, effects, this.#timeOf(now), of).entry;
   }
 
-  /** Executes a result of `draftPart`. The space must not have changed since. */
+  /** Executes a result of `draftPart`. */
   commitDraft(entry: CommitEntry): Executed {
-    const { csn, id, lamport, body } = entry;
-    invariant(csn === this.nextCsn && body !== undefined, 'a draft is the next commit');
+    const { id, lamport, body } = entry;
+    invariant(body !== undefined, 'a draft has its update');
     return this.#executedOwn({ entry, update: { ...body, id, lamport } });
   }
 

@@ -3,6 +3,7 @@
  * ahead of the log, and a client must get only commits that are chosen. So a snapshot may be taken
  * now, and given later.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { ReplicaId } from '@oxbow/sdk/protocol';
 import { BegunSnapshots } from './begun-snapshots.js';
 import { GivenSnapshot, type StateSnapshot } from './given-snapshot.js';
@@ -40,7 +41,9 @@ export class ClientSnapshots {
   for(receiver?: ReplicaId): StateSnapshot | undefined {
     const given = receiver && this.#given.for(receiver);
     const snapshot = given ?? this.#present();
-    if (snapshot !== undefined) this.#given.note(snapshot);
+    if (snapshot === undefined) return undefined;
+    invariant(snapshot.head.csn <= this.#source.chosenCsn(), 'clients get only chosen commits');
+    this.#given.note(snapshot);
     return snapshot;
   }
 

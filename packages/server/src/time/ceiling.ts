@@ -4,6 +4,7 @@
  * never seems to go back. The ceiling is raised ahead of the clock, about once in the life of a
  * sample. If the disk is too slow for that, the timekeeper must not answer.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { TimeLimits } from './limits.js';
 
 /**
@@ -50,10 +51,12 @@ export class Ceiling {
 
   /** Replaces a ceiling that came from a wrong date. */
   lower(clockUs: number): void {
+    invariant(!this.#isSaving, 'a ceiling is not lowered while another one is being saved');
     this.#write(clockUs);
   }
 
   saved(ceilingUs: number): void {
+    invariant(this.#isSaving, 'a ceiling counts only if it was being saved');
     this.#isSaving = false;
     this.#sureUs = ceilingUs;
   }

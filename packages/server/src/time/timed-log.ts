@@ -264,6 +264,7 @@ export class TimedLog implements CommitLog {
     if (time === undefined || this.#timestamps === undefined || this.#leading !== undefined) {
       return this.#events?.onChosen(slot, payload, tag, timestampUs);
     }
+    invariant((this.#held.at(-1)?.slot ?? 0) < slot, 'chosen entries wait in their order');
     this.#held.push({ slot, payload, tag, timestampUs, at: time.now() });
     this.#goOn();
   }

@@ -6,7 +6,7 @@
  * ends the attempt. Afterwards the other groups are told until all of them have confirmed.
  * Lenders (lender.ts) confirm nothing, because their commits are written with that of the home.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { invariant, updateKey } from '@oxbow/sdk/protocol';
 import type { Parts, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import { digestOf } from '@oxbow/sdk/several-spaces';
 import { FetchedRows, formOf, FORM } from './fetched-rows.js';
@@ -104,6 +104,7 @@ export class Home {
 
   /** Runs the mutation. If it has read everything that it needs, the other groups can vote. */
   #run(work: Work, beganMs: number): void {
+    invariant(work.stage.kind !== 'deciding', 'a decided update does not run again');
     const ran = callOf(work).run((space) => rowsOf(work, space), work.rejection);
     if (ran === undefined) return this.#end(work);
     if (ran === 'opening') {
@@ -206,6 +207,8 @@ export class Home {
   }
 
   #decide(work: Work, { ran, votes }: Voting): void {
+    invariant(work.stage.kind === 'voting', 'an attempt is decided once');
+    invariant(votes.size === ran.elsewhere.size, 'an attempt is decided when all have voted');
     const { transaction } = work;
     const parts: Record<SpaceId, number> = {};
     const borrowed: Borrowed[] = [];
@@ -320,6 +323,7 @@ export class Home {
 
   #abort(work: Work): void {
     const { transaction, rows, stage } = work;
+    invariant(stage.kind !== 'deciding', 'a decided attempt is never aborted');
     if (stage.kind === 'voting') this.#free(work, stage.ran);
     for (const space of rows.keys()) this.#release(transaction, space);
   }

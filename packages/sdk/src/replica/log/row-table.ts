@@ -5,6 +5,8 @@
  * each other (open addressing, linear probing), and mostly only the text of the right key is
  * compared.
  */
+import { explain } from '../../protocol/data/explain.js';
+import { invariant } from '../../protocol/index.js';
 import type { KeyText } from '../../protocol/index.js';
 import type { TentativeRow } from './version.js';
 
@@ -28,18 +30,19 @@ export class RowTable {
     return this.#rows[this.#placeOf(key)];
   }
 
-  /** The table must not have that key yet. */
   add(row: TentativeRow): void {
     if (4 * this.#rows.length > this.#slots.length) this.#makeRoom();
     const slot = this.#find(row.key);
+    invariant(this.#slots[slot] === 0, explain('a key has one tentative row'));
     this.#slots[slot] = this.#rows.push(row) - 1;
     this.#slots[slot + 1] = hashOf(row.key);
     this.size += 1;
   }
 
-  /** The row must be in the table. */
   delete({ key }: TentativeRow): void {
-    this.#rows[this.#placeOf(key)] = undefined;
+    const place = this.#placeOf(key);
+    invariant(place > 0, explain('a row that is deleted is in the table'));
+    this.#rows[place] = undefined;
     this.size -= 1;
   }
 

@@ -67,10 +67,10 @@ export class SegmentLog implements WriteAheadLog {
   #stopped: (() => void) | undefined;
   /** The position after the last written link. */
   readonly #chain: ChainEnd = { link: 0, index: 0, crc: 0, durable: 0 };
-  /** The index of the last appended record. Always: chain.index ≤ lastIndex. */
+  /** The index of the last appended record. */
   #lastIndex = 0;
-  // How many links this process has appended, written and synced. Always: durable ≤ written ≤
-  // drafted. Marks that are written without the buffer are not counted.
+  // How many links this process has appended, written and synced. Marks that are written without
+  // the buffer are not counted.
   #draftedLinks = 0;
   #writtenLinks = 0;
   #durableLinks = 0;
@@ -88,10 +88,7 @@ export class SegmentLog implements WriteAheadLog {
    * appended before the call of `trim` is on disk.
    */
   #keepFrom = 1;
-  /**
-   * The marks that are written now say that records before this index are not needed. This index is
-   * never above `#keepFrom`.
-   */
+  /** The marks that are written now say that records before this index are not needed. */
   #markedFrom = 1;
   /**
    * True while a mark with the new `#keepFrom` is being written. Old segments are deleted after
@@ -290,8 +287,11 @@ export class SegmentLog implements WriteAheadLog {
 
   /** Writes all waiting links for which the segment has room. */
   #flush(): void {
+    invariant(this.#durableLinks === this.#writtenLinks, 'only one write awaits its sync');
     const { bytes, links } = this.#buffer.take(this.#chain, this.#fits);
     this.#writtenLinks += links;
+    invariant(this.#writtenLinks <= this.#draftedLinks, 'only drafted links are written');
+    invariant(this.#chain.index <= this.#lastIndex, 'only appended records are written');
     const size = bytes.length;
     const upTo = this.#writtenLinks;
     this.#writeAndSync(bytes, () => {
@@ -356,6 +356,7 @@ export class SegmentLog implements WriteAheadLog {
 
   /** Creates the next link of the chain. Its bytes are valid until the next call. */
   #sealedMark(kind: 'mark' | 'end'): Uint8Array {
+    invariant(this.#markedFrom <= this.#keepFrom, 'a mark gives up only records that are trimmed');
     draftMark(this.#markMemory.view, 0, kind, this.#markedFrom);
     sealLink(this.#markMemory, 0, this.#chain);
     return this.#markMemory.bytes;

@@ -138,10 +138,7 @@ export class SegmentRow {
     this.#write(mark);
   }
 
-  /**
-   * Calls `then` when the next segment is ready. Nothing may be written to the present one
-   * meanwhile.
-   */
+  /** Calls `then` when the next segment is ready. */
   readyNext(then: () => void): void {
     invariant(this.#rotated === undefined, 'one rotation at a time');
     if (this.#spare !== undefined) return then();
@@ -186,6 +183,7 @@ export class SegmentRow {
   }
 
   #write(bytes: Uint8Array): OpenSegment {
+    invariant(this.#rotated === undefined, 'nothing is written while a rotation waits');
     const current = this.#current;
     invariant(
       current !== undefined && current.offset + bytes.length <= current.sizeBytes,

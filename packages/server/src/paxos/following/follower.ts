@@ -20,10 +20,7 @@ export class Follower {
     this.#catchUp = catchUp;
   }
 
-  /**
-   * Phase 2a of Paxos: stores the values that the leader proposes. Call `refuses` first, because
-   * the ballot of the message may be outdated.
-   */
+  /** Phase 2a of Paxos: stores the values that the leader proposes. */
   accept(from: MemberId, message: PaxosMessage & { readonly kind: 'accept' }, now: number): void {
     const { acceptor, learner, limits } = this.#core;
     const { ballot, firstSlot, values } = message;

@@ -13,7 +13,8 @@
  * the new leader proposes anything, it must have every slot that any of these members knows as
  * chosen.
  */
-import { compareBallots } from '../data/ballot.js';
+import { invariant } from '@oxbow/sdk/protocol';
+import { compareBallots, isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { isVoter, quorumSize } from '../data/configuration.js';
 import type { Configuration } from '../data/configuration.js';
@@ -104,6 +105,7 @@ export class Phase1 {
    * parts. So parts of two different answers are never mixed.
    */
   onPromise(from: MemberId, message: PromiseMessage): void {
+    invariant(isSameBallot(message.ballot, this.ballot), 'a promise counts only for its ballot');
     const { part, accepted, chosenUpTo, isLast } = message;
     const held = this.#promises.get(from);
     if (held?.isWhole === true) return;

@@ -4,6 +4,7 @@
  * to the others. They could elect it without its disk, and after a crash it must not use the same
  * ballot again.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { Ballot } from '../data/ballot.js';
 import type { PaxosMessage } from '../data/message.js';
 import type { MemberCore } from '../slots/member-core.js';
@@ -36,6 +37,7 @@ export class Candidate {
 
   start(): void {
     const { self, acceptor, outputs, learner } = this.#core;
+    invariant(!acceptor.hasPromised(this.ballot), 'each attempt to lead has a new ballot');
     acceptor.promise(this.ballot);
     // Send this message to this member itself, to learn when its own promise is on disk. The
     // message lists no values, because `plan` reads them from this member's own log.

@@ -12,7 +12,7 @@
  * A slot is a position in the replicated log. It is chosen when a majority of the voters has the
  * same value for it on disk.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import { isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { isVoter } from '../data/configuration.js';
@@ -262,6 +262,7 @@ export class Leadership {
   }
 
   #finish(phase1: Phase1, values: readonly Value[], now: number): void {
+    invariant(this.#proposer.inFlightSlots === 0, 'phase 2 begins after the last chosen slot');
     this.#stage = { kind: 'finishing', upTo: this.#proposer.lastSlot + values.length };
     for (const value of values) this.#proposer.append(value, undefined);
     for (const [member, upTo] of phase1.chosenUpTo()) this.#proposer.onPromised(member, upTo);
@@ -274,6 +275,7 @@ export class Leadership {
    * the new voters for promises, as after an election.
    */
   #enter(now: number): void {
+    invariant(this.#proposer.inFlightSlots === 0, 'nothing is proposed after a stop-sign');
     const { learner: { configuration, chosenSlot }, self, outputs } = this.#core;
     this.#configurationNumber = configuration.number;
     // Send a last heartbeat to the former members, so that they learn of the change. Those that

@@ -8,6 +8,7 @@
  * answer covers all slots up to a number, and the last chosen slot is found by sorting these few
  * numbers.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { quorumSize } from '../data/configuration.js';
 import type { Configuration } from '../data/configuration.js';
@@ -95,6 +96,7 @@ export class Proposer {
   }
 
   append(value: Value, tag: number | undefined): void {
+    invariant(this.inFlightSlots >= 0, 'a leader proposes nothing for a chosen slot');
     this.#lastSlot += 1;
     this.#inFlightBytes += valueBytes(value);
     this.#core.acceptor.accept(this.ballot, this.#lastSlot, value, tag);

@@ -8,6 +8,7 @@
  * something. Heartbeats are numbered, so a late answer to an old one cannot be mistaken. Ongaro,
  * "Consensus", 2014, §6.4; etcd #20418 shows what goes wrong otherwise.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { PaxosOutputs } from '../data/outputs.js';
 
 interface Read {
@@ -39,6 +40,7 @@ export class Reads {
   }
 
   add(tag: number, slot: number, round: number): void {
+    invariant((this.#waiting.at(-1)?.round ?? 0) <= round, 'reads wait in the order of rounds');
     this.#waiting.push({ tag, slot, round });
   }
 

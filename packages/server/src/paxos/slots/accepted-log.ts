@@ -8,6 +8,7 @@
  *
  * A ballot is one attempt of a member to lead the group.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import type { Ballot } from '../data/ballot.js';
 import type { Value } from '../data/value.js';
 
@@ -62,11 +63,9 @@ export class AcceptedLog {
     return slot > this.#base ? this.#row[this.#head + slot - this.#base - 1] : undefined;
   }
 
-  /**
-   * `slot` must be above `base`. The caller makes sure that it does not lie too far beyond the end,
-   * since the array is filled up to it.
-   */
+  /** The array is filled up to `slot`, so it must not lie too far beyond the end. */
   put(slot: number, entry: Entry): void {
+    invariant(slot > this.#base, 'a deleted slot gets no value');
     const index = this.#head + slot - this.#base - 1;
     while (this.#row.length < index) this.#row.push(undefined);
     const former = this.#row[index];

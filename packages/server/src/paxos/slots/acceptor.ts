@@ -11,6 +11,7 @@
  * A slot is a position in the replicated log. It is chosen when a majority of the voters has the
  * same value for it on disk. A ballot is one attempt of a member to lead the group.
  */
+import { invariant } from '@oxbow/sdk/protocol';
 import { compareBallots, isSameBallot } from '../data/ballot.js';
 import type { Ballot } from '../data/ballot.js';
 import type { AcceptedValue, PaxosMessage } from '../data/message.js';
@@ -49,15 +50,21 @@ export class Acceptor {
     return this.#promised !== undefined && compareBallots(ballot, this.#promised) < 0;
   }
 
-  /** Promises to accept nothing under a lower ballot. Call `refuses` first. */
+  hasPromised(ballot: Ballot): boolean {
+    return this.#promised !== undefined && isSameBallot(this.#promised, ballot);
+  }
+
+  /** Promises to accept nothing under a lower ballot. */
   promise(ballot: Ballot): void {
-    if (this.#promised !== undefined && isSameBallot(this.#promised, ballot)) return;
+    if (this.hasPromised(ballot)) return;
+    invariant(!this.refuses(ballot), 'a promise is never lowered');
     this.#promised = ballot;
     this.#outputs.persist({ kind: 'promised', ballot });
   }
 
-  /** Call `promise(ballot)` first. A slot that already has a value under this ballot keeps it. */
+  /** A slot that already has a value under this ballot keeps it. */
   accept(ballot: Ballot, slot: number, value: Value, tag?: number): void {
+    invariant(this.hasPromised(ballot), 'a value is accepted under the promised ballot');
     const held = this.log.at(slot);
     if (held !== undefined && isSameBallot(held.ballot, ballot)) return;
     this.log.put(slot, { ballot: this.#promised ?? ballot, value, tag });
@@ -97,6 +104,7 @@ export class Acceptor {
 
   /** Returns the last slot up to which each slot is chosen, or was accepted under `ballot`. */
   heldUpTo(ballot: Ballot, chosenSlot: number): number {
+    invariant(this.hasPromised(ballot), 'slots are confirmed only to the promised leader');
     if (this.#heldBallot === undefined || !isSameBallot(this.#heldBallot, ballot)) {
       this.#heldBallot = ballot;
       this.#heldUpTo = chosenSlot;
@@ -115,6 +123,7 @@ export class Acceptor {
    * Phase 1b of Paxos: returns the accepted values, split into messages of about `bytesMax` bytes.
    */
   *promises(ballot: Ballot, fromSlot: number, bounds: PromiseBounds): Generator<PromiseMessage> {
+    invariant(this.hasPromised(ballot), 'a promise is made before it is sent');
     const { chosenUpTo, bytesMax } = bounds;
     let accepted: AcceptedValue[] = [];
     let bytes = 0;

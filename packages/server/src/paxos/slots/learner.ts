@@ -274,6 +274,7 @@ export class Learner {
       this.#appliedBytes -= valueBytes(entry.value);
     }
     if (this.#trail.slot === log.base) return;
+    invariant(this.#trail.slot <= this.#appliedSlot, 'only slots that the state has are deleted');
     log.trim(this.#trail.slot);
     this.#sayTrimmed();
   }
