@@ -142,6 +142,21 @@ describe('the state machine of a replica', () => {
     expect(out.takeOne('persist').ops.map(({ key }) => key)).not.toEqual(first.ops.map(({ key }) => key));
   });
 
+  it('ignores the failure of an earlier write while a later one is under way', () => {
+    const { machine, out, room } = started();
+    room.mutate('put', put('x'), 5);
+    machine.endTurn(0);
+    const earlier = token(out.take());
+    machine.persisted(earlier, 1);
+    const receipt = room.mutate('put', put('y'), 5);
+    machine.endTurn(1);
+    const present = token(out.take());
+    machine.persistFailed(earlier, new OxbowError('store-full', 'As told.'), 2);
+    expect(machine.saveError).toBeUndefined();
+    machine.persisted(present, 3);
+    expect(receipt.stage).toBe('saved');
+  });
+
   it('waits until the disk is ready before it saves and sends again, unless there are listeners to call', () => {
     const { machine, out, room } = started();
     const isTurnAsked = (step: () => void): boolean => {

@@ -244,6 +244,15 @@ describe('a space that a server has open', () => {
     expect(reasonOf(actor.intake(updateOf(ANN.replica, 1), thief, 10))).toBe('replica-not-yours');
   });
 
+  it('gives a place to the first update of a certified replica, even if its author may not write', () => {
+    const actor = actorOf();
+    const reader = { ...BOB, mayWrite: false };
+    const update = updateOf(BOB.replica, 1);
+    expect(reasonOf(actor.intake(update, reader, 10))).toBe('forbidden');
+    const entry = entryOf(actor.intake(update, { ...reader, isCertified: true }, 10));
+    expect(entry).toMatchObject({ csn: 1, outcome: { kind: 'rejected' }, effects: [] });
+  });
+
   it('executes an update only when it has all updates that the author had seen', () => {
     const actor = actorOf();
     const vector = { [ANN.replica]: 1 };

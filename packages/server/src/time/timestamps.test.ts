@@ -53,6 +53,17 @@ describe('a leader that cannot read the clocks', () => {
     expect(timestamps.isUnbound(3 * MS)).toBe(true);
   });
 
+  it('continues from a timestamp that has passed, without counting the time before it twice', () => {
+    const hour = 3_600_000 * MS;
+    const time: { interval: Interval | undefined } = {
+      interval: { earliest: T + hour + 1, latest: T + hour + MS },
+    };
+    const timestamps = leader(time, T);
+    expect(timestamps.hasPassed(T + hour, hour)).toBe(true);
+    time.interval = undefined;
+    expect(timestamps.next(hour + 3 * MS)).toBe(T + hour + 3 * MS);
+  });
+
   it('says so until the clocks have passed all that it told too early', () => {
     const time: { interval: Interval | undefined } = { interval: undefined };
     const timestamps = leader(time, T);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Row } from '../../protocol/index.js';
-import { FIRST_FORM, FORM_TABLE, formEffect, formIn, formOf, migrateRow } from './form.js';
+import { FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, migrateRow } from './form.js';
 import type { TableShape } from '../rows/table-shape.js';
 import { keyText } from '../values/key.js';
 
@@ -18,6 +18,14 @@ test('the app version of a space’s rows can be read back from the row that rec
   }
   expect(formIn([])).toBeUndefined();
   expect(formOf({ row: () => undefined })).toEqual(FIRST_FORM);
+});
+
+test('during a migration, the rows up to the last converted one have the new version', () => {
+  const form = { version: 3, from: 2, until: ['note', keyText('m')] as const };
+  const versionsIn = (table: string) => ['a', 'm', 'z'].map((id) => formAt(form, table, keyText(id)));
+  expect(versionsIn('booking')).toEqual([3, 3, 3]);
+  expect(versionsIn('note')).toEqual([3, 3, 2]);
+  expect(versionsIn('task')).toEqual([2, 2, 2]);
 });
 
 test('invalid fields are ignored in the row that records the app version', () => {

@@ -9,7 +9,7 @@ import { EntryPacks } from './entry-packs.js';
 import { emptyHead } from './layout.js';
 import { readSpace } from './layout-reading.js';
 import { headKey, olderPrefix, pagesKey, sealed, type StoredRecords } from './store-keys.js';
-import { UnreadCommits } from './stored-commits.js';
+import { COMMIT_BOUNDS, UnreadCommits } from './stored-commits.js';
 
 const COUNT = 5_000;
 const replica = 'me' as ReplicaId;
@@ -30,6 +30,17 @@ describe('a start with thousands of stored commits', () => {
     const { stored } = readSpace('room', records, { replica });
     expect(parse.mock.calls.length).toBeLessThan(COUNT / 20);
     expect(stored?.older?.all.map(({ csn }) => csn)).toEqual(commits.map(({ csn }) => csn));
+  });
+
+  test('decodes only a slice of those at a time, so that the page does not freeze', () => {
+    const texts = commits.map(entryTextAlone);
+    const older = new UnreadCommits(texts);
+    let slices = 1;
+    while (older.readSlice()) slices++;
+    const fullSlices = Math.floor(texts.join('').length / COMMIT_BOUNDS.charsPerSlice);
+    expect(fullSlices).toBeGreaterThan(1);
+    expect(slices).toBeGreaterThanOrEqual(fullSlices);
+    expect(older.all).toHaveLength(COUNT);
   });
 
   test('reports a damaged record among those at once', () => {

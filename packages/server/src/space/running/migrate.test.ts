@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { defineApp, modelLimits, mutation, outcomeIn, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, formOf, modelLimits, mutation, outcomeIn, table, unchecked } from '@oxbow/sdk/model';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { decodeEntry, encodeEntry } from '@oxbow/sdk/protocol';
 import type {
@@ -35,7 +35,7 @@ interface Note {
 const appOf = (version: number): AppDefinition => {
   const steps = [2, 3].filter((to) => to <= version);
   const migrate = Object.fromEntries(steps.map((to) => [to, (row: Note) => {
-    if (row.id === 'odd' && to === 2) throw new Error('cannot');
+    if (row.id.startsWith('odd') && to === 2) throw new Error('cannot');
     return { ...row, text: `${row.text}+${to}` };
   }]));
   return defineApp({
@@ -197,6 +197,20 @@ describe('a space whose rows were written by an older version of the app', () =>
     expect(migrate(wake(store, 2), ({ message }) => failed.push(`again ${message}`))).toEqual([]);
     store.lay(migrate(wake(store, 3), () => undefined));
     expect([failed.at(-1), store.texts().at(-1)]).toEqual(['again cannot', 'odd first']);
+  });
+
+  it('shuts out older pages only after all rows that had failed were tried again', () => {
+    const store = notes();
+    store.lay([write(wake(store, 1), 6, { id: 'odd', text: 'first' })]);
+    store.lay([write(wake(store, 1), 7, { id: 'odder', text: 'first' })]);
+    store.lay(migrate(wake(store, 2), () => undefined));
+    const app = { ...appOf(2), minVersion: 2 };
+    const actor = new SpaceActor(SPACE, { app, code: new AppCode(), limits: LIMITS }, store.stored);
+    const retryOneRow = () => actor.migrate(20, () => undefined, () => true);
+    retryOneRow();
+    expect([actor.needsMigration, formOf(actor.rows).minVersion]).toEqual([true, undefined]);
+    retryOneRow();
+    expect([actor.needsMigration, formOf(actor.rows).minVersion]).toEqual([false, 2]);
   });
 });
 
