@@ -148,6 +148,11 @@ const bugs: readonly ListedBug[] = [
     file: `${server}/space/client-snapshots.ts`,
     find: 'return this.#held.head.csn <= this.#source.chosenCsn() ? this.#held : undefined;',
     put: 'return this.#held;',
+    without: {
+      file: `${server}/space/client-snapshots.ts`,
+      find: 'invariant(snapshot.head.csn <= this.#source.chosenCsn(),',
+      put: 'invariant(true,',
+    },
   },
   {
     name: 'issued-anew-too-early',

@@ -101,8 +101,8 @@ export async function endBuilds(): Promise<void> {
   contexts.clear();
 }
 
-/** The patches for the build that is running now, by the path of the file that they change. */
-let patches = new Map<string, Patch>();
+/** The patches for the build that is running now. */
+let patches: readonly Patch[] = [];
 const planted = new Set<Patch>();
 const contexts = new Map<string, Promise<BuildContext>>();
 /** The threads with the programs that have no planted bug, by their entry. */
@@ -111,7 +111,7 @@ let threads = 0;
 
 /** Returns the text of the changed program. */
 export async function build(entry: string, changes: readonly Patch[]): Promise<string> {
-  patches = new Map(changes.map((patch) => [join(root, patch.file), patch]));
+  patches = changes;
   planted.clear();
   const { outputFiles = [] } = await (await builderOf(entry)).rebuild();
   const missing = changes.find((patch) => !planted.has(patch));
@@ -143,13 +143,17 @@ const planting: Plugin = {
   name: 'planting',
   setup(builder) {
     builder.onLoad({ filter: /\/(packages|test)\/.*\.ts$/ }, ({ path }) => {
-      const patch = patches.get(path);
-      if (patch === undefined) return undefined;
-      if (placesOf(patch) !== 1) {
-        throw new Error(`The place of a planted bug in ${patch.file} is not there exactly once: ${patch.find}`);
+      const here = patches.filter(({ file }) => join(root, file) === path);
+      if (here.length === 0) return undefined;
+      let contents = readFileSync(path, 'utf8');
+      for (const patch of here) {
+        if (placesOf(patch) !== 1) {
+          throw new Error(`The place of a planted bug in ${patch.file} is not there exactly once: ${patch.find}`);
+        }
+        planted.add(patch);
+        contents = contents.replace(patch.find, () => patch.put);
       }
-      planted.add(patch);
-      return { contents: readFileSync(path, 'utf8').replace(patch.find, () => patch.put), loader: 'ts' };
+      return { contents, loader: 'ts' };
     });
   },
 };
