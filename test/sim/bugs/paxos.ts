@@ -108,6 +108,11 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     file: `${paxos}/leading/leadership.ts`,
     find: `    this.#stage = { kind: 'stopping' };\n    this.#proposer.propose(`,
     put: '    this.#proposer.propose(',
+    without: {
+      file: `${paxos}/leading/leadership.ts`,
+      find: 'invariant(this.#proposer.inFlightSlots === 0,',
+      put: 'invariant(true,',
+    },
   },
   {
     name: 'old-quorum-for-new-configuration',

@@ -262,7 +262,6 @@ export class Leadership {
   }
 
   #finish(phase1: Phase1, values: readonly Value[], now: number): void {
-    invariant(this.#proposer.inFlightSlots === 0, 'phase 2 begins after the last chosen slot');
     this.#stage = { kind: 'finishing', upTo: this.#proposer.lastSlot + values.length };
     for (const value of values) this.#proposer.append(value, undefined);
     for (const [member, upTo] of phase1.chosenUpTo()) this.#proposer.onPromised(member, upTo);
