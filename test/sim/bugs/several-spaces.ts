@@ -175,6 +175,11 @@ const bugsBetweenGroups: readonly ListedBug[] = [
     file: `${server}/group/group-transactions.ts`,
     find: 'return this.isHeld(space) ? this.#whileHeld([space], update) : undefined;',
     put: 'return void [space, update];',
+    without: {
+      file: `${server}/space/actor.ts`,
+      find: 'invariant(entry.csn === this.nextCsn,',
+      put: 'invariant(true,',
+    },
   },
 ];
 
