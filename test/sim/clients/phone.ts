@@ -37,7 +37,10 @@ export function liveOnPhone(world: World, turmoil: Turmoil, random: Random, tabs
 
     const boundMs = fault === 'is suspended' || fault === 'is told that it is frozen' ? SAVED_SOON_MS : SAVED_MS;
     for (let ms = LOOK_MS; ms < FAULT_MS; ms += LOOK_MS) turmoil.at(ms, () => checkSaving(shown, boundMs));
+    // An app shows each change of `health`, even one that lasts only while the leader tab changes.
+    const stopWatching = shown.host.machine.onHealthChange(() => turmoil.at(0, () => checkSaving(shown, boundMs)));
     world.after(FAULT_MS, () => {
+      stopWatching();
       leader.answersWhilePaused = false;
       leader.disk.cutOff = undefined;
       leader.process.resume();
