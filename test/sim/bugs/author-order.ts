@@ -142,8 +142,24 @@ const bugsWithAbsentPeer: readonly ListedBug[] = [
   },
 ];
 
+const bugsWithFiles: readonly ListedBug[] = [
+  {
+    name: 'circle-is-never-broken',
+    what: 'imported updates that wait for each other in a circle wait for ever',
+    breaks: 'everything settles once the faults are over',
+    faults: {
+      sharing: { ...PLAIN, fileEveryMs: 300 }, turmoilMs: 8_000, restore: { backupAtMs: 1_000, restoreAfterMs: 5_000, deaf: 0.8 },
+      programs: { ...OFFLINE.faults?.programs, files: { everyMs: 300, bundles: 0, people: 1 } },
+    },
+    file: `${order}/send-order.ts`,
+    find: 'const CIRCLE_MS = 10_000;',
+    put: 'const CIRCLE_MS = Infinity;',
+  },
+];
+
 export const AUTHOR_ORDER_BUGS: readonly PlantedBug[] = [
   ...inScene(OFFLINE, bugs), ...inScene({ ...OFFLINE, servers: 3, partitions: 4 }, bugsBetweenGroups),
+  ...inScene({ ...OFFLINE, programs: 3, files: 1 }, bugsWithFiles),
   ...inScene({ ...MESH_ACROSS, servers: 1, browsers: 0 }, bugsAmongPeers),
   ...inScene({ ...ABSENT_PEER, servers: 1 }, bugsWithAbsentPeer),
 ];

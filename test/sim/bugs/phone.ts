@@ -29,4 +29,12 @@ export const PHONE_BUGS: readonly PlantedBug[] = inScene(PHONE, [
     find: 'storage.failing ?? this.#whyUnsaved',
     put: 'storage.failing',
   },
+  {
+    name: 'former-leader-tab-looks-healthy',
+    what: 'a tab that could not save calls its storage healthy as soon as it has lost the disk',
+    breaks: 'health says why an update is not saved',
+    file: `${tabs}/tab-host.ts`,
+    find: 'this.storage.failing ? this.#tabs.awaitedSaves : []',
+    put: '[]',
+  },
 ]);
