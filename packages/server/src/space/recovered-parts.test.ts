@@ -18,6 +18,7 @@ const app = defineApp({
 const limits = {
   keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerUserMax: 10, replicasActiveMax: 10,
   replicasListedMax: 10, spaceBytesMax: 1e9, spaceFullBytes: 1e9, liftCharsMax: 200,
+  replicasPerSpaceMax: 10,
 };
 const NOW = 1_700_000_000_000;
 const LOST = datedHistory(NOW - 100_000, 'lost');
