@@ -251,6 +251,18 @@ const bugs: readonly ListedBug[] = [
     put: 'false;',
   },
   {
+    name: 'removal-ignores-planned-moves',
+    what: 'a node that is cut off is removed although a drain leaves it as one of two voters',
+    breaks: 'everything settles once the faults are over',
+    faults: {
+      ...soundClients({ count: 1 }), turmoilMs: 4_000, mutateEveryMs: 2_000,
+      servers: only({ count: 2, lateEveryMs: 500 }, { orderEveryMs: 150, cutEveryMs: 500 }),
+    },
+    file: `${server}/engine/embedded/placing.ts`,
+    find: 'if (stuck.length === 0) return undefined;',
+    put: 'if (stuck.length >= 0) return undefined;',
+  },
+  {
     name: 'deleted-data-in-the-log',
     what: 'the log keeps the commits of a deleted space',
     breaks: 'no file keeps deleted data',
