@@ -129,8 +129,7 @@ export function answerAdmin(
   const kind = ORDERS[pathname];
   if (kind !== undefined) {
     const name = nodeOf(kind, searchParams);
-    const isForced = kind === 'remove' && searchParams.has('force');
-    return answerOrder(request, response, { kind, name, ...(isForced && { isForced }) }, options);
+    return answerOrder(request, response, orderOf(kind, name, searchParams), options);
   }
   if (SPACE_PATHS.has(pathname)) return answerSpace(request, response, url, options);
   if (FILE_PATHS.has(pathname)) {
@@ -368,6 +367,9 @@ function answerCompact(
   sendResult(response, options.compact());
 }
 
+const orderOf = (kind: Order['kind'], name: string, query: URLSearchParams): Order =>
+  (kind === 'remove' && query.has('force') ? { kind, name, isForced: true } : { kind, name });
+
 function answerPreview(
   response: ServerResponse, { searchParams }: URL, options: AdminOptions,
 ): void {
@@ -376,7 +378,7 @@ function answerPreview(
   if (kind === undefined || !isNodeName(name)) {
     json(response, 400, { code: 'config-invalid', message: 'Name a command and a node: ?order=drain&name=d.' });
   } else {
-    const result = options.preview({ kind, name });
+    const result = options.preview(orderOf(kind, name, searchParams));
     json(response, result.code === 'done' ? 200 : 409, result);
   }
 }

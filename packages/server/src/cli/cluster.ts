@@ -98,9 +98,10 @@ const findingText = ({ level, code, message }: Finding): string =>
 /** Any node passes the order on to the leader. */
 async function order(word: string, node: string, flags: AdminFlags): Promise<void> {
   const name = encodeURIComponent(node);
+  const query = `name=${name}${flags.force === true ? '&force' : ''}`;
   const { code, message } = await askNode<Answer>(flags, flags.preview === true
-    ? { path: `/cluster/preview?order=${word}&name=${name}` }
-    : { path: `/cluster/${word}?name=${name}${flags.force === true ? '&force' : ''}`, method: 'POST' });
+    ? { path: `/cluster/preview?order=${word}&${query}` }
+    : { path: `/cluster/${word}?${query}`, method: 'POST' });
   if (code !== 'done') throw new OxbowError(code, message);
   say(message);
 }

@@ -174,6 +174,7 @@ describe('while a drain shrinks the groups, a node that is down', () => {
     const refusal = { code: 'quorum-at-risk', message: expect.stringContaining('`oxbow cluster remove a --force`') as string };
     expect(world.order({ kind: 'remove', name: 'a' })).toEqual(refusal);
     expect(world.placing.preview({ kind: 'remove', name: 'a' })).toEqual(refusal);
+    expect(world.placing.preview({ kind: 'remove', name: 'a', isForced: true })).toMatchObject({ code: 'done' });
     expect(world.order({ kind: 'remove', name: 'a', isForced: true })).toBeUndefined();
   });
 
