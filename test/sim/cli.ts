@@ -34,6 +34,7 @@
  * --world many-commits: the same in a busy space, so that the commits also leave the disk.
  * --world small-pages: tables count as large (clients/small-pages.ts). --pageRows 3: the same in
  * any scene.
+ * --world constraints: the app has constraints, and its next release adds one (constraints/).
  * --world unreadable: programs restart with unsent updates, which their stores often fail to read.
  * --world workspaces: users join a workspace, write in it, and leave it (workspaces/).
  * --world expiry, expiry-combined, expiry-recovery: the servers' commits expire within a second.

@@ -78,6 +78,8 @@ export interface Scene extends SharingScene {
    * 1: clients edit a text and watch tables (clients/typist.ts), in a world that the seed picks.
    */
   readonly text?: number;
+  /** 1: the app has constraints (constraints/), in a world that the seed picks. */
+  readonly constraints?: number;
   /** 1: programs and tabs also ask named queries (queries/). It adds to any other scene. */
   readonly queries?: number;
   /**
@@ -196,6 +198,7 @@ export interface Swarm {
   readonly presence?: true;
   readonly text?: true;
   readonly queries?: true;
+  readonly constraints?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
@@ -512,8 +515,28 @@ function drawWithText(random: Random, scene: Scene): Swarm {
   return { ...all, text: true, burst: Math.min(all.burst, 3), segmentBytes: Math.max(all.segmentBytes, 256 * 1_024) };
 }
 
+/** Constraints meet several spaces, tabs, peers, partitions and a database. */
+const CONSTRAINT_SCENES: readonly Scene[] = [
+  { servers: 1, programs: 3, browsers: 0, sharing: 1 },
+  { servers: 1, programs: 1, browsers: 1 },
+  { servers: 1, programs: 3, browsers: 0, peers: 1, sharing: 1 },
+  { servers: 3, programs: 3, browsers: 0, partitions: 4 },
+  { servers: 3, programs: 3, browsers: 0, partitions: 2, peers: 1 },
+  { postgres: 1, programs: 2, browsers: 0, peers: 0 },
+];
+
+/** It draws until the app is upgraded in the run, because version 2 adds a constraint. */
+function drawWithConstraints(random: Random, scene: Scene): Swarm {
+  const around = scene.servers === undefined ? random.fork('around constraints').pick(CONSTRAINT_SCENES) : {};
+  for (let attempt = 0; ; attempt++) {
+    const all = drawSwarm(random.fork(`attempt ${attempt}`), { ...around, outage: 'none', ...scene, constraints: 0 });
+    if (all.app.upgradeAtMs < Infinity && all.spaces.length > 1) return { ...all, constraints: true };
+  }
+}
+
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   if (scene.queries === 1) return { ...drawSwarm(random, { ...scene, queries: 0 }), queries: true };
+  if (scene.constraints === 1) return drawWithConstraints(random, scene);
   if (scene.text === 1) return drawWithText(random, scene);
   if (scene.calls === 1) return { ...drawSwarm(random, { ...scene, calls: 0 }), calls: true };
   if (scene.presence === 1) return drawWithPresence(random, scene);
@@ -936,7 +959,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'setBack' | 'releases' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'constraints' | 'setBack' | 'releases' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

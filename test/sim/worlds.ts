@@ -102,6 +102,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   'lost-past': { postgres: 1, history: 2, faults: { money: LOOKING_BACK, database: { isSynchronous: false, failoverEveryMs: 0 }, servers: { eraseEveryMs: 0 } } },
   'set-back': { setBack: 1 },
   releases: { releases: 1 },
+  constraints: { constraints: 1 },
   postgres: { postgres: 1 },
   'app-code': { faults: APP_CODE },
   'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },

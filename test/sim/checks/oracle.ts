@@ -7,6 +7,7 @@ import { execute, keyText, refusalByNeeds, Tables, type ReadTx, type Standing } 
 import { updateKey, type Effect, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { OVER_SPACES, type app } from '../clients/app.js';
+import type { StockTables } from '../constraints/app.js';
 import { canonical, checkEqualRows, Violation, type RowsByTable, type Truth } from './checkers.js';
 import { PagedTable } from '../../../packages/sdk/src/replica/disk/paged-table.js';
 
@@ -28,8 +29,10 @@ export function withoutRows(rows: RowsByTable, effects: readonly Effect[]): Rows
     .map(([table, all]) => [table, all.filter(([key]) => !isWritten(table, key))]));
 }
 
-function rowsOf(tx: SimTx): RowsByTable {
+function rowsOf(tx: SimTx & Partial<ReadTx<StockTables>>): RowsByTable {
   return {
+    ...(tx.item && { item: tx.item.all().map((row) => [row.id, row] as const) }),
+    ...(tx.shelf && { shelf: tx.shelf.all().map((row) => [row.id, row] as const) }),
     booking: tx.booking.all().map((row) => [row.id, row] as const),
     counter: tx.counter.all().map((row) => [row.id, row] as const),
     pin: tx.pin.all().map((row) => [row.id, row] as const),

@@ -21,6 +21,7 @@ import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
 import { hasFeature, type Feature } from '../combined.js';
+import { withStock } from '../constraints/app.js';
 import { withWorkspaces } from '../workspaces/app.js';
 import { cardMutations, cardTables } from './cards.js';
 import { QUERIES } from '../queries/app.js';
@@ -94,7 +95,7 @@ export interface Answer {
 }
 /** The mutations that name other spaces. Commits do not keep their arguments. */
 export const OVER_SPACES: ReadonlySet<string> =
-  new Set(['give', 'append', 'post', 'shift', 'invite']);
+  new Set(['give', 'append', 'post', 'shift', 'invite', 'deliver']);
 /** What the pin of a post has in place of a booking. */
 export const POSTED = 'posted';
 
@@ -287,6 +288,7 @@ export type Version = keyof typeof apps;
 
 const appsWithAccess = { 1: makeApp(1, true), 2: makeApp(2, true) } as const;
 const appsWithWorkspaces = { 1: withWorkspaces(apps[1]), 2: withWorkspaces(apps[2]) } as const;
+const appsWithStock = { 1: withStock(apps[1]), 2: withStock(apps[2]) } as const;
 
 /** What a tab shows to the others in a run with presence. */
 export interface Shown {
@@ -297,7 +299,7 @@ export interface Shown {
 }
 export const SHOWN = unchecked<Shown>();
 
-type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence' | 'queries', unknown>> & {
+type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence' | 'queries' | 'constraints', unknown>> & {
   readonly features?: readonly Feature[];
 };
 
@@ -315,6 +317,7 @@ export function backendAppOf(kinds: Kinds, version: Version, lacked?: string): B
 
 /** The app with all that a run of this kind needs. */
 export function appOf(kinds: Kinds, version: Version): typeof app {
+  if (kinds.constraints !== undefined) return appsWithStock[version];
   if (kinds.queries !== undefined) return { ...appOf({ ...kinds, queries: undefined }, version), queries: QUERIES };
   const { backends, uploads, presence } = kinds;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.

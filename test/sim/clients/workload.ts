@@ -4,6 +4,7 @@ import type { ReadTx } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { columnsOf, spotOf } from '../checks/lists.js';
 import { hasFeature } from '../combined.js';
+import { drawStock } from '../constraints/draw.js';
 import { HOURS, LIST, POSTED, type app, type Booking, type Pin } from './app.js';
 import type { Random } from '../world/random.js';
 import type { Swarm } from '../swarm.js';
@@ -34,6 +35,7 @@ export function unlessImpossible<T>(undo: () => T): T | undefined {
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (swarm.constraints && random.chance(0.75)) return drawStock(random, replica, swarm.spaces);
   if (hasFeature(swarm, 'ordered lists') && random.chance(0.35)) {
     return random.chance(0.3) ? drawPaste(random) : drawMove(random, replica);
   }

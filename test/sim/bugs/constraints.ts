@@ -1,0 +1,53 @@
+/** Planted bugs in the rules of constraints (../constraints/). */
+import { CLEAN, FAIR, HOLDS } from '../constraints/checks.js';
+import type { PlantedBug } from './planted-bug.js';
+
+const EXECUTE = 'packages/sdk/src/model/run/execute.ts';
+const CONSTRAINTS = 'packages/sdk/src/model/run/constraints.ts';
+const SETTLE = '    const settled = settle(run, args, outcome, result);\n';
+const UNLESS_REJECTED = "    if (app.constraintsByTable === undefined || settled.kind === 'rejected') return settled;\n";
+const CHECK = '    broken = brokenConstraint(run, { ...context, mutation: run.name });\n';
+const home = { constraints: 1, servers: 1, programs: 3, browsers: 0, sharing: 1, erasure: 0 };
+
+export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'constraints-before-the-last-writes',
+    what: 'constraints are checked before `server.after` has written',
+    breaks: HOLDS, home,
+    file: EXECUTE,
+    find: `${SETTLE}${UNLESS_REJECTED}${CHECK}`,
+    put: `${CHECK}transaction.enter('writing');\n${SETTLE}${UNLESS_REJECTED}`,
+  },
+  {
+    name: 'merge-escapes-the-constraints',
+    what: 'nothing checks what `merge` writes',
+    breaks: HOLDS, home,
+    file: EXECUTE,
+    find: 'if (app.constraintsByTable === undefined || settled',
+    put: 'if (merge || app.constraintsByTable === undefined || settled',
+  },
+  {
+    name: 'refused-writes-stay',
+    what: 'an alternative commits the writes of the attempt before it',
+    breaks: CLEAN, home,
+    file: 'packages/sdk/src/model/rows/transaction.ts',
+    find: '    this.#writes = undefined;\n',
+    put: '',
+  },
+  {
+    name: 'older-duplicates-are-blamed',
+    what: 'a row that is older than a unique index can no longer be edited',
+    breaks: FAIR, home,
+    file: CONSTRAINTS,
+    find: '\n      && fields.some((field) => fieldText(row[field]) !== fieldText(found.row(key)?.[field]))',
+    put: '',
+  },
+  {
+    name: 'other-spaces-escape-the-constraints',
+    what: 'the rows that a mutation writes through `tx.in` are checked against its home',
+    breaks: HOLDS, home,
+    file: CONSTRAINTS,
+    find: 'tx: homeTx.in(space), ',
+    put: 'tx: homeTx, ',
+  },
+];
