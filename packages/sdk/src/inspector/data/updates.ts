@@ -8,6 +8,7 @@ import type { ConflictRecord, FinalOutcome, Obstacle } from '../../replica/outco
 import type { RecentEntry } from '../../replica/log/recent-log.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import type { Stage } from '../../replica/log/receipt.js';
+import { constraintIn, constraintNamedBy, constraintOfCommit } from './broken-constraint.js';
 import { readWords, type ReadWords } from './key-words.js';
 import type { InspectedState } from './inspected-state.js';
 
@@ -37,6 +38,12 @@ export interface UpdateView {
   readonly committedAt: number | undefined;
   readonly user: string | null;
   readonly outcome: FinalOutcome;
+  /**
+   * The constraint that has kept the update from being applied as asked, such as
+   * `unique booking.bySlot` or `constraints.booking`. Undefined if there is none, or if the replica
+   * no longer knows the rows that a committed update has met.
+   */
+  readonly constraint: string | undefined;
   /**
    * This version of the app does not know the mutation. The update is stored and passed on, but not
    * run.
@@ -87,6 +94,7 @@ function tentativeView(entry: LogEntry): UpdateView {
     csn: undefined, committedAt: undefined, obstacles: undefined,
     attempt: attempt === effects ? undefined : attempt,
     reads: readWords(reads),
+    constraint: constraintIn(execution),
   };
 }
 
@@ -101,6 +109,10 @@ function settledView(
     at: body?.at ?? entry.madeAt, formerly: body?.formerly,
     opaque: false, reads: undefined,
     attempt: conflict?.attempt, obstacles: conflict?.obstacles,
+    // This may run the update again, which is too much work for each line of a long list.
+    get constraint() {
+      return constraintOfCommit(state, entry);
+    },
   };
 }
 
@@ -112,6 +124,6 @@ function conflictView(record: ConflictRecord): UpdateView {
     own: true, stage: 'committed', csn: csn === 0 ? undefined : csn,
     at: record.askedAt, committedAt: record.at,
     lamport: undefined, context: undefined, user: null, opaque: false, reads: undefined,
-    formerly: undefined,
+    formerly: undefined, constraint: constraintNamedBy(outcome),
   };
 }

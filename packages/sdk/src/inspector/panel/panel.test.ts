@@ -1,9 +1,10 @@
 // @vitest-environment happy-dom
 /** Tests the panel of the inspector through its DOM, as a user sees it. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { defineApp, mutation, reject, table } from '../../model/index.js';
 import { openReplica } from '../../open-replica.js';
 import type { Replica } from '../../api/replica.js';
 import type { Space } from '../../api/space.js';
@@ -64,6 +65,24 @@ it('the panel shows new updates, and keeps an open entry open when others change
   put('y');
   await expect.poll(() => lines().length).toBe(2);
   expect([...seen().querySelectorAll('details')].map(({ open }) => open)).toEqual([false, true]);
+});
+
+it('an update that a constraint has refused names that constraint', async () => {
+  const closed = await openReplica({
+    app: defineApp({
+      name: 'notes', version: 1, tables: { note: table({ key: 'id' }) },
+      constraints: { note: () => reject('closed') },
+      mutations: { add: mutation({ apply: (tx) => tx.note.put({ id: 'a' }) }) },
+    }),
+    storage: memory(),
+  });
+  onTestFinished(() => closed.close());
+  (await closed.open('room')).mutate.add();
+  panel.close();
+  panel = showInspector(closed);
+  await expect.poll(lines).toEqual([expect.stringContaining('rejected: closed')]);
+  seen().querySelector('details').open = true;
+  await expect.poll(() => seen().textContent).toMatch(/Broken constraint\s*constraints\.note/);
 });
 
 it('the line of an update has its arguments, with a short id', async () => {

@@ -81,6 +81,7 @@ function bodyOf(view: UpdateView): Child[] {
       ['First id', formerly && updateKey(formerly)],
       ['Arguments', `${valueWords(args)}${version === undefined ? '' : ` (version ${version})`}`],
       ['Outcome', 'detail' in outcome ? `${outcomeWords(outcome)} ${valueWords(outcome.detail)}` : outcomeWords(outcome)],
+      ['Broken constraint', view.constraint],
       ['Stood in its way', obstacles?.map(({ csn, name, user: by }) =>
         `csn ${csn} ${name ?? ''} by ${by ?? 'nobody known'}`).join('; ')],
       ['Read', reads && [
