@@ -1,8 +1,8 @@
 /** What an app puts into its definition for shared text, and how its rules read a text. */
 import { reject, Rejection } from '../../../model/index.js';
 import type {
-  CheckTx, MutationContext, MutationDefinition, MutationOf, MutationOptions, NoIndexes, ReadTx,
-  TableOf, TableReadTx, TableTx, Tx,
+  CheckTx, MergeContext, MutationContext, MutationDefinition, MutationOf, MutationOptions,
+  NoIndexes, ReadTx, TableOf, TableReadTx, TableTx, Tx,
 } from '../../../model/index.js';
 import { table } from '../../../model/define/table.js';
 import type { ServerRulesOf } from '../../../model/define/inference.js';
@@ -100,9 +100,9 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
       spaces: spaces && ((edit: TextEdit, context: MutationContext) => spaces(edit.text, context)),
       check: (tx: CheckTx<T>, edit: TextEdit, context: MutationContext) =>
         refusal(tx, edit.text, context) ?? fitsText(tx, edit),
-      // If the edit fits, a `check` of `withServerRules` has refused it.
-      merge: (tx: Tx<T> & CheckTx<T>, edit: TextEdit, context: MutationContext) =>
-        refusal(tx, edit.text, context) ?? (fitsText(tx, edit) ? reject('check-failed') : apply(tx, edit)),
+      // If the edit fits, a constraint or a `check` of `withServerRules` has refused it.
+      merge: (tx: Tx<T> & CheckTx<T>, edit: TextEdit, context: MergeContext) =>
+        refusal(tx, edit.text, context) ?? (fitsText(tx, edit) ? context.rejection : apply(tx, edit)),
     };
     // reason: `Tx<T>` is the `tx` of these tables, which the compiler cannot see while `T` is open.
     return () => options as unknown as MutationOptions<T, EditSchema>;
