@@ -34,7 +34,7 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
   const recorded = readRelease(RELEASE_FILE);
   const last = recorded ?? release;
   const trial = from === undefined ? undefined : await tryRows(app, last.version, from);
-  const all = [...compareReleases(last, release), ...trial?.findings ?? []];
+  const all = [...compareReleases(last, release, trial !== undefined), ...trial?.findings ?? []];
   mustBeFound(accept, all);
   const findings = all.filter((finding) => !accept.includes(nameOf(finding)));
   const unrecorded = recorded ? unrecordedParts(recorded, release) : [];

@@ -6,14 +6,19 @@
 import { addStep, needsMinVersion, quoted, type Finding } from './finding.js';
 import { narrowings, type Narrowing } from './narrowings.js';
 import {
-  inMutation, inTable, type Release, type ReleasedMutation, type ReleasedPart, type ReleasedTable,
+  FUNCTION, inMutation, inTable, type Release, type ReleasedMutation, type ReleasedPart,
+  type ReleasedTable,
 } from './release.js';
 
-export function compareReleases(was: Release, is: Release): readonly Finding[] {
+/** `areRowsTried`: the app is also tried on a backup, which shows the rows that break a rule. */
+export function compareReleases(
+  was: Release, is: Release, areRowsTried = false,
+): readonly Finding[] {
   return [
     ...appFindings(was, is),
     ...[...was.tables].flatMap(([name, old]) => [...tableFindings(name, old, was, is)]),
     ...[...was.mutations].flatMap(([name, old]) => [...mutationFindings(name, old, was, is)]),
+    ...newConstraints(was, is, areRowsTried),
     ...misreadRows(was, is),
     ...(is.version === was.version ? newCalls(was, is) : []).map(({ name, change }) => ({
       name: `version-not-raised:${name}`,
@@ -103,6 +108,26 @@ function* tableFindings(
       harm: HARM_TO_ROWS[kind],
       cure: `${addStep(name, is.version, next)} ${alternative}`,
     };
+  }
+}
+
+function* newConstraints(was: Release, is: Release, areRowsTried: boolean): Generator<Finding> {
+  for (const [name, { constraints = [] }] of is.tables) {
+    const old = was.tables.get(name);
+    if (old === undefined) continue;
+    for (const added of constraints.filter((one) => !old.constraints?.includes(one))) {
+      const isFunction = added === FUNCTION;
+      if (areRowsTried && !isFunction) continue;
+      const what = isFunction ? 'a function in `constraints`' : `the constraint '${added}'`;
+      yield {
+        name: `constraint-added:${name}:${added}`,
+        problem: `The table '${name}' has a stricter rule than before: ${what}.`,
+        harm: 'Users\' existing rows may break it although your code relies on it, and their unsent changes may be rejected.',
+        cure: isFunction
+          ? 'Make sure that the function lets users correct or delete such rows, and accept this finding.'
+          : 'Give a backup with --from, which lists those rows. If there are none, this finding goes away.',
+      };
+    }
   }
 }
 

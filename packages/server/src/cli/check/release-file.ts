@@ -113,6 +113,7 @@ export function releaseIn(json: unknown): Release {
     minVersion: field(json, 'minVersion', isVersion),
     tables: parts('tables', (table) => ({
       key: field(table, 'key', isString), steps: field(table, 'steps', isVersions), ...partIn(table),
+      ...('constraints' in table && { constraints: field(table, 'constraints', isStrings) }),
     })),
     mutations: parts('mutations', (mutation) => ({
       version: field(mutation, 'version', isVersion), upgrades: field(mutation, 'upgrades', isVersions),
@@ -138,6 +139,8 @@ function field<T>(object: JsonObject, name: string, isValid: (value: unknown) =>
 }
 
 const isString = (value: unknown): value is string => typeof value === 'string';
+const isStrings = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.every(isString);
 const isTexts = (value: unknown): value is Record<string, string> =>
   isObject(value) && Object.values(value).every(isString);
 const isVersion = (value: unknown): value is number => Number.isInteger(value) && Number(value) > 0;

@@ -3,7 +3,7 @@
  * that devices may still send. `oxbow-app.json` holds such a description.
  */
 import { createHash } from 'node:crypto';
-import type { AnySchema } from '@oxbow/sdk/internal';
+import type { AnySchema, TableConstraints } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { errorMessage } from '@oxbow/sdk/protocol';
 import type { Schema } from './canonical-schema.js';
@@ -27,6 +27,8 @@ export interface ReleasedPart {
 export interface ReleasedTable extends ReleasedPart {
   readonly key: string;
   readonly steps: readonly number[];
+  /** As `constraintNames` gives them. Missing if the table has none. */
+  readonly constraints?: readonly string[];
 }
 
 export interface ReleasedMutation extends ReleasedPart {
@@ -86,10 +88,26 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
     if (textTables.has(name)) part = { schema: 'text' };
     else if (isBuiltIn(name, Object(app).tables[name], rows)) part = { schema: 'built-in' };
     else part = attempt((path) => inTable(name, path), rows, describeRows);
-    tables.set(name, { key, steps: [...steps.keys()], ...part });
+    const constraints = constraintNames(app.constraintsByTable?.get(name));
+    const declared = constraints.length > 0 && { constraints };
+    tables.set(name, { key, steps: [...steps.keys()], ...declared, ...part });
   }
   const { name, version, minVersion = 1 } = app;
   return { release: { name, version, minVersion, ...stepsHashOf(app), tables, mutations }, gaps };
+}
+
+/** What stands for a table's function in `constraints`, whose code can't be compared. */
+export const FUNCTION = 'function';
+
+/** A unique index is named by its fields, because renaming it changes no rule. */
+function constraintNames(constraints: TableConstraints | undefined): string[] {
+  const { unique = [], references = [], rule } = constraints ?? {};
+  const names = [
+    ...unique.map(({ fields }) => `unique:${fields.toSorted().join(':')}`),
+    ...references.map(({ field, target }) => `references:${field}:${target}`),
+    ...(rule ? [FUNCTION] : []),
+  ];
+  return [...new Set(names)].sort();
 }
 
 function stepsHashOf({ shapes }: AppDefinition): Pick<Release, 'stepsHash'> {
