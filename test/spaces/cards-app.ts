@@ -9,6 +9,12 @@ interface Card {
   readonly title: string;
 }
 
+interface Booking {
+  readonly id: string;
+  readonly room: string;
+  readonly hour: number;
+}
+
 /** Arguments for a mutation that is offered over HTTP. A schema library would slow each start. */
 const anyObject = <T>(): ReturnType<typeof unchecked<T>> => {
   const standard = { ...unchecked<T>()['~standard'], jsonSchema: { input: () => ({ type: 'object' }) } };
@@ -23,6 +29,10 @@ export const app = defineApp({
   tables: {
     ...coordination.tables,
     card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }), purse: accounts.tables.purse,
+    room: table<{ id: string }>()({ key: 'id' }),
+    booking: table<Booking>()({
+      key: 'id', indexes: { bySlot: ['room', 'hour'] }, unique: ['bySlot'], references: { room: 'room' },
+    }),
   },
   mutations: {
     ...coordination.mutations,
@@ -60,6 +70,14 @@ export const app = defineApp({
         tx.purse.put({ id: 'money', euros: eurosIn(tx) - euros });
         tx.in(to).purse.put({ id: 'money', euros: eurosIn(tx.in(to)) + euros });
       },
+    }),
+    addRoom: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.room.insert({ id }) }),
+    removeRoom: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.room.delete(id) }),
+    book: mutation({ args: unchecked<Booking>(), apply: (tx, booking) => tx.booking.insert(booking) }),
+    bookIn: mutation({
+      args: unchecked<Booking & { to: string }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, ...booking }) => tx.in(to).booking.insert(booking),
     }),
     /** Notes the author's time. Its rules are in cards-server.ts. */
     approve: mutation({

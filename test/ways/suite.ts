@@ -12,6 +12,7 @@ import { backups } from './topics/backups.js';
 import { bytes } from './topics/bytes.js';
 import { calls } from './topics/calls.js';
 import { compaction } from './topics/compaction.js';
+import { constraints } from './topics/constraints.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
 import { filesInRows } from './topics/files.js';
@@ -40,7 +41,7 @@ import type { Way } from './ways.js';
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  queries, offline, calls, bytes, compaction, damage, backups, spaceLog,
+  queries, offline, calls, bytes, compaction, damage, backups, spaceLog, constraints,
 };
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.
