@@ -119,6 +119,35 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
   expect(await check('--from', backup)).toEqual(ends(1, 'bad-snapshot'));
 });
 
+test('a new constraint is reported, and a backup shows the rows that break it in their own space', async () => {
+  const stage = await Stage.start(fillingApp());
+  const ann = await stage.device('ann');
+  const fill = async (space, from, count, text) => (await ann.open(space)).mutate.fill({ from, count, text }).until('committed');
+  await fill('team', 0, 1, 'n1');
+  await fill('team', 1, 1, 'n0');
+  await fill('other', 1, 1, 'n1');
+  const sound = await stage.backUp();
+  await fill('team', 2, 12, 'n1');
+  await fill('other', 2, 1, 'n0');
+  const broken = await stage.backUp();
+  const { edit, check } = checkedProject();
+  await check('--update');
+
+  const table = "indexes: { byText: ['text'] }, unique: ['byText'], references: { text: 'note' },";
+  edit({ table });
+  expect(await check()).toEqual(ends(1, /stricter rule.*Name: constraint-added:note:references:text:note\n.*Name: constraint-added:note:unique:text\n/s));
+  const { code, out } = await check('--from', broken);
+  expect(code).toBe(1);
+  expect(out).toContain("1 row of the table 'note' would break the reference from 'text' to 'note':\n  - id 'n2' in the space 'other'\n");
+  expect(out).toContain("12 rows of the table 'note' would break the unique index 'byText', for example:\n  - id 'n10' in the space 'team' has the same values as id 'n0'\n");
+  expect(out).toContain('Found 2 problems');
+  expect(await check('--from', sound, '--update')).toEqual(ends(0, 'Recorded'));
+  expect(await check()).toEqual(ends(0, 'matches'));
+
+  edit({ table: `${table} migrate: { 2: (row) => ({ ...row, text: 'n1' }) }`, version: 2 });
+  expect(await check('--from', sound)).toEqual(ends(1, /^1 row .* would break the unique index 'byText':\n.*id 'n1' in the space 'team'/));
+});
+
 test('a step is tried only on the rows that still need it, including one for which it has failed', async () => {
   const stage = await Stage.start(fillingApp());
   const ann = await stage.device('ann');

@@ -36,6 +36,16 @@ describe('the comparison', () => {
     expect(problemsBetween(edited(zod, was), edited(zod, is))).toEqual([expect.stringContaining(problem)]);
   });
 
+  test('reports a new function in constraints, but no constraint that is dropped, renamed or on a new table', () => {
+    const jobs = (name: string) => table({ key: 'id', indexes: { [name]: ['title'] }, unique: [name] });
+    const appOf = (tables, constraints = {}) => defineApp({ name: 'jobs', version: 1, tables, constraints, mutations: {} });
+    const was = appOf({ job: jobs('byTitle') });
+    expect(problemsBetween(was, appOf({ job: jobs('byTitle') }, { job: () => true })))
+      .toEqual([expect.stringContaining('a function in `constraints`')]);
+    expect(problemsBetween(was, appOf({ job: jobs('byName'), task: jobs('byTitle') }))).toEqual([]);
+    expect(problemsBetween(was, appOf({ job: table({ key: 'id' }) }))).toEqual([]);
+  });
+
   test('lets a mutation without arguments get optional ones', () => {
     const is = edited(zod, { ...RAISED, mutation: { args: z.object({ a: z.string() }).optional() } });
     expect(problemsBetween(edited(zod, { mutation: { args: undefined } }), is)).toEqual([]);

@@ -7,6 +7,7 @@ import { inspect } from 'node:util';
 import { sameValue, type AppDefinition } from '@oxbow/sdk/model';
 import { BackupReader, type BackupInput, type Progress } from '../../backup/backup-file.js';
 import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
+import { ConstraintTrial } from './constraint-trial.js';
 import { countOf, needsMinVersion, quoted, type Finding } from './finding.js';
 import { StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
 
@@ -17,11 +18,24 @@ export interface BackupTrial {
   readonly gaps: readonly string[];
 }
 
-/** `released` is the version of the last release. Errors: `bad-snapshot`, `backup-failed`. */
+/**
+ * `released` is the version of the last release. Errors: `bad-snapshot`, `backup-failed`, and
+ * `config-invalid` if the temporary folder is unusable.
+ */
 export async function tryBackup(
   app: AppDefinition, released: number, from: BackupInput, progress: Progress,
 ): Promise<BackupTrial> {
-  const backup = await BackupReader.open(from, progress);
+  const constraints = new ConstraintTrial(app);
+  try {
+    return await tryRows(app, released, await BackupReader.open(from, progress), constraints);
+  } finally {
+    constraints.close();
+  }
+}
+
+async function tryRows(
+  app: AppDefinition, released: number, backup: BackupReader, constraints: ConstraintTrial,
+): Promise<BackupTrial> {
   const rows = new StoredRows();
   const failures = new Failures();
   const misread = new Map<string, Finding>();
@@ -42,6 +56,7 @@ export async function tryBackup(
       }
       tried += 1;
       const trial = tryRow(app, shape, stored, next);
+      constraints.add(stored, trial.kind === 'fits' ? trial.migrated : undefined);
       if (trial.kind !== 'fits') failures.add(stored, shape.key, trial);
       if (trial.kind !== 'fits' || trial.migrated === row) continue;
       converted += 1;
@@ -55,7 +70,9 @@ export async function tryBackup(
   }
 
   const { takenAt, spaces, damaged, caution } = backup.report();
-  const findings = [...failures.findings(), ...incomplete.values(), ...misread.values()];
+  const findings = [
+    ...failures.findings(), ...constraints.findings(), ...incomplete.values(), ...misread.values(),
+  ];
   if (tried === 0) findings.push(untried('backup-empty', 'The backup has no rows in any table of this app.'));
   if (damaged.length > 0) findings.push(untried('backup-damaged', `The backup has damaged records in ${quoted(damaged)}.`));
   const gaps = [...otherTables].map((table) => `The backup's table '${table}': the app doesn't have it.`);
