@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { FAILED_KEY, hashOfRow, MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyText } from '../values/key.js';
 import { OtherSpaces } from './other-spaces.js';
 import { TRANSACT } from './parse-args.js';
@@ -204,6 +205,31 @@ describe('a function in constraints', () => {
     expect(run(act, { constraints: { note } })).toMatchObject({ outcome, effects: [] });
   });
 
+  test('can rely on the references of all rows that the update has written', () => {
+    const note = (tx) => tx.booking.all().every(({ room }) => tx.room.get(room).id === room);
+    const { outcome } = run((tx) => {
+      tx.note.put({ id: 'a' });
+      tx.booking.put({ id: 'new', room: 'green' });
+    }, { constraints: { note } });
+    expect(outcome).toEqual(NO_ROOM);
+  });
+
+  test('cannot use the old values of a row whose migration has failed', () => {
+    const old = { id: 'old', paid: true };
+    const outcomeWith = (note) => {
+      const app = defineApp({
+        name: 'notes', version: 2, constraints: { note },
+        tables: { note: table({ key: 'id', migrate: { 2: (row) => row } }) },
+        mutations: { act: mutation({ apply: (tx) => tx.note.delete('old') }) },
+      });
+      const rows = stored(app, { note: [old] });
+      rows.apply([{ table: MIGRATION_TABLE, key: FAILED_KEY, row: { rows: [['note', 'old', 1, hashOfRow(old)]] } }]);
+      return execute(app, rows, { update, side: 'server' }).outcome;
+    };
+    expect(outcomeWith((_tx, { before }) => !before.isPaid).code).toBe('row-not-migrated');
+    expect(outcomeWith((_tx, { after }) => after === undefined)).toEqual(APPLIED);
+  });
+
   test('sees the true old row after the mutation has changed its copy in place', () => {
     const { outcome } = run((tx) => {
       const booking = tx.booking.get('paid');
@@ -367,6 +393,12 @@ describe('what constraints read', () => {
     const byHand = run((tx) => void tx.booking.index('bySlot').get('blue', 3).none());
     expect(keysRead(execution)).toEqual(['booking new', 'room blue']);
     expect(execution.reads.ranges).toEqual(byHand.reads.ranges);
+  });
+
+  test('one run asks for all missing parents, so that another partition sends them together', () => {
+    const rooms = ['a', 'b', 'c'];
+    const execution = run((tx) => rooms.forEach((room) => tx.booking.put({ id: room, room })));
+    expect(keysRead(execution)).toEqual(expect.arrayContaining(rooms.map((room) => `room ${room}`)));
   });
 
   test('writing a parent, deleting a child and a function that ignores `before` read nothing', () => {

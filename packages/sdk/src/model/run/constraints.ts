@@ -46,28 +46,36 @@ export function brokenConstraint(
     if (transaction.effects().length === 0) continue;
     places.push({ transaction, tx: homeTx.in(space), context: { ...context, space } });
   }
+  // The mutation may have changed its copy of a row in place, and `before` must not show that.
+  for (const { transaction } of places) transaction.forgetCopies();
   home.enter('reading');
   // A constraint sees one space, so it has no `tx.in`.
   home.others = undefined;
   try {
-    for (const place of places) {
-      // The mutation may have changed its copy of a row in place, and `before` must not show that.
-      place.transaction.forgetCopies();
-      for (const effect of place.transaction.effects()) {
-        const constraints = app.constraintsByTable?.get(effect.table);
-        const rejection = constraints && refusalOf(place, constraints, effect);
-        if (rejection) return { table: effect.table, rejection };
+    let broken: BrokenConstraint | undefined;
+    for (const refusalOf of [declaredRefusal, functionsRefusal]) {
+      for (const place of places) {
+        for (const effect of place.transaction.effects()) {
+          const constraints = app.constraintsByTable?.get(effect.table);
+          // Rows of another partition are missing until a run has asked for them. If `references`
+          // stopped at the first one, each would cost a round trip. Functions do stop, so they can
+          // rely on `unique` and `references`.
+          if (constraints === undefined || (broken && refusalOf === functionsRefusal)) continue;
+          const rejection = refusalOf(place, constraints, effect);
+          broken ??= rejection && { table: effect.table, rejection };
+        }
       }
     }
-    return undefined;
+    return broken;
   } finally {
     home.others = others;
   }
 }
 
-function refusalOf(
-  { transaction, tx, context }: Place,
-  { shape, unique, references, referencedBy, rule }: TableConstraints,
+/** Checks `unique` and `references`. */
+function declaredRefusal(
+  { transaction, tx }: Place,
+  { shape, unique, references, referencedBy }: TableConstraints,
   { table, key, row }: Effect,
 ): Rejection | undefined {
   // A new part has none of the writes, so it shows the table as the update has found it.
@@ -90,16 +98,25 @@ function refusalOf(
       return new Rejection('reference-missing', { table, field });
     }
   } else {
-    const deleted = (rule || referencedBy.length > 0) && found.row(key);
-    if (!deleted) return undefined;
-    for (const { table: child, field, index } of hasValue(deleted, shape.key) ? referencedBy : []) {
+    const deleted = referencedBy.length > 0 && found.row(key);
+    if (!deleted || !hasValue(deleted, shape.key)) return undefined;
+    for (const { table: child, field, index } of referencedBy) {
       const children = index ? rowsOf(child).index(index) : rowsOf(child).scan();
       if (children.get(deleted[shape.key]).none()) continue;
       return new Rejection('still-referenced', { table: child, field });
     }
   }
+  return undefined;
+}
 
-  if (rule === undefined) return undefined;
+/** Asks the table's function in `constraints`. */
+function functionsRefusal(
+  { transaction, tx, context }: Place,
+  { shape, rule }: TableConstraints,
+  { table, key, row }: Effect,
+): Rejection | undefined {
+  const found = new TablePart(transaction, shape);
+  if (rule === undefined || (!row && !found.row(key))) return undefined;
   const write = {
     // An update whose constraint never looks at the old row does not depend on it.
     get before(): Row | undefined {
