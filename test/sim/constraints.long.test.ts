@@ -1,4 +1,4 @@
-/** Simulates an app with constraints. `npm run sim -- --world constraints --seeds A..B` runs more. */
+/** Simulates constraints. `npm run sim -- --world constraints --seeds A..B` runs more. */
 import { test } from 'vitest';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';

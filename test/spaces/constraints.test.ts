@@ -1,4 +1,4 @@
-/** Constraints hold on each way that a write can take to a real server, and people learn of them. */
+/** Constraints hold on each path of a write to a real server, and people learn of them. */
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { defineApp, table } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';

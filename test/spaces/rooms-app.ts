@@ -1,4 +1,4 @@
-/** An app whose mutations check nothing, so that only its constraints keep the bookings in order. */
+/** An app whose mutations check nothing, so that only its constraints keep order. */
 import { defineApp, mutation, reject, table, withServerRules } from '@oxbow/sdk';
 import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { z } from 'zod';

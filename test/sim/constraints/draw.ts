@@ -1,4 +1,4 @@
-/** Draws what users do with items and shelves. There are few of each, so that they get in the way. */
+/** Draws what users do with items and shelves. There are few of each, so updates collide. */
 import type { ReadTx } from '@oxbow/sdk/model';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { app } from '../clients/app.js';

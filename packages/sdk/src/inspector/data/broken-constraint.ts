@@ -28,7 +28,8 @@ export function constraintOfCommit(state: InspectedState, entry: CommitEntry): s
   if (named !== undefined) return named;
   const execution = runAgain(state, entry);
   // The server may have had another reason, such as a rule that only it knows.
-  return execution && isSame(execution.outcome, entry.outcome) ? constraintIn(execution) : undefined;
+  if (execution === undefined || !isSame(execution.outcome, entry.outcome)) return undefined;
+  return constraintIn(execution);
 }
 
 function runAgain(

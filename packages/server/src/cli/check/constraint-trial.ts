@@ -38,7 +38,8 @@ export class ConstraintTrial {
       // The claims about one value follow each other, and the references come last among them.
       const isReference = claim.kind === 'reference';
       const index = claim.kind === 'unique' ? claim.index : '';
-      const subject = JSON.stringify([space, isReference ? claim.target : table, index, claim.value]);
+      const holding = isReference ? claim.target : table;
+      const subject = JSON.stringify([space, holding, index, claim.value]);
       this.#sorter ??= this.#scratch.sorter();
       this.#sorter.add(`${subject}\t${Number(isReference)}\t${JSON.stringify({ space, key, ...claim })}`);
     }

@@ -102,7 +102,8 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
         refusal(tx, edit.text, context) ?? fitsText(tx, edit),
       // If the edit fits, a constraint or a `check` of `withServerRules` has refused it.
       merge: (tx: Tx<T> & CheckTx<T>, edit: TextEdit, context: MergeContext) =>
-        refusal(tx, edit.text, context) ?? (fitsText(tx, edit) ? context.rejection : apply(tx, edit)),
+        refusal(tx, edit.text, context)
+          ?? (fitsText(tx, edit) ? context.rejection : apply(tx, edit)),
     };
     // reason: `Tx<T>` is the `tx` of these tables, which the compiler cannot see while `T` is open.
     return () => options as unknown as MutationOptions<T, EditSchema>;
