@@ -51,7 +51,7 @@ interface RewindOption {
 }
 
 /** @inline */
-interface ConstraintOptions<R, IndexName, Target> {
+interface ConstraintOptions<R, IndexName, Field extends string, Target> {
   /**
    * The names of indexes in which no two rows may have the same values. A row with `null` or no
    * value in one of the index's fields is exempt. Rejection: `not-unique`.
@@ -61,8 +61,16 @@ interface ConstraintOptions<R, IndexName, Target> {
    * Fields that hold the key of another row, each with the name of that row's table. The field must
    * be the key, or begin an index. Rejections: `reference-missing`, `still-referenced`.
    */
-  readonly references?: { readonly [F in NoInfer<KeyField<R>>]?: Target };
+  readonly references?: References<R, Field, Target>;
 }
+
+/**
+ * The first part lets an editor offer the fields, and the second one infers the names. If `Field`
+ * extended the row's fields, TypeScript would infer no `Target` for a table with a schema.
+ */
+type References<R, Field extends string, Target> =
+  & NoInfer<{ readonly [F in KeyField<R> | Field]?: F extends KeyField<R> ? string : never }>
+  & { readonly [F in Field]: Target };
 
 /** The names of the indexes without `each()` and `words()`. */
 type PlainIndex<I> = keyof {
@@ -108,8 +116,9 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
   const K extends KeyField<R>,
   const I extends IndexFields<R> = NoIndexes,
   M extends Steps = Steps,
+  Field extends string = never,
   Target extends string = string,
->(options: RewindOption & ConstraintOptions<R, PlainIndex<I>, Target> & {
+>(options: RewindOption & ConstraintOptions<R, PlainIndex<I>, Field, Target> & {
   readonly key: K;
   readonly indexes?: I;
   readonly migrate?: StepsTo<M, R>;
@@ -135,7 +144,7 @@ export function table<R extends object>(): CurriedTable<R>;
  */
 export function table<
   R extends object,
->(options: RewindOption & ConstraintOptions<R, string, string> & {
+>(options: RewindOption & ConstraintOptions<R, string, never, string> & {
   /** The field that holds the primary key. */
   readonly key: KeyField<R>;
   /** The table's indexes by name. Each one lists the fields that it sorts by. */
@@ -164,8 +173,9 @@ export function table<
   const K extends KeyField<RowOut<S>>,
   const I extends IndexFields<RowOut<S>> = NoIndexes,
   M extends Steps = Steps,
+  Field extends string = never,
   Target extends string = string,
->(options: ConstraintOptions<RowOut<S>, PlainIndex<I>, Target> & {
+>(options: ConstraintOptions<RowOut<S>, PlainIndex<I>, Field, Target> & {
   /** Validates each row that is written. Any Standard Schema works, such as one from Zod. */
   readonly schema: S;
   /** The field that holds the primary key. */
