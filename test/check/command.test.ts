@@ -122,7 +122,8 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
 test('a new constraint is reported, and a backup shows the rows that break it in their own space', async () => {
   const stage = await Stage.start(fillingApp());
   const ann = await stage.device('ann');
-  const fill = async (space, from, count, text) => (await ann.open(space)).mutate.fill({ from, count, text }).until('committed');
+  const fill = async (space: string, from: number, count: number, text: string) =>
+    (await ann.open(space)).mutate.fill({ from, count, text }).until('committed');
   await fill('team', 0, 1, 'n1');
   await fill('team', 1, 1, 'n0');
   await fill('other', 1, 1, 'n1');

@@ -37,13 +37,15 @@ describe('the comparison', () => {
   });
 
   test('reports a new function in constraints, but no constraint that is dropped, renamed or on a new table', () => {
-    const jobs = (name: string) => table({ key: 'id', indexes: { [name]: ['title'] }, unique: [name] });
-    const appOf = (tables, constraints = {}) => defineApp({ name: 'jobs', version: 1, tables, constraints, mutations: {} });
+    type Job = { id: string; title: string };
+    const jobs = (name: string) => table<Job>({ key: 'id', indexes: { [name]: ['title'] }, unique: [name] });
+    const appOf = (tables: Record<string, ReturnType<typeof jobs>>, constraints = {}) =>
+      defineApp({ name: 'jobs', version: 1, tables, constraints, mutations: {} });
     const was = appOf({ job: jobs('byTitle') });
     expect(problemsBetween(was, appOf({ job: jobs('byTitle') }, { job: () => true })))
       .toEqual([expect.stringContaining('a function in `constraints`')]);
     expect(problemsBetween(was, appOf({ job: jobs('byName'), task: jobs('byTitle') }))).toEqual([]);
-    expect(problemsBetween(was, appOf({ job: table({ key: 'id' }) }))).toEqual([]);
+    expect(problemsBetween(was, appOf({ job: table<Job>({ key: 'id' }) }))).toEqual([]);
   });
 
   test('lets a mutation without arguments get optional ones', () => {

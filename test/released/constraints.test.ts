@@ -55,12 +55,21 @@ test('a server of 0.10 enforces `insert` in a bundle without constraints', async
 });
 
 test('a page of 0.10 syncs with a server that has constraints, and gets ordinary rejections', async () => {
-  const old = await import(join(BUILD, 'client.mjs'));
+  type Booking = sdk.RowOf<typeof app, 'booking'>;
+  const old: typeof sdk = await import(join(BUILD, 'client.mjs'));
   const oldApp = old.defineApp({
     name: 'rooms',
     version: 1,
-    tables: { room: old.table({ key: 'id' }), booking: old.table({ key: 'id', indexes: { bySlot: ['room', 'hour'] } }) },
-    mutations: { book: old.mutation({ args: old.unchecked(), apply: (tx, { orElse: _, ...row }) => tx.booking.put(row) }) },
+    tables: {
+      room: old.table<{ id: string }>({ key: 'id' }),
+      booking: old.table<Booking>({ key: 'id', indexes: { bySlot: ['room', 'hour'] } }),
+    },
+    mutations: {
+      book: old.mutation({
+        args: old.unchecked<Booking & { orElse?: string[] }>(),
+        apply: (tx, { orElse: _, ...row }) => tx.booking.put(row),
+      }),
+    },
   });
   const stage = await Stage.start(app);
   const ann = await (await stage.device('ann')).open('team');
@@ -75,7 +84,7 @@ test('a page of 0.10 syncs with a server that has constraints, and gets ordinary
       bob.mutate.book({ id: 'second choice', room: 'blue', hour: 9, orElse: ['red'] }),
     ];
     await Promise.all(receipts.map((receipt) => receipt.until('committed')));
-    expect(bob.conflicts.map(({ outcome }) => outcome.code ?? outcome.kind)).toEqual(['not-unique', 'alternative']);
+    expect(bob.conflicts.map(({ outcome }) => ('code' in outcome ? outcome.code : outcome.kind))).toEqual(['not-unique', 'alternative']);
     const rows = await ann.read((tx) => tx.booking.all());
     expect(rows.map(({ id }) => id)).toEqual(['first', 'free', 'second choice']);
     expect(bob.query((tx) => tx.booking.all())).toEqual(rows);

@@ -1,6 +1,6 @@
 /** Constraints hold on each path of a write to a real server, and people learn of them. */
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import { defineApp, table } from '@oxbow/sdk';
+import { defineApp, table, type Receipt, type Replica, type Space } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { tryMutate } from '@oxbow/sdk/forms';
 import { inspect } from '@oxbow/sdk/inspector';
@@ -14,10 +14,10 @@ import { eventually, World } from '../groups/world.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { app, appWithJobs, roomsApp } from './rooms-app.js';
 
-const blue = (id, hour, more = {}) => ({ id, room: 'blue', hour, ...more });
+const blue = (id: string, hour: number, more = {}) => ({ id, room: 'blue', hour, ...more });
 const NOT_UNIQUE = { kind: 'rejected', code: 'not-unique', detail: { table: 'booking', index: 'bySlot' } };
-const slotsIn = (space) => space.query((tx) => tx.booking.all().map(({ id, room, hour }) => `${id}: ${room} ${hour}`));
-const committed = (receipt) => receipt.until('committed');
+const slotsIn = (space: Space<typeof app>) => space.query((tx) => tx.booking.all().map(({ id, room, hour }) => `${id}: ${room} ${hour}`));
+const committed = (receipt: Receipt) => receipt.until('committed');
 
 /** Ann and Bob both know the rooms `blue` and `red`, and the booking `nine`. */
 async function begin(server = {}) {
@@ -48,12 +48,12 @@ describe('a conflict', () => {
       ann.mutate.removeRoom('red'),
       ann.mutate.book(blue('nine', 9, { isPaid: true })),
       ann.mutate.addRoom('green'),
-    ];
+    ] as const;
     await committed(ann.mutate.book(blue('unrelated', 20)));
     bobsDevice.goOnline();
     await Promise.all(late.map(committed));
 
-    const told = bob.conflicts.map(({ outcome, obstacles }) => [outcome.code ?? outcome.kind, obstacles.map(({ id }) => id)]);
+    const told = bob.conflicts.map(({ outcome, obstacles }) => ['code' in outcome ? outcome.code : outcome.kind, obstacles.map(({ id }) => id)]);
     expect(told).toEqual([
       ['not-unique', [first[0].id]],
       ['reference-missing', [first[1].id]],
@@ -85,7 +85,7 @@ describe('constraints hold', () => {
     bobsDevice.goOffline();
     const receipt = bob.mutate.book(blue('twin', 9));
     expect(receipt.outcome).toEqual(NOT_UNIQUE);
-    expect(inspect(bobsDevice).updates('team')[0].constraint).toBe('unique booking.bySlot');
+    expect(inspect(bobsDevice).updates('team')[0]?.constraint).toBe('unique booking.bySlot');
     await committed(ann.mutate.move({ id: 'nine', hour: 8 }));
     bobsDevice.goOnline();
     expect(await committed(receipt)).toEqual({ kind: 'applied' });
@@ -114,13 +114,14 @@ describe('constraints hold', () => {
     await committed(undo);
     await committed(bob.mutate.book(blue('newcomer', 11)));
     await expect.poll(() => bob.conflicts, PATIENT).toMatchObject([{ changed: 'undo' }]);
-    expect(() => restoreOverwritten(bob, bob.conflicts[0])).toThrow("rejected with 'not-unique'");
+    expect(() => bob.conflicts.map((conflict) => restoreOverwritten(bob, conflict))).toThrow("rejected with 'not-unique'");
     expect(slotsIn(bob)).toEqual(['newcomer: blue 11', 'nine: blue 9']);
   });
 
   test('for transact, even if the backend does not know them', async () => {
     const { stage, annsDevice, ann } = await begin();
-    const book = (replica) => replica.transact(['team'], { id: 'twin' }, (tx) => tx.in('team').booking.put(blue('twin', 9)));
+    const book = (replica: Replica<typeof app>) =>
+      replica.transact(['team'], { id: 'twin' }, (tx) => tx.in('team').booking.put(blue('twin', 9)));
     expect(await book(annsDevice)).toEqual(NOT_UNIQUE);
     await expect(book(await stage.device('older', { app: roomsApp(false) }))).rejects.toMatchObject({ code: 'not-unique' });
     await committed(ann.mutate.move({ id: 'nine', hour: 8 }));
@@ -155,39 +156,43 @@ describe('constraints hold', () => {
   });
 
   test('in a group without a server', async () => {
-    const world = new World({ app });
+    // reason: a world runs any app, but has the type of its own.
+    const world = new World({ app } as never);
     onTestFinished(() => world.end());
-    const [ann, bob] = await world.groupOf('ann', 'bob');
-    await committed(ann.team.mutate.addRoom('blue'));
-    await eventually(() => bob.team.query((tx) => tx.room.has('blue'))).toBe(true);
-    const receipts = [ann, bob].map(({ team, name }) => team.mutate.book(blue(name, 9)));
+    const devices = await world.groupOf('ann', 'bob');
+    // reason: as above.
+    const [ann, bob] = devices.map(({ team }) => team) as unknown as [Space<typeof app>, Space<typeof app>];
+    await committed(ann.mutate.addRoom('blue'));
+    await eventually(() => bob.query((tx) => tx.room.has('blue'))).toBe(true);
+    const receipts = [ann.mutate.book(blue('hers', 9)), bob.mutate.book(blue('his', 9))];
     expect(receipts.map(({ outcome }) => outcome.kind)).toEqual(['applied', 'applied']);
     const outcomes = await Promise.all(receipts.map(committed));
-    expect(outcomes.map(({ kind, code = kind }) => code).sort()).toEqual(['applied', 'not-unique']);
+    expect(outcomes).toEqual(expect.arrayContaining([{ kind: 'applied' }, NOT_UNIQUE]));
   });
 });
 
 test('a job of a call with an idempotency key has the same key after a dropped attempt', async () => {
-  async function jobsOf(args) {
+  async function jobsOf(takenHour: number) {
     const { stage, ann } = await begin({ calls: true, app: appWithJobs });
     const url = `${stage.url.replace('ws:', 'http:')}/call/book`;
-    await committed(ann.mutate.move({ id: 'nine', hour: args.taken }));
+    await committed(ann.mutate.move({ id: 'nine', hour: takenHour }));
     const keys = () => ann.read((tx) => tx.oxbowJob.all().map(({ key }) => key));
     const earlier = await keys();
     const { body } = await post(url, 'ann', { space: 'team', args: blue('new', 10, { orElse: ['red'] }) }, 'key');
-    return [body.outcome.kind, (await keys()).filter((key) => !earlier.includes(key))];
+    return { outcome: body['outcome'], keys: (await keys()).filter((key) => !earlier.includes(key)) };
   }
-  const [kind, keys] = await jobsOf({ taken: 8 });
-  expect([kind, keys.length]).toEqual(['applied', 1]);
-  expect(await jobsOf({ taken: 10 })).toEqual(['alternative', keys]);
+  const { outcome, keys } = await jobsOf(8);
+  expect([outcome, keys.length]).toEqual([{ kind: 'applied' }, 1]);
+  expect(await jobsOf(10)).toEqual({ outcome: { kind: 'alternative', index: 0 }, keys });
 });
 
 describe('defineApp refuses a constraint that would stop the owner of a table', () => {
+  type Thing = { id: string; code: string };
   const workspaces = defineWorkspaces({ roles: { admin: 'manage' } });
-  const product = (options = {}) => mirrored({ product: table({ key: 'id', indexes: { byCode: ['code'] }, ...options }) }).tables;
+  const product = (options = {}) => mirrored({ product: table<Thing>({ key: 'id', indexes: { byCode: ['code'] }, ...options }) }).tables;
   const owned = { ...product(), ...coordination.tables, ...workspaces.tables, body: textTable() };
-  const write = textMutation()({ table: 'body', allow: () => true });
-  const define = (tables, constraints?) => () =>
+  const write = textMutation<typeof owned>()({ table: 'body', allow: () => true });
+  const define = (tables: object, constraints = {}) => () =>
     defineApp({ name: 'shop', version: 1, tables: { ...owned, ...tables }, constraints, mutations: { write } });
 
   test.each([
@@ -197,11 +202,11 @@ describe('defineApp refuses a constraint that would stop the owner of a table', 
     ['member', 'which Oxbow itself writes'],
   ])('%s', (name, cure) => {
     expect(define({}, { [name]: () => true })).toThrow(cure);
-    expect(define({ order: table({ key: 'id', references: { id: name } }) })).toThrow(cure);
+    expect(define({ order: table<Thing>({ key: 'id', references: { id: name } }) })).toThrow(cure);
   });
 
   test('whose own definition declares it', () => {
     expect(define(product({ unique: ['byCode'] }))).toThrow('which your database owns');
-    expect(define({ ...product({ references: { code: 'order' } }), order: table({ key: 'id' }) })).toThrow('which your database owns');
+    expect(define({ ...product({ references: { code: 'order' } }), order: table<Thing>({ key: 'id' }) })).toThrow('which your database owns');
   });
 });

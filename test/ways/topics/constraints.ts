@@ -1,6 +1,7 @@
 /** Devices and a backend race for what a constraint gives to only one of them. */
-import type { Transacted } from '@oxbow/sdk';
+import type { ReadTx, Transacted } from '@oxbow/sdk';
 import { expect, it } from 'vitest';
+import type { app } from '../../spaces/cards-app.js';
 import { endsOf, PATIENT, type Device, type Site } from '../site.js';
 
 /** So many that the races also span partitions and nodes. */
@@ -9,15 +10,17 @@ const timeoutMs = PATIENT.timeout;
 
 const endOf = (done: Transacted<unknown>): string => (done.kind === 'rejected' ? done.code : done.kind);
 
+const read = (tx: ReadTx<typeof app>) => ({ rooms: tx.room.all(), bookings: tx.booking.all() });
+type State = ReturnType<typeof read>;
+
 export function constraints(site: Site): void {
   /** Opens a space with the room `blue` on two devices, and notes each committed state. */
-  async function begin(devices: readonly Device[], name: string) {
-    const [ann, bob] = await Promise.all(devices.map((device) => device.open(name)));
+  async function begin(annsDevice: Device, bobsDevice: Device, name: string) {
+    const [ann, bob] = await Promise.all([annsDevice.open(name), bobsDevice.open(name)]);
     await ann.mutate.addRoom('blue').until('committed');
     await expect.poll(() => bob.query((tx) => tx.room.has('blue')), PATIENT).toBe(true);
-    const states = [];
+    const states: State[] = [];
     for (const space of [ann, bob]) {
-      const read = (tx) => ({ rooms: tx.room.all(), bookings: tx.booking.all() });
       const note = () => states.push(space.query(read, { view: 'committed' }));
       space.live(read, { view: 'committed' }).subscribe(note);
       note();
@@ -25,9 +28,8 @@ export function constraints(site: Site): void {
     return { ann, bob, states };
   }
 
-  async function mustBeSound(backend: Device, name: string, states): Promise<void> {
-    const last = await backend.read([name], (tx) =>
-      ({ rooms: tx.in(name).room.all(), bookings: tx.in(name).booking.all() }), { timeoutMs });
+  async function mustBeSound(backend: Device, name: string, states: readonly State[]): Promise<void> {
+    const last = await backend.read([name], (tx) => read(tx.in(name)), { timeoutMs });
     await expect.poll(() => states.at(-1), PATIENT).toEqual(last);
     for (const { rooms, bookings } of states) {
       expect(new Set(bookings.map(({ room, hour }) => `${room} ${hour}`)).size).toBe(bookings.length);
@@ -35,13 +37,13 @@ export function constraints(site: Site): void {
     }
   }
 
-  const cast = () => Promise.all(['ann', 'bob', 'backend'].map((user) => site.device(user)));
+  const cast = () => Promise.all([site.device('ann'), site.device('bob'), site.device('backend')]);
 
   it('of two devices and a backend that want one unique value, one gets it and the others are told', async () => {
     const [annsDevice, bobsDevice, backend] = await cast();
     for (let round = 0; round < ROUNDS; round++) {
       const name = site.own(`slots/${round}`);
-      const { ann, states } = await begin([annsDevice, bobsDevice], name);
+      const { ann, states } = await begin(annsDevice, bobsDevice, name);
       const bobsHome = await bobsDevice.open(site.own(`slots/home-${round}`));
       const slot = { room: 'blue', hour: 9 };
       const work = backend.transact([name], { id: `book ${round}`, timeoutMs }, (tx) =>
@@ -56,7 +58,7 @@ export function constraints(site: Site): void {
       expect(ends.toSorted()).toEqual(['applied', 'not-unique', 'not-unique']);
       expect([ann, bobsHome].map(({ conflicts }) => conflicts.length)).toEqual(ends.slice(0, 2).map((end) => Number(end !== 'applied')));
       await mustBeSound(backend, name, states);
-      expect(states.at(-1).bookings).toEqual([{ id: ['ann', 'bob', 'backend'][ends.indexOf('applied')], ...slot }]);
+      expect(states.at(-1)?.bookings).toEqual([{ id: ['ann', 'bob', 'backend'][ends.indexOf('applied')], ...slot }]);
     }
   }, 240_000);
 
@@ -65,12 +67,12 @@ export function constraints(site: Site): void {
     const results = new Set<string>();
     for (let round = 0; round < ROUNDS; round++) {
       const name = site.own(`parents/${round}`);
-      const { ann, bob, states } = await begin([annsDevice, bobsDevice], name);
+      const { ann, bob, states } = await begin(annsDevice, bobsDevice, name);
       // The rounds let the deletion come last, come first, and race.
       const late = [annsDevice, bobsDevice][round % 3];
       late?.goOffline();
       const receipts = [ann.mutate.removeRoom('blue'), bob.mutate.book({ id: 'bob', room: 'blue', hour: 9 })];
-      if (late === bobsDevice) await receipts[0].until('committed');
+      if (late === bobsDevice) await receipts[0]?.until('committed');
       const done = await backend.transact([name], { id: `add ${round}`, timeoutMs }, (tx) =>
         tx.in(name).booking.insert({ id: 'backend', room: 'blue', hour: 10 }));
       late?.goOnline();

@@ -70,7 +70,7 @@ it('the panel shows new updates, and keeps an open entry open when others change
 it('an update that a constraint has refused names that constraint', async () => {
   const closed = await openReplica({
     app: defineApp({
-      name: 'notes', version: 1, tables: { note: table({ key: 'id' }) },
+      name: 'notes', version: 1, tables: { note: table<{ id: string }>({ key: 'id' }) },
       constraints: { note: () => reject('closed') },
       mutations: { add: mutation({ apply: (tx) => tx.note.put({ id: 'a' }) }) },
     }),
@@ -81,7 +81,7 @@ it('an update that a constraint has refused names that constraint', async () => 
   panel.close();
   panel = showInspector(closed);
   await expect.poll(lines).toEqual([expect.stringContaining('rejected: closed')]);
-  seen().querySelector('details').open = true;
+  seen().querySelector('details')?.setAttribute('open', '');
   await expect.poll(() => seen().textContent).toMatch(/Broken constraint\s*constraints\.note/);
 });
 

@@ -55,6 +55,7 @@ class NaiveItem {
       scan: () => tx.item.scan(),
       index: (name) => tx.item.index(name),
       put,
+      insert: put,
       update: (id, patch) => put({ id, ...tx.item.get(id), ...patch } as Item),
       delete: (id) => this.#write(id, null),
     };

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import type { ReplicaId, Row, SpaceId } from '../../protocol/index.js';
+import type { RowWrite } from '../define/constraints.js';
+import type { Constraints } from '../define/inference.js';
 import { defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import type { AppDefinition, Execution, MutationOptions, Reader, Tx } from '../index.js';
 import { FAILED_KEY, hashOfRow, MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyText } from '../values/key.js';
 import { OtherSpaces } from './other-spaces.js';
@@ -23,45 +27,65 @@ const tables = {
     unique: ['bySlot'],
     references: { room: 'room' },
   }),
-  photo: table({ key: 'room', references: { room: 'room' } }),
-  folder: table({ key: 'id', indexes: { byParent: ['parent'] }, references: { parent: 'folder' } }),
-  note: table({ key: 'id' }),
+  photo: table<{ room: string }>({ key: 'room', references: { room: 'room' } }),
+  folder: table<{ id: string; parent: string }>({
+    key: 'id', indexes: { byParent: ['parent'] }, references: { parent: 'folder' },
+  }),
+  note: table<Note>({ key: 'id' }),
 };
 
-const blue = (id, hour, more = {}) => ({ id, room: 'blue', hour, ...more });
+type Note = { id: string; others?: number; drawn?: string; isPaid?: boolean };
+type Rules = Constraints<typeof tables>;
+type Act = MutationOptions<typeof tables, typeof Args>;
+type Apply = Act['apply'];
+type Rows = Readonly<Record<string, readonly Row[]>>;
+const Args = unchecked<{ id?: string; room?: string; hour?: number }>();
+// reason: both are valid names.
+const [HOME, AWAY] = ['home', 'away'] as [SpaceId, SpaceId];
+
+const blue = (id: string, hour: number | null, more = {}) => ({ id, room: 'blue', hour, ...more });
 const ROWS = { room: [{ id: 'blue' }, { id: 'red' }], booking: [blue('nine', 9), blue('ten', 10)] };
-const rejected = (code, detail?) => ({ kind: 'rejected', code, detail });
+const rejected = (code: string, detail?: unknown) => ({ kind: 'rejected', code, detail });
 const NOT_UNIQUE = rejected('not-unique', { table: 'booking', index: 'bySlot' });
 const NO_ROOM = rejected('reference-missing', { table: 'booking', field: 'room' });
 const APPLIED = { kind: 'applied' };
-const update = { id: { replica: 'r', seq: 1 }, name: 'act', version: 1, args: {}, at: 5 };
+// reason: any text can be the ID of a replica.
+const update = { id: { replica: 'r' as ReplicaId, seq: 1 }, name: 'act', version: 1, args: {}, at: 5 };
+const CALL = { update, user: 'ann', side: 'server', dev: false, space: HOME } as const;
 
-function appWith(definition, constraints?) {
-  const act = mutation({ args: unchecked(), ...definition });
+function appWith(definition: Act, constraints: Rules = {}) {
+  const act = mutation<typeof tables>()({ args: Args, ...definition });
   return defineApp({ name: 'rooms', version: 1, tables, constraints, mutations: { act } });
 }
 
-function stored(app, rows) {
+function stored(app: AppDefinition, rows: Rows): Tables {
   const reader = new Tables(app);
-  reader.apply(Object.entries(rows).flatMap(([name, list]) =>
-    list.map((row) => ({ table: name, key: keyText(row[tables[name].key]), row }))));
+  for (const [name, shape] of app.shapes) {
+    reader.apply((rows[name] ?? []).map((row) => ({ table: name, key: keyText(row[shape.key]), row })));
+  }
   return reader;
 }
 
-/** Runs a mutation in the space `home`. The space `away` has the rows of that option. */
-function run(given, { rows = ROWS, away = {}, constraints, ...more } = {}) {
-  const app = appWith(typeof given === 'function' ? { apply: given } : given, constraints);
-  const others = new OtherSpaces({ home: 'home', rowsOf: () => stored(app, away) });
-  const invocation = { update, user: 'ann', side: 'server', dev: false, space: 'home', others };
-  return execute(app, stored(app, rows), { ...invocation, ...more });
+interface Options {
+  readonly rows?: Rows;
+  /** The rows of the space `away`. */
+  readonly away?: Rows;
+  readonly constraints?: Rules;
+  readonly args?: object;
 }
 
-const written = ({ effects }) => effects.map(({ row }) => row);
-const keysRead = ({ reads }) =>
+function run(given: Act | Apply, { rows = ROWS, away = {}, constraints, args = {} }: Options = {}) {
+  const app = appWith(typeof given === 'function' ? { apply: given } : given, constraints);
+  const others = new OtherSpaces({ home: HOME, rowsOf: () => stored(app, away) });
+  return execute(app, stored(app, rows), { ...CALL, update: { ...update, args }, others });
+}
+
+const written = ({ effects }: Pick<Execution, 'effects'>) => effects.map(({ row }) => row);
+const keysRead = ({ reads }: Execution) =>
   [...reads.keys].flatMap(([name, keys]) => [...keys].map((key) => `${name} ${key}`));
 
 describe('unique', () => {
-  test.each([
+  test.each<[string, Apply]>([
     ['put', (tx) => tx.booking.put(blue('new', 9))],
     ['insert', (tx) => tx.booking.insert(blue('new', 9))],
     ['update', (tx) => tx.booking.update('ten', { hour: 9 })],
@@ -141,8 +165,8 @@ describe('references', () => {
 
   test('works within one table, where a row may name itself', () => {
     const rows = { folder: [{ id: 'top', parent: 'top' }, { id: 'low', parent: 'top' }] };
-    const remove = (...ids) => run((tx) => ids.forEach((id) => tx.folder.delete(id)), { rows });
-    expect(remove('top').outcome.code).toBe('still-referenced');
+    const remove = (...ids: string[]) => run((tx) => ids.forEach((id) => tx.folder.delete(id)), { rows });
+    expect(remove('top').outcome).toMatchObject({ code: 'still-referenced' });
     expect(remove('top', 'low').outcome).toEqual(APPLIED);
   });
 
@@ -158,7 +182,7 @@ describe('rows that are older than a constraint', () => {
     booking: [blue('one', 9), blue('twin', 9), { id: 'orphan', room: 'gone', hour: 9 }],
   };
 
-  test.each([
+  test.each<[string, Apply]>([
     ['edited', (tx) => ['twin', 'orphan'].forEach((id) => tx.booking.update(id, { note: 'x' }))],
     ['replaced', (tx) => tx.booking.put(blue('twin', 9, { note: 'x' }))],
     ['corrected', (tx) => tx.booking.update('twin', { hour: 10 })],
@@ -176,8 +200,8 @@ describe('rows that are older than a constraint', () => {
 
 describe('a function in constraints', () => {
   test('is asked about each row, with a tx that shows all writes', () => {
-    const asked = [];
-    const booking = (tx, { before, after }, context) =>
+    const asked: unknown[] = [];
+    const booking: Rules['booking'] = (tx, { before, after }, context) =>
       asked.push([before?.hour, after?.hour, tx.booking.all().length, tx.user, context]) > 0;
     run((tx) => {
       tx.booking.update('nine', { hour: 8 });
@@ -192,7 +216,7 @@ describe('a function in constraints', () => {
     ]);
   });
 
-  test.each([
+  test.each<[string, (tx: Tx<typeof tables>) => unknown, object]>([
     ['false', () => false, rejected('check-failed', { table: 'note' })],
     ['a rejection', () => reject('no', 1), rejected('no', 1)],
     ['a thrown rejection', () => { throw reject('no', 1); }, rejected('no', 1)],
@@ -201,12 +225,14 @@ describe('a function in constraints', () => {
     ['a write', (tx) => tx.note.delete('a'), { detail: { code: 'tx-read-only' } }],
     ['a look at another space', (tx) => tx.in('away').note.has('a'), { detail: { code: 'space-not-named' } }],
   ])('stops the update with %s', (_name, note, outcome) => {
-    const act = { spaces: () => ['away'], apply: (tx) => tx.note.put({ id: 'a' }) };
-    expect(run(act, { constraints: { note } })).toMatchObject({ outcome, effects: [] });
+    const act: Act = { spaces: () => ['away'], apply: (tx) => tx.note.put({ id: 'a' }) };
+    // reason: the compiler would refuse most of these mistakes.
+    expect(run(act, { constraints: { note } as unknown as Rules })).toMatchObject({ outcome, effects: [] });
   });
 
   test('can rely on the references of all rows that the update has written', () => {
-    const note = (tx) => tx.booking.all().every(({ room }) => tx.room.get(room).id === room);
+    const note: Rules['note'] = (tx) =>
+      tx.booking.all().every(({ room = null }) => Booking.shape.id.parse(tx.room.get(room)?.id) === room);
     const { outcome } = run((tx) => {
       tx.note.put({ id: 'a' });
       tx.booking.put({ id: 'new', room: 'green' });
@@ -216,30 +242,28 @@ describe('a function in constraints', () => {
 
   test('cannot use the old values of a row whose migration has failed', () => {
     const old = { id: 'old', paid: true };
-    const outcomeWith = (note) => {
+    const outcomeWith = (note: (tx: unknown, write: RowWrite<Note>) => boolean) => {
       const app = defineApp({
         name: 'notes', version: 2, constraints: { note },
-        tables: { note: table({ key: 'id', migrate: { 2: (row) => row } }) },
+        tables: { note: table<Note>({ key: 'id', migrate: { 2: (row: Note) => row } }) },
         mutations: { act: mutation({ apply: (tx) => tx.note.delete('old') }) },
       });
       const rows = stored(app, { note: [old] });
       rows.apply([{ table: MIGRATION_TABLE, key: FAILED_KEY, row: { rows: [['note', 'old', 1, hashOfRow(old)]] } }]);
-      return execute(app, rows, { update, side: 'server' }).outcome;
+      return execute(app, rows, CALL).outcome;
     };
-    expect(outcomeWith((_tx, { before }) => !before.isPaid).code).toBe('row-not-migrated');
+    expect(outcomeWith((_tx, { before }) => !before?.isPaid)).toMatchObject({ code: 'row-not-migrated' });
     expect(outcomeWith((_tx, { after }) => after === undefined)).toEqual(APPLIED);
   });
 
   test('sees the true old row after the mutation has changed its copy in place', () => {
     const { outcome } = run((tx) => {
-      const booking = tx.booking.get('paid');
-      booking.isPaid = false;
-      tx.booking.put(booking);
+      tx.booking.put(Object.assign(tx.booking.get('paid') ?? blue('none', 1), { isPaid: false }));
     }, {
       rows: { ...ROWS, booking: [blue('paid', 9, { isPaid: true })] },
       constraints: { booking: (_tx, { before }) => !before?.isPaid || reject('paid') },
     });
-    expect(outcome.code).toBe('paid');
+    expect(outcome).toMatchObject({ code: 'paid' });
   });
 });
 
@@ -260,20 +284,20 @@ describe('insert', () => {
   });
 
   test('goes on to the alternatives in an app without constraints', () => {
-    const act = mutation({
-      args: unchecked(),
+    const act = mutation<Pick<typeof tables, 'note'>>()({
+      args: Args,
       apply: (tx, { id = 'old' }) => tx.note.insert({ id }),
       alternatives: () => [{ id: 'new' }],
     });
     const app = defineApp({ name: 'notes', version: 1, tables: { note: tables.note }, mutations: { act } });
-    const execution = execute(app, stored(app, { note: [{ id: 'old' }] }), { update, side: 'client' });
+    const execution = execute(app, stored(app, { note: [{ id: 'old' }] }), CALL);
     expect(execution.outcome).toEqual({ kind: 'alternative', index: 0 });
     expect(keysRead(execution)).toEqual(['note old', 'note new']);
   });
 });
 
 describe('a broken constraint', () => {
-  const book = {
+  const book: Act = {
     apply(tx, { hour = 9 }) {
       tx.note.put({ id: `tried ${hour}`, others: tx.note.all().length, drawn: tx.id() });
       tx.booking.put(blue('new', hour));
@@ -282,7 +306,7 @@ describe('a broken constraint', () => {
 
   test('leads to the alternatives, which see nothing of the dropped writes', () => {
     const execution = run({ ...book, alternatives: () => [{ hour: 10 }, { hour: 11 }] });
-    const direct = run(book, { update: { ...update, args: { hour: 11 } } });
+    const direct = run(book, { args: { hour: 11 } });
     expect(execution.outcome).toEqual({ kind: 'alternative', index: 1 });
     expect(execution.effects).toEqual(direct.effects);
     expect(execution.units).toBe(direct.units);
@@ -291,9 +315,9 @@ describe('a broken constraint', () => {
 
   test('leaves the next attempt no row that was changed in place', () => {
     const execution = run({
-      apply(tx, { hour = 10 }) {
+      apply(tx: Tx<typeof tables>, { hour = 10 }) {
         const booking = tx.booking.get('nine');
-        booking.note = `${booking.note ?? ''}x`;
+        Object.assign(booking ?? {}, { note: `${booking?.note ?? ''}x` });
         tx.booking.insert({ ...booking, id: hour === 10 ? 'ten' : 'new', hour });
       },
       alternatives: () => [{ hour: 11 }],
@@ -310,12 +334,12 @@ describe('a broken constraint', () => {
   test('is final in merge', () => {
     const execution = run({ ...book, merge: (tx) => tx.booking.put({ id: 'new', room: 'green' }) });
     expect(execution).toMatchObject({ outcome: NO_ROOM, effects: [] });
-    expect(run({ ...book, merge: (tx) => tx.booking.insert(blue('ten', 1)) }).outcome.code).toBe('key-in-use');
+    expect(run({ ...book, merge: (tx) => tx.booking.insert(blue('ten', 1)) }).outcome).toMatchObject({ code: 'key-in-use' });
   });
 
   test('is looked for after server.after, which can break it or mend it', () => {
-    const move = (hour) => ({ after: (tx) => tx.booking.update('new', { hour }) });
-    const free = { update: { ...update, args: { hour: 3 } } };
+    const move = (hour: number) => ({ after: (tx: Tx<typeof tables>) => tx.booking.update('new', { hour }) });
+    const free = { args: { hour: 3 } };
     expect(run({ ...book, server: move(10) }, free).outcome).toEqual(NOT_UNIQUE);
     expect(run({ ...book, server: move(3) }).outcome).toEqual(APPLIED);
   });
@@ -324,47 +348,44 @@ describe('a broken constraint', () => {
 describe('with tx.in', () => {
   const spaces = () => ['away'];
   const away = { room: [{ id: 'green' }], booking: [{ id: 'there', room: 'green', hour: 9 }] };
-  const bookAway = (tx, { room = 'green', hour = 9 }) => {
+  const bookAway: Apply = (tx, { room = 'green', hour = 9 }) => {
     tx.note.put({ id: `tried ${hour}` });
     tx.in('away').booking.put({ id: `at ${hour}`, room, hour });
   };
 
   test('each row is checked in its own space', () => {
-    const outcomeOf = (args) =>
-      run({ spaces, apply: bookAway }, { away, update: { ...update, args } }).outcome;
+    const outcomeOf = (args: object) => run({ spaces, apply: bookAway }, { away, args }).outcome;
     expect(outcomeOf({})).toEqual(NOT_UNIQUE);
     expect(outcomeOf({ room: 'red' })).toEqual(NO_ROOM);
     expect(outcomeOf({ hour: 1 })).toEqual(APPLIED);
   });
 
   test('a function learns in which space the row is', () => {
-    const note = (_tx, _write, { space }) => space === 'home' || reject('closed', space);
-    const apply = (tx) => [tx, tx.in('away')].forEach((one) => one.note.put({ id: 'a' }));
+    const note: Rules['note'] = (_tx, _write, { space }) => space === 'home' || reject('closed', space);
+    const apply: Apply = (tx) => [tx, tx.in('away')].forEach((one) => one.note.put({ id: 'a' }));
     expect(run({ spaces, apply }, { constraints: { note } }).outcome).toEqual(rejected('closed', 'away'));
   });
 
   test('the writes are dropped in all spaces, and the reads are kept', () => {
     const execution = run({ spaces, apply: bookAway, alternatives: () => [{ hour: 1 }] }, { away });
-    const part = execution.parts.get('away');
+    const part = execution.parts?.get(AWAY);
     expect(written(execution)).toEqual([{ id: 'tried 1' }]);
-    expect(written(part)).toEqual([{ id: 'at 1', room: 'green', hour: 1 }]);
-    expect(part.reads.ranges).toHaveLength(2);
+    expect(part && written(part)).toEqual([{ id: 'at 1', room: 'green', hour: 1 }]);
+    expect(part?.reads.ranges).toHaveLength(2);
   });
 });
 
 describe('transact', () => {
   const app = appWith({ apply() {} });
   const call = { id: 'work', at: 5, user: null, dev: false };
-  const rowsFor = (one) => new Map([['home', stored(one, ROWS)], ['away', stored(one, ROWS)]]);
+  const rowsFor = (one: AppDefinition) => new Map([[HOME, stored(one, ROWS)], [AWAY, stored(one, ROWS)]]);
   const plain = { room: tables.room, booking: table({ schema: Booking, key: 'id' }) };
   const older = defineApp({ name: 'rooms', version: 1, tables: plain, mutations: {} });
 
-  function onServer(args) {
-    const rows = rowsFor(app);
-    return execute(transactApp(app), rows.get('home'), {
-      update: { ...update, name: TRANSACT, args }, user: null, side: 'server', dev: false,
-      space: 'home', others: new OtherSpaces({ home: 'home', rowsOf: (space) => rows.get(space) }),
-    });
+  function onServer(args: object): Execution {
+    const others = new OtherSpaces({ home: HOME, rowsOf: () => stored(app, ROWS) });
+    const invocation = { ...CALL, update: { ...update, name: TRANSACT, args }, others };
+    return execute(transactApp(app), stored(app, ROWS), invocation);
   }
 
   test.each(['home', 'away'])('is rejected on the backend for a write to %s', (space) => {
@@ -374,7 +395,7 @@ describe('transact', () => {
   });
 
   test.each(['home', 'away'])('is checked by the server in %s if the backend lacks the constraint', (space) => {
-    const outcomeOf = (...bookings) => onServer(work(older, rowsFor(older), call, (tx) =>
+    const outcomeOf = (...bookings: ReturnType<typeof blue>[]) => onServer(work(older, rowsFor(older), call, (tx) =>
       bookings.forEach((booking) => tx.in(space).booking.put(booking))).args).outcome;
     expect(outcomeOf(blue('new', 9))).toEqual(NOT_UNIQUE);
     expect(outcomeOf(blue('a', 1), blue('b', 1))).toEqual(NOT_UNIQUE);
@@ -411,21 +432,25 @@ describe('what constraints read', () => {
   });
 
   test('a write under unique touches as many rows among 100,000 as among 1,000', () => {
-    const app = appWith({ apply: (tx, hour) => tx.booking.insert(blue(`new ${hour}`, hour)) });
-    function workAmong(count) {
+    const app = appWith({ apply: (tx, { hour = 0 }) => tx.booking.insert(blue(`new ${hour}`, hour)) });
+    function workAmong(count: number) {
       let touched = 0;
-      const counted = (hour) => ({
+      const counted = (hour: number) => ({
         id: `b${hour}`, hour, get room() { return (touched += 1) && 'blue'; },
       });
       const rows = stored(app, { ...ROWS, booking: Array.from({ length: count }, (_, at) => counted(at)) });
-      const reader = {
-        row: (...args) => (touched += 1) && rows.row(...args),
+      const reader: Reader = {
+        row(...args) {
+          touched += 1;
+          return rows.row(...args);
+        },
         scan(...args) {
           const hits = rows.scan(...args);
-          return { take: () => (touched += 1) && hits.take() };
+          const take = hits.take.bind(hits);
+          return Object.assign(hits, { take: () => (touched++, take()) });
         },
       };
-      const book = (args) => execute(app, reader, { update: { ...update, args }, side: 'client' });
+      const book = (hour: number) => execute(app, reader, { ...CALL, update: { ...update, args: { hour } } });
       // The index is sorted once, when it is first used.
       for (const hour of [1, 2, 3, 4]) book(hour);
       touched = 0;
@@ -440,13 +465,13 @@ describe('what constraints read', () => {
 });
 
 describe('defineApp', () => {
-  const indexes = { byRoom: ['hour', 'room'], byTag: ['room', each('tags')] };
-  const define = (options, constraints) => () => defineApp({
+  const indexes = { byRoom: ['hour', 'room'], byTag: ['room', each('tags')] } as const;
+  const define = (options: object, constraints: object = {}) => () => defineApp({
     name: 'rooms', version: 1, constraints, mutations: {},
-    tables: { room: tables.room, booking: table({ key: 'id', indexes, ...options }) },
+    tables: { room: tables.room, booking: table<{ id: string; room: string; hour: number; tags: string[] }>({ key: 'id', indexes, ...options }) },
   });
 
-  test.each([
+  test.each<[object, object | undefined, string]>([
     [{ unique: ['bySlot'] }, undefined, "names 'bySlot', which must be one of its indexes"],
     [{ unique: ['byTag'] }, undefined, 'without each() or words()'],
     [{ unique: 'byRoom' }, undefined, 'must be a list of names'],
@@ -462,7 +487,7 @@ describe('defineApp', () => {
 
   test('keeps the constraints of an app that is spread into another', () => {
     const app = appWith({ apply() {} }, { note: () => false });
-    const next = defineApp({ ...app, version: 2, mutations: {} });
+    const next = defineApp({ ...app as object, name: 'next', version: 2, tables, mutations: {} });
     expect(next.constraintsByTable).toEqual(app.constraintsByTable);
   });
 });
