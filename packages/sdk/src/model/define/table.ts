@@ -122,7 +122,7 @@ type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
   readonly key: K;
   readonly indexes?: I;
   readonly migrate?: StepsTo<M, R>;
-}) => TableOf<R, R, K, Named<I>> & Naming<Target>);
+}) => TableOf<R, R, K, Named<I>> & NoInfer<Naming<Target>>);
 
 /**
  * Defines a table from a TypeScript type, without a schema.
@@ -192,7 +192,7 @@ export function table<
    * not come back, such as codes that work only once.
    */
   readonly rewind?: boolean;
-}): TableOf<RowOut<S>, RowIn<S>, K, Named<I>> & Naming<Target>;
+}): TableOf<RowOut<S>, RowIn<S>, K, Named<I>> & NoInfer<Naming<Target>>;
 export function table(options?: LooseOptions): unknown {
   if (options === undefined) return (later: LooseOptions) => new TableDefinition(later);
   if (typeof options === 'object' && options !== null) return new TableDefinition(options);
