@@ -148,7 +148,8 @@ export class Presences {
     const possible = new Set<string>();
     for (const other of this.#viewers) {
       if (other === viewer || other.space !== space || other.shown === undefined) continue;
-      const rights = other.device.user === device.user ? [] : [viewer, other].map((one) => this.#mayRead(one));
+      const isSameBrowser = other.device.disk === device.disk;
+      const rights = isSameBrowser ? [] : [viewer, other].map((one) => this.#mayRead(one));
       if (rights.includes(false)) continue;
       const { move } = other.shown;
       possible.add(move);
