@@ -1,6 +1,6 @@
 /**
  * During an outage, people build on the work of a colleague, who also works in a space that they
- * have closed. The colleague then stays away. The others only ever open the app for a few seconds,
+ * don't have. The colleague then stays away. The others only ever open the app for a few seconds,
  * and their work must be committed all the same. The usual checks see to it that they are told if
  * the colleague's work overwrites theirs in the end.
  */
@@ -16,24 +16,22 @@ const ROUNDS = 6;
 /** The spaces of a device may wait one after the other, and so may the devices. */
 const VISITS_MAX = 30;
 
-/** Call it when everything has settled, and all spaces are open. */
+/** Call it when everything has settled, and each program has opened all its spaces. */
 export function playAbsence(
   { world, seeds, swarm }: Setting, nearby: Nearby, programs: readonly SimProgram[],
 ): void {
   const random = seeds.fork('absence');
   const names = programs.map(({ name }) => name);
-  const absentee = random.pick(programs);
-  const others = programs.filter((program) => program !== absentee);
-  const hidden = random.pick(swarm.spaces);
+  const [absentee, ...others] = programs;
+  if (absentee === undefined) return;
+  const hidden = swarm.spaces.filter((space) => others.some((program) => !program.has(space)));
   const pass = (ms: number): void => world.run(world.now + ms);
 
-  for (const program of others) program.close(hidden);
-  pass(STEP_MS);
   nearby.beAlone(true, names);
   for (const { name } of others) nearby.link(absentee.name, name);
   pass(STEP_MS);
   for (let round = 0; round < ROUNDS; round++) {
-    absentee.writeIn(hidden, false);
+    for (const space of hidden) absentee.writeIn(space, false);
     for (const program of [absentee, absentee, ...others]) {
       program.write();
       pass(random.int(10, 300));

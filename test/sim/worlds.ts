@@ -49,11 +49,12 @@ export const MESH_ACROSS: Scene = {
   },
 };
 
-/** The same without lost disks or rights, and then one of the peers stays away. */
+/** The same without lost disks or rights. Then one peer stays away, whose work no third one can bring. */
 export const ABSENT_PEER: Scene = {
-  ...MESH_ACROSS, browsers: 0, rights: 0, erasure: 0, files: 0,
+  ...MESH_ACROSS, programs: 2, browsers: 0, rights: 0, erasure: 0, files: 0,
   faults: {
     ...MESH_ACROSS.faults, turmoilMs: 2_000, restore: undefined, app: { upgradeAtMs: Infinity },
+    spaces: ['team', 'other', 'third'], money: { ...SHARED_MONEY, gifts: 0.8, few: 1 },
     mesh: {
       ...MESH_ACROSS.faults?.mesh, liars: 0, hasNewcomer: false, revoked: undefined, isGathering: false, hasAbsentee: true,
     },

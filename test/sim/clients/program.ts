@@ -252,15 +252,10 @@ export class SimProgram implements Viewer, Customer {
 
   /** Closes one of the spaces, or opens it if it is closed. */
   openOrClose(): void {
-    const name = this.#parts.random.pick(this.#parts.spaces);
-    if (this.#spaces.has(name)) this.close(name);
-    else this.withSpaces([name], () => undefined);
-  }
-
-  close(name: string): void {
-    const { setting, random } = this.#parts;
+    const { setting, random, spaces } = this.#parts;
+    const name = random.pick(spaces);
     const space = this.#spaces.get(name);
-    if (space === undefined) return;
+    if (space === undefined) return this.withSpaces([name], () => undefined);
     this.#trace(`closes ${name}`);
     space.stop();
     this.#spaces.delete(name);
