@@ -49,7 +49,7 @@ export const MESH_ACROSS: Scene = {
   },
 };
 
-/** The same without lost disks or rights. Then one peer stays away, whose work no third one can bring. */
+/** Two such peers, who lose no disks or rights. Then one of them stays away. */
 export const ABSENT_PEER: Scene = {
   ...MESH_ACROSS, programs: 2, browsers: 0, rights: 0, erasure: 0, files: 0,
   faults: {

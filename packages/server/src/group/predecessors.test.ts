@@ -44,6 +44,17 @@ describe('an update with a predecessor in another group', () => {
     expect([second.fails, second.entries('second').length, second.entries('third').length]).toEqual([['update-waits'], 0, 1]);
   });
 
+  it('goes back to its sender even if each of its links is shorter than the wait', () => {
+    const { groups } = scene();
+    const fails = [1, 2, 3].map(() => {
+      const client = groups.of('second').client('r2', 'ann').open('second');
+      client.bring('second', client.update('add', ADD, following()));
+      groups.settle(2_000);
+      return [...client.fails];
+    });
+    expect(fails.at(-1)).toEqual(['update-waits']);
+  });
+
   it('is executed if the leader of the predecessor was killed after its commit', () => {
     const { groups, second, bringFirst } = scene();
     bringFirst();

@@ -79,6 +79,8 @@ type Heard = Question & { csn?: { readonly of: SpaceActor; readonly reached: num
 
 /** An update waits at most this long for another group, because it stops those behind it. */
 const WAIT_MS = 3_000;
+/** An update that has waited in vain before only waits for an answer that comes at once. */
+const ANSWER_MS = 250;
 /** The most answers and open questions that are kept. A forgotten question is asked again. */
 const KEPT_MAX = 16_384;
 
@@ -89,6 +91,8 @@ export class Predecessors {
   readonly #rule: AccessRule | undefined;
   readonly #asked = new Map<string, Asked>();
   readonly #answers = new Map<string, Standing>();
+  /** When each question that has no answer was first asked. */
+  readonly #firstAsked = new Map<string, number>();
   /** Questions of other groups. */
   readonly #heard = new Map<string, Heard>();
   readonly #patience = new PeerPatience();
@@ -208,9 +212,15 @@ export class Predecessors {
   #ask(home: SpaceId, update: Update, all: readonly Remote[]): Wait {
     const { turn } = this.#node;
     const untilMs = turn.elapsedMs + WAIT_MS;
+    // If the wait began again on each link, short links would never get past this update.
+    let waitsUntilMs = turn.elapsedMs + ANSWER_MS;
     for (const { space, replica, seq, at, readers } of all) {
       const asked = { space, id: { replica, seq }, at, home, readers, untilMs, dueMs: 0 };
-      keep(this.#asked, keyOf(space, asked.id, readers), asked);
+      const key = keyOf(space, asked.id, readers);
+      const firstMs = this.#firstAsked.get(key) ?? turn.elapsedMs;
+      waitsUntilMs = Math.max(waitsUntilMs, firstMs + WAIT_MS);
+      keep(this.#firstAsked, key, firstMs);
+      keep(this.#asked, key, asked);
       this.#send(asked);
     }
     // If a space has moved to this group, its update may be queued behind the one that waits.
@@ -218,7 +228,7 @@ export class Predecessors {
       !this.#answers.has(keyOf(one.space, one, one.readers)) && !this.#hasSpace(one.space));
     const refusal = (one?: Predecessor): Wait['refusal'] => one && this.#refusal(update, one.space);
     return {
-      get isOver() { return turn.elapsedMs >= untilMs || open() === undefined; },
+      get isOver() { return turn.elapsedMs >= waitsUntilMs || open() === undefined; },
       get refusal() { return refusal(open()); },
     };
   }
@@ -234,6 +244,7 @@ export class Predecessors {
     const { space, id, readers } = message;
     if (message.kind === 'settled') {
       if (!this.#asked.delete(keyOf(space, id, readers))) return;
+      this.#firstAsked.delete(keyOf(space, id, readers));
       return keep(this.#answers, keyOf(space, id, readers), message.standing);
     }
     if (!this.#hasSpace(space)) return;
