@@ -58,6 +58,25 @@ test('the first commit of another open space is compared like any other', async 
   expect(stage.reports.map(({ error }) => error.code)).not.toContain('recovery-unverified');
 });
 
+test('an author is told if a file has brought a lost update back after a plain restore', async () => {
+  const { stage, ann, hers, his, backup } = await start();
+  ann.goOffline();
+  const receipt = hers.mutate.add(1);
+  await receipt.until('saved');
+  const file = await ann.exportUnsynced();
+  ann.goOnline();
+  await receipt.until('committed');
+  ann.goOffline();
+
+  await stage.restore(backup);
+  await his.mutate.add(5).until('committed');
+  await (await stage.device('ann')).importUnsynced(file);
+  await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
+  ann.goOnline();
+  expect([await valueIn(hers, 'sum'), hers.conflicts]).toEqual([6, []]);
+  expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
+});
+
 test('a receipt from before a recovery can be undone, even if its update had a new id already', async () => {
   const { stage, hers, backup } = await start();
   const first = hers.mutate.add(5);

@@ -6,7 +6,7 @@
  * recovery.
  */
 import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
-import { isRecoveringHistory, OxbowError, updateKey } from '../../protocol/index.js';
+import { OxbowError, updateKey } from '../../protocol/index.js';
 import type { CommitEntry, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { Ledger } from '../log/ledger.js';
@@ -18,7 +18,7 @@ export interface RolledBack {
   readonly returning: ReadonlySet<CommitEntry>;
   /** How many more updates were lost, of which we know only that they existed. */
   readonly forgotten: number;
-  /** True if the rows include another run of a recovered update, whose result may differ. */
+  /** True if the rows include another run of a lost update, whose result may differ. */
   readonly hasOtherRun?: boolean;
 }
 
@@ -58,17 +58,12 @@ export function rolledBack(restored: Restored): RolledBack {
     if (isOwn(id.replica)) forgotten--;
     const record = recordOf(entry);
     if (record === undefined) continue;
-    if (isThere(body?.formerly ?? id, record.askedAt)) hasOtherRun ||= isOfRecovery(entry);
+    if (isThere(body?.formerly ?? id, record.askedAt)) hasOtherRun = true;
     else if (entry.at <= unknownUntil) records.push({ ...record, outcome: { kind: 'unknown' } });
     else if (returns?.(entry)) returning.add(entry);
     else records.push(record);
   }
   return { records, returning, forgotten, ...hasOtherRun && { hasOtherRun } };
-}
-
-function isOfRecovery({ body }: CommitEntry): boolean {
-  const { outcome, history = '' } = body?.context.was ?? {};
-  return outcome !== undefined || isRecoveringHistory(history);
 }
 
 /**
