@@ -62,6 +62,7 @@ export class ShownChecks {
   /** By device and space. */
   readonly #seen = new Map<string, Map<readonly CommitEntry[], number>>();
   readonly #unverified = new Set<string>();
+  #hasRecovered = false;
   /** For each device, the reported losses that have not excused a missing update yet. */
   readonly #counted = new Map<string, number>();
   /** By history, and then by device: the number of the oldest own commit that it last kept. */
@@ -99,6 +100,7 @@ export class ShownChecks {
     // When a right ends, the device must forget the space, unless the app lets it keep its updates.
     const { isDropped, runner: { app } } = replica.insides.state;
     if (isDropped && !app.access?.keepOwnUpdatesDays) this.forgot(device, space);
+    this.#hasRecovered ||= isRecoveringHistory(replica.insides.state.history);
     const before = this.#looked.get(replica);
     const [csn, conflicts] = [replica.csn, replica.conflicts()];
     this.#looked.set(replica, { commits, csn, conflicts });
@@ -160,7 +162,7 @@ export class ShownChecks {
         if (confirmed.length > 0) count(coverage[STAYS], undefined);
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
-      else if (isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
+      else if (this.#isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
       else if (final === undefined && this.#wasTooOld(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
       else if (final === undefined && wasUnknown(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], UNKNOWN);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
@@ -201,6 +203,11 @@ export class ShownChecks {
         }
       }
     }
+  }
+
+  /** Without a recovery, only a file or a peer can bring a lost update back. */
+  #isBeyondComparison(confirmed: CommitEntry, final: CommitEntry | undefined): boolean {
+    return isBeyondComparison(confirmed, final) || (!this.#hasRecovered && final !== undefined && hasApplied(final));
   }
 
   /** A device gives up its oldest commits first, so it may lack none after one that it keeps. */

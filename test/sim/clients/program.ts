@@ -206,6 +206,7 @@ export class SimProgram implements Viewer, Customer {
           throw new Violation('the server takes the valid updates that a peer brings', error.message);
         }
         serverless()?.reported(this.process, error);
+        if (error.code === 'recovery-unverified') this.#parts.setting.shown.unverified(deviceNamed(this.name), error.message.split("'")[1] ?? '');
         if (error.code === 'updates-rolled-back') {
           this.#forgotten += countIn(error.message);
           this.#parts.setting.shown.counted(deviceNamed(this.name), countIn(error.message));

@@ -166,6 +166,7 @@ export class SimTab implements Viewer, Customer {
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         this.#trace(`reports ${error.code}`);
         serverless()?.reported(this.process, error);
+        if (error.code === 'recovery-unverified') this.#parts.setting.shown.unverified(deviceNamed(name), error.message.split("'")[1] ?? '');
         if (error.code === 'updates-rolled-back') {
           profile.forgotten.count += countIn(error.message);
           this.#parts.setting.shown.counted(deviceNamed(name), countIn(error.message));
