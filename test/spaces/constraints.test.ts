@@ -1,11 +1,11 @@
 /** Constraints hold on each path of a write to a real server, and people learn of them. */
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import { defineApp, table, type Receipt, type Replica, type Space } from '@oxbow/sdk';
+import { defineApp, reject, table, type Receipt, type Replica, type Space } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { tryMutate } from '@oxbow/sdk/forms';
 import { inspect } from '@oxbow/sdk/inspector';
 import { mirrored } from '@oxbow/sdk/mirror';
-import { textMutation, textTable } from '@oxbow/sdk/text';
+import { openText, textMutation, textTable } from '@oxbow/sdk/text';
 import { restoreOverwritten } from '@oxbow/sdk/undo';
 import { defineWorkspaces } from '@oxbow/sdk/workspaces';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -169,6 +169,20 @@ describe('constraints hold', () => {
     const outcomes = await Promise.all(receipts.map(committed));
     expect(outcomes).toEqual(expect.arrayContaining([{ kind: 'applied' }, NOT_UNIQUE]));
   });
+});
+
+test('an edit of a text is told which constraint its server rule has broken', async () => {
+  const tables = { body: textTable(), edited: table<{ id: string }>({ key: 'id' }) };
+  const write = textMutation<typeof tables>()({
+    table: 'body', allow: () => true, server: { after: (tx, { text }) => tx.edited.put({ id: text }) },
+  });
+  const constraints = { edited: () => reject('locked') };
+  const stage = await Stage.start(defineApp({ name: 'notes', version: 1, tables, constraints, mutations: { write } }));
+  const team = await (await stage.device('ann')).open('team');
+  const text = openText(team, 'write', 'note');
+  text.replace([{ from: 0, to: 0, insert: 'Hello' }]);
+  text.close();
+  await expect.poll(() => team.conflicts, PATIENT).toMatchObject([{ outcome: { code: 'locked' } }]);
 });
 
 test('a job of a call with an idempotency key has the same key after a dropped attempt', async () => {

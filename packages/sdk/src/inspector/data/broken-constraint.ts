@@ -3,7 +3,7 @@
  * in `constraints` may choose any code. So the update runs again on the rows that the server had,
  * as far as the replica still knows them.
  */
-import { execute, type Execution } from '../../model/index.js';
+import type { Execution } from '../../model/index.js';
 import { withRows } from '../../model/rows/with-rows.js';
 import { hasFields } from '../../model/values/stripped.js';
 import type { CommitEntry, Outcome, Value } from '../../protocol/index.js';
@@ -33,8 +33,9 @@ export function constraintOfCommit(state: InspectedState, entry: CommitEntry): s
 }
 
 function runAgain(
-  { kept, layers, runner: { app }, space }: InspectedState, { csn, id, user, body }: CommitEntry,
+  { kept, layers, runner }: InspectedState, { csn, id, lamport, user, body }: CommitEntry,
 ): Execution | undefined {
+  const { app } = runner;
   // The commit of an update over several spaces lacks its arguments.
   if (body === undefined || app.definitions.get(body.name)?.spaces) return undefined;
   const since = kept.since(csn - 1);
@@ -42,9 +43,8 @@ function runAgain(
   // The oldest version of a row comes last, so that it wins.
   const former = [...since].reverse().flatMap(({ entry: { effects }, before }) =>
     effects.map(({ table, key }, at) => ({ table, key, row: before?.[at] ?? null })));
-  const update = { ...body, id };
-  const rows = withRows(app, layers.base, former);
-  return execute(app, rows, { update, user, space, side: 'client', dev: false });
+  const entry = { update: { ...body, id, lamport }, user, refusal: undefined, parsed: undefined };
+  return runner.run(entry, withRows(app, layers.base, former));
 }
 
 function isSame(again: Outcome, committed: Outcome): boolean {

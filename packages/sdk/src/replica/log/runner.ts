@@ -106,7 +106,10 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   }
 
   /** `others`: needed for mutations that write to several spaces. */
-  run(entry: LogEntry, reader: Reader, others?: NamedSpaces): Execution {
+  run(
+    entry: Pick<LogEntry, 'update' | 'user' | 'refusal' | 'parsed'>, reader: Reader,
+    others?: NamedSpaces,
+  ): Execution {
     const { update, user } = entry;
     const refusal = entry.refusal ?? (update.context.sawFailedRow ? ON_FAILED_ROW : undefined);
     const parsed = (entry.parsed ??= this.parse(update));
