@@ -41,8 +41,11 @@ interface Target extends SpaceInFile, Imported {
   readonly taken: number;
 }
 
-/** Spaces whose orders arrive together share their writes to disk. */
-const SPACES_AT_ONCE = 32;
+/**
+ * Spaces whose orders arrive together share their round trips and their writes to disk. But each
+ * order with lines also makes the leader's other users wait a little.
+ */
+const SPACES_AT_ONCE = { check: 64, begin: 128, fill: 64, end: 128 };
 
 /**
  * Calls `onSpace` for each space once the import has succeeded, or would in a dry run. Errors:
@@ -62,7 +65,7 @@ export async function importFile(
 
     const claims = new ClaimList(scratch);
     const checked = scratch.list();
-    await forEach(file.spaces, async (space) => {
+    await forEach(file.spaces, SPACES_AT_ONCE.check, async (space) => {
       const target = await orders.check(space, mistakes, claims);
       if (target !== undefined) checked.add(JSON.stringify(target));
     });
@@ -79,7 +82,7 @@ export async function importFile(
 async function write(checked: ScratchList, orders: Orders): Promise<void> {
   try {
     for (const step of ['begin', 'fill', 'end'] as const) {
-      await forEach(targetsIn(checked), async (target) => {
+      await forEach(targetsIn(checked), SPACES_AT_ONCE[step], async (target) => {
         if (!target.wasThere) await orders[step](target);
       });
     }
@@ -97,12 +100,14 @@ function* targetsIn(checked: ScratchList): Generator<Target> {
 }
 
 /** Works on several items at once. After an error, it waits for those that have begun. */
-async function forEach<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
+async function forEach<T>(
+  items: Iterable<T>, atOnce: number, work: (item: T) => Promise<void>,
+): Promise<void> {
   const queue = (function* () {
     yield* items;
   })();
   // The workers share one generator, which the first loop that throws closes for all of them.
-  const results = await Promise.allSettled(Array.from({ length: SPACES_AT_ONCE }, async () => {
+  const results = await Promise.allSettled(Array.from({ length: atOnce }, async () => {
     for (const item of queue) await work(item);
   }));
   for (const result of results) if (result.status === 'rejected') throw result.reason;
