@@ -21,6 +21,7 @@ import { measureFastChanges } from './fast-changes.js';
 import { measureFiles } from './files.js';
 import { measureFirstLoad } from './first-load.js';
 import { measureGrowth } from './growth.js';
+import { measureImport } from './import.js';
 import { measureLarge } from './large.js';
 import { measureLists } from './lists.js';
 import { measureMirror } from './mirror.js';
@@ -77,6 +78,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backends: inTurn(partsOfBackends),
   ...partsOfBackends,
   files: documented('files', measureFiles),
+  import: (flags) => documented('import', (options) => measureImport({ ...flags, ...options }))(flags),
   mirror: documented('mirror', measureMirror),
   neighbours: documented('neighbours', measureNeighbours),
   queries: documented('queries', measureQueries),
@@ -99,6 +101,7 @@ const benches: Readonly<Record<string, Bench>> = {
   client: measureClient,
   large: (flags) => documented('large', (options) => measureLarge({ ...flags, ...options }))(flags),
   start: (flags) => documented('start', (options) => measureStart({ ...flags, ...options }))(flags),
+  'split-start': documented('split-start', (options) => measureStart({ ...options, isSplit: true })),
   costs: (flags) => documented('costs', (options) => measureCosts({ ...flags, ...options }))(flags),
   teammate: documented('teammate', measureTeammate),
   peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
@@ -131,7 +134,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
   --write-docs     write their tables in the manual from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, command, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search, teammate and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, calls, command, fallback, fast-changes, files, first-load, mirror, neighbours, queries, queue, group, lists, search, split-start, teammate and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 search runs ${Object.keys(partsOfSearch).join(', ')}.
 end-to-end takes both, too, and:
@@ -142,6 +145,8 @@ large and start take both, too, and:
   --before COMMIT  also measure the SDK of this commit
 costs takes both, too, and:
   --before COMMIT  also measure the SDK of this commit
+import takes both, too, and:
+  --metrics a,b    some of single, partitions and postgres
 storm takes both, too, and:
   --metrics a,b    some of young, old, cluster, postgres, users, busy, loads and loads_before
   --before PATH    also measure the first loads with another checkout, which is built

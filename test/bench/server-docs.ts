@@ -103,6 +103,12 @@ export const TABLES = {
     ofLarge('a second tab', 'tab_ms'),
     ofLarge('a cold start, 3,500 commits after the first load', 'aged_ms'),
   ]],
+  'split-start': [[
+    ['until the first screen, ms', 'one space', 'two spaces', 'ratio'],
+    ...([['a cold start', 'start_ms'], ['the same when throttled like a phone', 'phone_ms'], ['a second tab', 'tab_ms']] as const)
+      .map(([title, figure]): [string, ...Cell[]] =>
+        [title, `oxbow.${figure}`, `split.${figure}`, [`split.${figure}`, `oxbow.${figure}`]]),
+  ]],
   costs: [[
     ['processor time of the main thread', 'Oxbow'],
     ['a check that scans 5,000 nested rows, ms', 'oxbow.scan_ms'],
@@ -309,6 +315,12 @@ export const TABLES = {
     ['', 'Oxbow'],
     ['speed of those uploads, MiB/s', 'uploads.mib_per_s'],
     ['growth of memory for a file of 1 GiB, MB', 'oxbow.growth_mb'],
+  ]],
+  import: [[
+    ['10,000 spaces of 20 rows', 'time, s', 'processor time of the nodes, s', 'of the command, s', 'memory of the command, MiB'],
+    ...([['one server', 'single'], ['three nodes with partitions', 'partitions'], ['one node on PostgreSQL', 'postgres']] as const)
+      .map(([title, way]): [string, ...Cell[]] =>
+        [title, ...['s', 'nodes_cpu_s', 'command_cpu_s', 'command_mib'].map((figure) => `${way}.${figure}`)]),
   ]],
   neighbours: [[
     ['the other customer', 'p99, ms', 'ratio to idle', 'longest wait, ms'],

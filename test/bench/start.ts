@@ -28,6 +28,8 @@ interface Options {
   readonly peers?: string | undefined;
   /** A commit whose SDK is measured too, with the same server. */
   readonly before?: string | undefined;
+  /** Compares one space with two, instead of Oxbow with other libraries. */
+  readonly isSplit?: boolean;
 }
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -36,8 +38,10 @@ const STARTS = 5;
 const CHUNK = 500;
 const LATER_COMMITS = 3_500;
 
-export async function measureStart({ isQuick, peers, before }: Options): Promise<Figures> {
-  const chosen = peers?.split(',') ?? ['oxbow', ...RIVALS];
+export async function measureStart(
+  { isQuick, peers, before, isSplit = false }: Options,
+): Promise<Figures> {
+  const chosen = isSplit ? ['oxbow'] : peers?.split(',') ?? ['oxbow', ...RIVALS];
   const unknown = chosen.find((name) => name !== 'oxbow' && !RIVALS.includes(name));
   if (unknown !== undefined) throw new Error(`--peers takes oxbow, ${RIVALS.join(' and ')}, not ${unknown}`);
   const sessions = await Sessions.start(scratch);
@@ -53,6 +57,7 @@ export async function measureStart({ isQuick, peers, before }: Options): Promise
     for (const name of chosen) {
       await add(name, name, name === 'oxbow' ? root : fetchedPackages(join(scratch, name), { [name]: versionOf(name) }));
     }
+    if (isSplit) await add('split', 'split', root);
     if (before !== undefined) await add('before', 'oxbow', root, [sdkOf(before, join(folder, 'before'))]);
 
     const run = (page: Page, step: Step) => page.evaluate(([which, to]) => window.runStep(which, to), [step, url] as const);
@@ -71,7 +76,7 @@ export async function measureStart({ isQuick, peers, before }: Options): Promise
     };
     const starts = isQuick ? 1 : STARTS;
 
-    await asTeammate(url, fill);
+    for (const space of isSplit ? ['team', 'lists', 'texts'] : ['team']) await asTeammate(url, space, fill);
     await inEach(1, sync);
     await inEach(starts, async (page, name) => {
       await start(page, `${name}.start_ms`);
@@ -84,9 +89,10 @@ export async function measureStart({ isQuick, peers, before }: Options): Promise
       await start(page, `${name}.phone_ms`);
     });
 
+    if (isSplit) return;
     // The other libraries keep no log of commits, and have no server here.
     for (const name of RIVALS) profiles.delete(name);
-    await asTeammate(url, work);
+    await asTeammate(url, 'team', work);
     await inEach(1, sync);
     await inEach(starts, (page, name) => start(page, `${name}.aged_ms`));
   }).finally(() => sessions.stop());
@@ -104,9 +110,11 @@ function expectedScreen(): string {
   return screenOf(issues.slice(0, LISTED_ISSUES), notices.slice(0, LISTED_NOTICES));
 }
 
-async function asTeammate(url: string, use: (space: Space<typeof app>) => Promise<void>): Promise<void> {
+async function asTeammate(
+  url: string, name: string, use: (space: Space<typeof app>) => Promise<void>,
+): Promise<void> {
   const replica = await openReplica({ app, storage: memory(), dev: false, sync: [server(url, { token: 'dev:bob' })] });
-  const space = await replica.open('team');
+  const space = await replica.open(name);
   await space.read(() => undefined, { timeoutMs: 900_000 });
   await use(space);
   await replica.close();

@@ -1,7 +1,7 @@
 /** The app of 20 tables in Oxbow. */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import type { Comment, Issue } from '../large/tracker.js';
-import { CHILDREN, rowOf, type AppRow, type Notice } from './rows.js';
+import { CHILDREN, partOf, type Notice } from './rows.js';
 
 const child = () => table<Comment>()({ key: 'id', indexes: { byIssue: ['issue', 'at'] } });
 
@@ -18,9 +18,12 @@ export const app = defineApp({
   mutations: {
     fill: mutation({
       args: unchecked<{ name: string; from: number; to: number }>(),
-      apply(tx, { name, from, to }) {
-        const rows: { put(row: AppRow): void } = Reflect.get(tx, name);
-        for (let n = from; n < to; n++) rows.put(rowOf(name, n));
+      apply(tx, { name, from, to }, { space }) {
+        const rows: { put(row: object): void } = Reflect.get(tx, name);
+        for (let n = from; n < to; n++) {
+          const row = partOf(space, name, n);
+          if (row !== undefined) rows.put(row);
+        }
       },
     }),
     rename: mutation({

@@ -1,25 +1,4 @@
-/** The start of the app with Oxbow, which gets its rows from a real server. */
-import { indexedDb, openReplica, server, tabs, type Replica, type Space } from '@oxbow/sdk';
-import { installSteps, rest } from '../large/page.js';
-import { app } from './app.js';
-import { LISTED_ISSUES, LISTED_NOTICES, screenOf, USER } from './rows.js';
+/** The start of the app with all its rows in one space. */
+import { startWith } from './oxbow-steps.js';
 
-let replica: Replica<typeof app>;
-let space: Space<typeof app>;
-
-installSteps({
-  async open(url) {
-    replica = await openReplica({ app, user: 'ann', dev: false, offline: true, storage: indexedDb('tables'), sync: [server(url, { token: 'dev:ann' }), tabs()] });
-    space = await replica.open('team');
-    return space.query((tx) => screenOf(
-      tx.issue.index('byModified').reverse().limit(LISTED_ISSUES).all(),
-      tx.notice.index('byUser').get(USER).reverse().limit(LISTED_NOTICES).all(),
-    ));
-  },
-  async sync() {
-    replica.goOnline();
-    await space.read(() => undefined, { timeoutMs: 900_000 });
-  },
-  rest,
-  close: () => replica.close(),
-});
+startWith('team');

@@ -30,6 +30,14 @@ export function rowOf(table: string, n: number): AppRow {
   return commentOf(n + 20_000 * CHILDREN.indexOf(table));
 }
 
+/** Returns what this space has of a row. `team` has all, and `lists` and `texts` divide it. */
+export function partOf(space: string, table: string, n: number): object | undefined {
+  if (space === 'team') return rowOf(table, n);
+  if (table !== 'issue') return (table === 'notice') === (space === 'lists') ? rowOf(table, n) : undefined;
+  const { body, ...listed } = issueOf(n);
+  return space === 'lists' ? listed : { id: listed.id, body };
+}
+
 export const rowsOf = (table: string): AppRow[] => Array.from({ length: SIZES[table] ?? 0 }, (_, n) => rowOf(table, n));
 
 /** The newest issues, and the user's newest notices. */
