@@ -66,3 +66,24 @@ test('the recipes write an audit line, and keep a secret from the server', async
   `);
   expect(JSON.parse((await run('audit.mjs')).stdout)).toEqual([['aann'], false, 'Heuschnupfen ü', 'OperationError']);
 });
+
+test('the shop never sells more than it has, whichever of its tables is written', async () => {
+  writeFileSync(join(folder, 'sell.mjs'), `
+    import { memory, openReplica } from '@oxbow/sdk';
+    import app from './shop.ts';
+    const replica = await openReplica({ app, storage: memory() });
+    const { mutate } = await replica.open('shop');
+    const receipts = [
+      mutate.setStock({ id: 'tea', stock: 5 }),
+      mutate.order({ id: 'a', product: 'tea', amount: 3 }),
+      mutate.order({ id: 'b', product: 'tea', amount: 3 }),
+      mutate.setStock({ id: 'tea', stock: 2 }),
+      mutate.order({ id: 'a', product: 'tea', amount: 1 }),
+      mutate.order({ id: 'c', product: 'milk', amount: 1 }),
+      mutate.setStock({ id: 'tea', stock: 3 }),
+    ];
+    console.log(JSON.stringify(receipts.map(({ outcome }) => outcome.code ?? outcome.kind)));
+  `);
+  expect(JSON.parse((await run('sell.mjs')).stdout))
+    .toEqual(['applied', 'applied', 'oversold', 'oversold', 'key-in-use', 'reference-missing', 'applied']);
+});

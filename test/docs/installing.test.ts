@@ -70,7 +70,7 @@ test('the app from scratch books a room, and its rule rejects or moves the next 
   expect(await outputOf(main())).toBe(BOOKED);
 
   expect(await outputOf(main()))
-    .toContain("{ kind: 'rejected', code: 'room-taken', detail: { room: 'blue' } }");
+    .toMatch(/kind: 'rejected',\s+code: 'not-unique',/);
   const moved = await outputOf(main("title: 'Planning'", "title: 'Planning', orElse: ['red']"));
   expect(moved).toContain("'red'");
   expect(page).toContain(`\`\`\`text\n${moved}\`\`\``);
@@ -88,8 +88,9 @@ test('the README and the first page of the site show the rule of the app from sc
   expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(APP);
   const [, shown = ''] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'site/index.md'), 'utf8')) ?? [];
   const bare = (code: string): string => code.replace(/\/\/.*|\s/g, '');
-  expect(shown).toContain('check:');
-  for (const field of shown.split(/^ {2}(?=\S)/m).slice(1)) expect(bare(APP)).toContain(bare(field).replace(/\}\);$/, ''));
+  expect(shown).toContain('unique:');
+  const fields = shown.replace(/^(const .*|\}\);)$/gm, '').split(/^ {2}(?=\S)/m);
+  for (const field of fields) expect(bare(APP)).toContain(bare(field));
 });
 
 const node24 = findNode24();

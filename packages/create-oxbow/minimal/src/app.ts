@@ -1,4 +1,4 @@
-import { defineApp, mutation, reject, table } from '@oxbow/sdk';
+import { defineApp, mutation, table } from '@oxbow/sdk';
 import { z } from 'zod';
 
 const Booking = z.object({
@@ -16,18 +16,16 @@ export default defineApp({
       schema: Booking,
       key: 'id',
       indexes: { bySlot: ['room', 'hour'] },
+      unique: ['bySlot'],
     }),
   },
   mutations: {
     book: mutation({
       args: Booking.extend({ orElse: z.array(z.string()).optional() }),
-      check: (tx, { room, hour }) =>
-        tx.booking.index('bySlot').get(room, hour).none(),
       apply: (tx, { id, room, hour, title }) =>
-        tx.booking.put({ id, room, hour, title }),
+        tx.booking.insert({ id, room, hour, title }),
       alternatives: ({ orElse = [], ...booking }) =>
         orElse.map((room) => ({ ...booking, room })),
-      merge: (_tx, { room }) => reject('room-taken', { room }),
     }),
   },
 });
