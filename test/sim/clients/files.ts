@@ -181,7 +181,8 @@ export class Drawer {
     const updates = updatesIn(one.bundle);
     const last = updates.at(-1);
     if (last === undefined || updates.some((update) => this.#isMistakable(update, replica))) return;
-    const receipt = ownReceiptOf(last, (id) => replica.receipt(id)) ?? new CarriedUpdate(last, replica);
+    const carried = new CarriedUpdate(last, replica);
+    const receipt = ownReceiptOf(carried, (id) => replica.receipt(id)) ?? carried;
     // Register a listener, as an app does that waits for the commit.
     if (receipt.stage !== 'committed') receipt.onChange(() => undefined);
     taken.push({ space: one.space, updates, receipt });

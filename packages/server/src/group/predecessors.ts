@@ -17,13 +17,13 @@
  */
 import { refusalByPredecessors } from '@oxbow/sdk/model';
 import type { Standing } from '@oxbow/sdk/model';
-import { updateKey } from '@oxbow/sdk/protocol';
+import { isOfKey, updateKey } from '@oxbow/sdk/protocol';
 import type { Outcome, Predecessor, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { Inquiry, type AccessRule } from '../space/running/access-rule.js';
 import type { Intake, SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/ledger/author.js';
 import { transactionLimits } from '../transactions/limits.js';
-import type { OrderMessage } from '../transactions/message.js';
+import type { OrderMessage, Said } from '../transactions/message.js';
 import type { GroupContext } from './parts/config.js';
 import type { Wait } from './group-transactions.js';
 import { PeerPatience } from './peer-patience.js';
@@ -51,7 +51,7 @@ type Readers = OrderMessage['readers'];
 
 /** What this leader knows of a predecessor. */
 type Found =
-  | { readonly kind: 'settled'; readonly standing: Standing; readonly isUnchosen: boolean }
+  | ({ readonly kind: 'settled'; readonly isUnchosen: boolean } & Answer)
   /** It has not arrived, or the author may not learn whether it has. */
   | { readonly kind: 'absent' }
   /** This space must be read from the store first. */
@@ -72,6 +72,7 @@ interface Question {
 }
 /** A predecessor in another group. */
 type Remote = Predecessor & { readonly readers: Readers };
+type Answer = Pick<Said<'settled'>, 'standing' | 'provedAt'>;
 /** `dueMs`: when to ask again. */
 type Asked = Question & { dueMs: number };
 /** `csn`: the predecessor is among the commits up to this one. */
@@ -90,7 +91,7 @@ export class Predecessors {
   readonly #opener: SpaceOpener;
   readonly #rule: AccessRule | undefined;
   readonly #asked = new Map<string, Asked>();
-  readonly #answers = new Map<string, Standing>();
+  readonly #answers = new Map<string, Answer>();
   /** When each question that has no answer was first asked. */
   readonly #firstAsked = new Map<string, number>();
   /** Questions of other groups. */
@@ -126,6 +127,8 @@ export class Predecessors {
       if (found.kind === 'unread') missing.add(found.space);
       else if (found.kind === 'settled') {
         standings.set(one, found.standing);
+        // A copy of the peer's device may have used the number, and the update may still come.
+        isEarly ||= one.ofPeer === 'used' && !isAbout(found, one);
         isAfterUnchosen ||= found.isUnchosen;
         if (mayGiveUp) this.#patience.noteFound(home, update, one);
       } else if (mayGiveUp && this.#patience.givesUp(home, update, one)) {
@@ -154,23 +157,24 @@ export class Predecessors {
     const { space } = one;
     if (readers === 'refused') return ABSENT;
     if (!this.#hasSpace(space)) {
-      const standing = this.#answers.get(keyOf(space, one, readers));
-      if (standing === undefined) return { kind: 'elsewhere', readers };
-      return { kind: 'settled', standing, isUnchosen: false };
+      const answer = this.#answers.get(keyOf(space, one, readers));
+      if (answer === undefined) return { kind: 'elsewhere', readers };
+      return { ...answer, kind: 'settled', isUnchosen: false };
     }
     const mayRead = this.#mayRead(space, readers);
     if (mayRead === false) return ABSENT;
     if (mayRead !== true) return { kind: 'unread', space: mayRead };
     const actor = this.#spaces.actor(space);
     if (actor === undefined) return { kind: 'unread', space };
-    const standing = actor.standingOf(one);
-    if (standing === undefined) return ABSENT;
-    return { kind: 'settled', standing, isUnchosen: actor.entriesInFlight > 0 };
+    const answer = answerOf(actor, one, one.at);
+    if (answer === undefined) return ABSENT;
+    return { ...answer, kind: 'settled', isUnchosen: actor.entriesInFlight > 0 };
   }
 
   /** For a predecessor that the sender has given up. Nobody waits for another group's answer. */
   #hasComeAfterAll(one: Predecessor, readers: Readers | 'refused'): boolean {
-    return this.#hasSpace(one.space) && this.#lookFor(one, readers).kind === 'settled';
+    const found = this.#hasSpace(one.space) ? this.#lookFor(one, readers) : ABSENT;
+    return found.kind === 'settled' && isAbout(found, one);
   }
 
   /** The users whom the app's `access` must let read the space. Undefined: the token does. */
@@ -245,7 +249,7 @@ export class Predecessors {
     if (message.kind === 'settled') {
       if (!this.#asked.delete(keyOf(space, id, readers))) return;
       this.#firstAsked.delete(keyOf(space, id, readers));
-      return keep(this.#answers, keyOf(space, id, readers), message.standing);
+      return keep(this.#answers, keyOf(space, id, readers), message);
     }
     if (!this.#hasSpace(space)) return;
     const { at, home } = message;
@@ -274,11 +278,11 @@ export class Predecessors {
     if (typeof mayRead === 'string') this.#opener.open(mayRead);
     if (mayRead !== true) return false;
     const actor = this.#spaces.actor(space);
-    const standing = actor?.standingOf({ ...id, at });
-    if (actor === undefined || standing === undefined) return false;
+    const found = answerOf(actor, id, at);
+    if (actor === undefined || found === undefined) return false;
     if (heard.csn?.of !== actor) heard.csn = { of: actor, reached: actor.nextCsn - 1 };
     const isChosen = actor.chosenSeq(id.replica) >= id.seq || actor.chosenCsn >= heard.csn.reached;
-    const answer = { kind: 'settled', space, id, standing, ...(readers && { readers }) } as const;
+    const answer = { kind: 'settled', space, id, ...found, ...(readers && { readers }) } as const;
     if (isChosen) this.#node.outputs.sayToSpace(home, answer);
     return isChosen;
   }
@@ -298,6 +302,19 @@ export class Predecessors {
     this.#opener.forget();
   }
 }
+
+/** Undefined if no update with this id has run. Only the updates of peers need a proof. */
+function answerOf(
+  actor: SpaceActor | undefined, { replica, seq }: UpdateId, at: number | undefined,
+): Answer | undefined {
+  const standing = actor?.standingOf({ replica, seq, at });
+  if (actor === undefined || standing === undefined) return undefined;
+  if (at === undefined || !isOfKey(replica)) return { standing };
+  return { standing, provedAt: actor.proves({ replica, seq, at }) ? at : null };
+}
+
+const isAbout = ({ provedAt }: Answer, { at }: Predecessor): boolean =>
+  provedAt === undefined || provedAt === at;
 
 const keyOf = (space: SpaceId, id: UpdateId, readers: Readers): string =>
   `${space} ${updateKey(id)} ${JSON.stringify(readers ?? [])}`;

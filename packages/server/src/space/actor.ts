@@ -13,8 +13,8 @@ import {
 } from '@oxbow/sdk/protocol';
 import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update, UpdateId,
-  VersionVector,
+  CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SeenUpdate, SpaceId,
+  Update, UpdateId, VersionVector,
 } from '@oxbow/sdk/protocol';
 import type { Made, Rejection, Visit } from '../transactions/message.js';
 import {
@@ -246,7 +246,7 @@ export class SpaceActor {
     });
     this.#review = new Review({
       space, app: config.app, rows: this.#tables, recovered: this.recovered, peers: this.peers,
-      history, nextCsn: () => this.nextCsn,
+      history, nextCsn: () => this.nextCsn, repeats: this.#repeats,
     });
     this.#isMirrored = entries.slice(-keptEntriesMax).filter(isDecoded).some(isMirrored);
     const isOnlyMirrored = this.#isMirrored && ledger.size === 1;
@@ -923,6 +923,11 @@ export class SpaceActor {
     if (!this.#repeats.has(id, id.at)) return undefined;
     const standing = this.#refusals.standingOf(id);
     return standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
+  }
+
+  /** See `Repeats.proves`. */
+  proves(seen: SeenUpdate): boolean {
+    return this.#repeats.proves(seen);
   }
 }
 

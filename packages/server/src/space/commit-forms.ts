@@ -84,9 +84,9 @@ export function toldOf(
   update: Update, app: AppDefinition, { isUnentitled }: Decision<unknown>,
 ): Update {
   const { name, args, context } = update;
-  const { csn, vector, aheadMs, spaces, dates, awaited, lost, isUnsure, was } = context;
+  const { csn, vector, aheadMs, spaces, dates, awaited, seen, lost, isUnsure, was } = context;
   const isPlain = (aheadMs ?? spaces ?? dates ?? awaited ?? lost ?? isUnsure ?? was) === undefined
-    && (context.isExpendable ?? context.sawFailedRow) === undefined;
+    && (seen ?? context.isExpendable ?? context.sawFailedRow) === undefined;
   const mutation = app.definitions.get(name);
   const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
   if (hasArgs && isPlain) return update;

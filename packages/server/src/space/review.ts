@@ -8,13 +8,14 @@ import {
   hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommittedIn, type Remark,
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
-import { calledAt, invariant, isRecoveringHistory } from '@oxbow/sdk/protocol';
+import { calledAt, invariant, isOfKey, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { Author } from './ledger/author.js';
 import { begunMs } from './ledger/history-ids.js';
 import type { RecoveredRow } from './ledger/recovered.js';
+import type { Repeats } from './ledger/repeats.js';
 import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
 import type { AwaitedPeers } from './shown/awaited-peers.js';
@@ -27,6 +28,7 @@ interface ReviewParts {
   readonly rows: Reader;
   readonly recovered: RecoveredRow | undefined;
   readonly peers: AwaitedPeers;
+  readonly repeats: Pick<Repeats, 'proves'>;
   readonly nextCsn: () => number;
 }
 
@@ -38,6 +40,16 @@ interface Use {
   readonly seen?: readonly Position[];
   readonly reads?: ReadSet | undefined;
 }
+
+/** What an update may run without, apart from what its context names by number. */
+interface Lack {
+  /** See `Author.isEarly`. */
+  readonly isEarly: boolean;
+  /** The updates that its author had seen, unless they have provably run. */
+  readonly unproved: readonly Position[];
+}
+
+const NONE: readonly Position[] = [];
 
 export class Review {
   readonly #parts: ReviewParts;
@@ -54,10 +66,35 @@ export class Review {
   of<N extends Named>(
     update: Update, { isEarly = false }: Author, given: Decision<N>, now: number,
   ): Decision<N> {
+    const { id, formerly, context: { seen } } = update;
+    if ((seen ?? formerly) === undefined && !isOfKey(id.replica)) {
+      return this.#compared(update, { isEarly, unproved: NONE }, given, now);
+    }
+    // A copy of a device may have used the number of an update that the author had seen. Then
+    // nobody waits for that update, although it can still come.
+    const named = (seen ?? []).filter((one) => !this.#parts.repeats.proves(one))
+      .map(({ replica, seq }): Position => [replica, seq]);
+    const unproved = furthest([...this.#inherited(update), ...named]);
+    const decision = this.#compared(update, { isEarly, unproved }, given, now);
+    const isNews = (formerly ? unproved : named).length > 0;
+    if (!isNews || !isOfKey(id.replica) || given.isUnentitled === true) return decision;
+    const csn = this.#parts.nextCsn();
+    return adding(decision, this.#overtaken.bequeathing(id.replica, unproved, csn, now));
+  }
+
+  /** The context of a reissued update is newer than what its author knew. */
+  #inherited({ id, formerly, context: { csn } }: Update): Position[] {
+    return (formerly ? [id, formerly] : [id]).filter(({ replica }) => isOfKey(replica))
+      .flatMap(({ replica }) => this.#overtaken.inherited(replica, formerly ? 0 : csn));
+  }
+
+  #compared<N extends Named>(
+    update: Update, lack: Lack, given: Decision<N>, now: number,
+  ): Decision<N> {
     // Without `steps` no mutation has run, for example because the update is a repeat.
     if (given.steps === undefined) return this.#ofNotRun(update, given);
-    if (isEarly || this.#mayBeOutOfPlace(update)) {
-      return this.#ofOutOfPlace(update, isEarly, given, now);
+    if (lack.isEarly || lack.unproved.length > 0 || this.#mayBeOutOfPlace(update)) {
+      return this.#ofOutOfPlace(update, lack, given, now);
     }
     const isNewWork = this.#newWork !== undefined && !this.#isText(update);
     return isNewWork ? adding(given, this.#recording(given.effects, {}, now)) : given;
@@ -80,13 +117,13 @@ export class Review {
 
   /** Records what the update skips, and rejects it or adds a remark if it comes too late itself. */
   #ofOutOfPlace<N extends Named>(
-    update: Update, isEarly: boolean, given: Decision<N>, now: number,
+    update: Update, { isEarly, unproved }: Lack, given: Decision<N>, now: number,
   ): Decision<N> {
     invariant(given.steps !== undefined, 'the mutation has run');
     const { awaited, lost, was } = update.context;
     const { peers, nextCsn, space } = this.#parts;
     const places = this.#placesOf(update);
-    const missing = [...new Map([...peers.missing(lost), ...peers.missing(awaited)])];
+    const missing = furthest([...peers.missing(lost), ...peers.missing(awaited), ...unproved]);
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);
     // The edits of a text name their characters, so their order never matters to a reader.
     if (given.outcome.kind === 'rejected' || this.#isText(update)) return adding(given, skipping);
@@ -279,6 +316,10 @@ function joined(effects: readonly Effect[], rows: readonly Effect[]): readonly E
     row !== null || !effects.some((one) => one.key === key && one.table === table);
   return rows.length === 0 ? effects : [...effects, ...rows.filter(isNew)];
 }
+
+/** The highest position of each source. */
+const furthest = (all: readonly Position[]): Position[] =>
+  [...new Map([...all].sort(([, a], [, b]) => a - b))];
 
 const placesIn = (lost: Made['lost']): Position[] =>
   (lost?.after === undefined || lost.csn === 0 ? []

@@ -176,7 +176,8 @@ export type OrderMessage = {
 } & (
   /** `at`: see `Predecessor.at`. Older nodes neither send nor read it. */
   | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
-  | { readonly kind: 'settled'; readonly standing: Standing }
+  /** `provedAt`: the `at` of the question if that very update has run, or else null. */
+  | { readonly kind: 'settled'; readonly standing: Standing; readonly provedAt?: number | null }
 );
 
 /** May the lost update `id` of `home` return, as far as `space` goes (recovery/replay-order.ts)? */

@@ -10,7 +10,7 @@ import type {
   CommitEntry, Mark, ReplicaId, Update, UpdateId, Value,
 } from '../../protocol/index.js';
 import { isEntryOf } from '../../replica/log/recent-log.js';
-import type { LogEntry } from '../../replica/log/log.js';
+import { isSameWish, type LogEntry } from '../../replica/log/log.js';
 import type { FinalOutcome, Receipt as Held, Stage } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { SpaceState } from '../../replica/space/state.js';
@@ -88,12 +88,14 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     this.#isFinal = settled !== undefined;
   }
 
-  /**
-   * True if this is the same call of a mutation. Another update may have the same first id, because
-   * copies of a profile give the same ids to different updates.
-   */
-  #isSame({ name, at }: Pick<Update, 'name' | 'at'>): boolean {
-    return name === this.name && at === this.at;
+  /** The id that the update has here, as a pending one, in a commit or as a conflict. */
+  get presentId(): UpdateId | undefined {
+    const found = this.held?.update.id ?? this.settledId;
+    if (found !== undefined) return found;
+    const { id, formerly = id, name, at } = this.#update;
+    const { conflicts, ids } = this.#replica.insides.state;
+    return [id, ids.reissued.get(updateKey(formerly))].map((one) => one && conflicts.get(one))
+      .find((conflict) => conflict?.name === name && conflict.askedAt === at)?.id;
   }
 
   /**
@@ -104,9 +106,9 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     const { id, formerly = id } = this.#update;
     const { state } = this.#replica.insides;
     const held = state.held(id);
-    if (held !== undefined && this.#isSame(held.update)) return held;
+    if (held !== undefined && isSameUpdate(held.update, this.#update)) return held;
     return state.layers.log.withFirstId(formerly)
-      .find(({ own, update }) => own && this.#isSame(update));
+      .find(({ own, update }) => own && isSameUpdate(update, this.#update));
   }
 
   /** The id under which the update was settled, as long as its commit is kept. */
@@ -126,7 +128,7 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
   #commitAmong(bearers: readonly CommitEntry[]): CommitEntry | undefined {
     return bearers.findLast((one) => (isSameId(one.id, this.id)
       ? isEntryOf(one, this.#update, this.#replica.insides.state.user)
-      : one.body && this.#isSame(one.body)));
+      : one.body && isSameUpdate({ ...one.body, id: one.id }, this.#update)));
   }
 
   #settledAs(): FinalOutcome | undefined {
@@ -135,13 +137,15 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     const bearers = this.#bearers;
     const entry = this.#commitAmong(bearers);
     if (entry !== undefined) return entry.outcome;
+    // A commit that only had this id first may be a copy's, so it can't say who used the number.
+    const isUsedByAnother = bearers.some((one) => isSameId(one.id, id))
+      || isForgotten(this.#update, state);
+    if (id.seq <= state.settledSeq(id.replica) && !isUsedByAnother) return UNKNOWN;
     if (bearers.length > 0) return undefined;
     // Our own updates up to this sequence number were given new ids when we got another replica id.
     if (id.seq <= (state.ids.anew[id.replica] ?? 0)) return UNKNOWN;
     const { replica, seq } = state.ids.reissued.get(updateKey(formerly)) ?? this.#heldAs;
-    if (replica !== id.replica && seq <= state.settledSeq(replica)) return UNKNOWN;
-    if (id.seq > state.settledSeq(id.replica) || isForgotten(this.#update, state)) return undefined;
-    return UNKNOWN;
+    return replica !== id.replica && seq <= state.settledSeq(replica) ? UNKNOWN : undefined;
   }
 }
 
@@ -165,6 +169,15 @@ function keptById(state: Pick<SpaceState<AppDefinition>, 'kept' | 'history' | 'c
 }
 
 const isSameId = (a: UpdateId, b: UpdateId): boolean => a.seq === b.seq && a.replica === b.replica;
+
+type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'at'>;
+
+/**
+ * Copies of a profile give one id to different updates, and the calls of a loop share their name
+ * and time. So only all three together identify an update.
+ */
+const isSameUpdate = (a: Call, b: Call): boolean =>
+  isSameId(a.formerly ?? a.id, b.formerly ?? b.id) && isSameWish(a, b);
 
 /**
  * Whether the author has since used this update's number, or an earlier one, for another update.

@@ -145,9 +145,10 @@ async function importSpace<A extends AppDefinition>(
       refusal: () => space.health.stalled, onChange: (fn) => space.health.subscribe(fn),
     }),
   };
-  return [...all.values()].map((update) =>
-    ownReceiptOf(update, (id) => space.receipt(id))
-      ?? new Receipt(new CarriedUpdate(update, replica), parts));
+  return [...all.values()].map((update) => {
+    const carried = new CarriedUpdate(update, replica);
+    return ownReceiptOf(carried, (id) => space.receipt(id)) ?? new Receipt(carried, parts);
+  });
 }
 
 const PASSABLE: ReadonlySet<string> = new Set(['bad-bundle', 'bundle-gap', 'peer-failed', 'keys-unavailable']);

@@ -3,11 +3,13 @@ import {
   defineApp, mutation, reject, table, unchecked, type AppDefinition,
 } from '../../model/index.js';
 import { encodeUpdate, type SpaceId, type Update } from '../../protocol/index.js';
+import { updatesIn } from '../../protocol/exchange/bundle.js';
 import { ownPendingMax } from '../../protocol/data/limits.js';
-import { foreign, OneSpace } from '../../replica/testing/one-space.js';
+import { committed, foreign, OneSpace } from '../../replica/testing/one-space.js';
 import { Primary } from '../../replica/testing/primary.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
-import { takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
+import { CarriedUpdate } from './carried-update.js';
+import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 
 // reason: test data may use any text as an id.
 const ROOM = 'room' as SpaceId;
@@ -190,5 +192,61 @@ describe('after a crash, when a file has updates that their author has lost', ()
     expect(shown(ann)).toEqual(['first', 'later', 'third', 'payment']);
     const [order, payment] = ann.space.tentative.slice(-2);
     expect(payment?.needs?.seqs).toEqual({ ann: [order?.id.seq] });
+  });
+});
+
+describe('an id that a set-back device has used twice', () => {
+  /** Three calls of one loop, which have the same name and time. */
+  function fileOfBurst(replica: string) {
+    const original = new OneSpace(shelfApp, replica);
+    for (const id of ['red', 'green', 'blue']) original.space.mutate('put', item(id), 100);
+    return fileOf(original);
+  }
+
+  test('does not lead to the receipt of a neighbour in the file', () => {
+    const file = fileOfBurst('me');
+    const restored = new OneSpace(shelfApp, 'me');
+    restored.mutate('put', item('hall'));
+
+    takeUnsynced(file, restored.space);
+
+    const receipts = updatesIn(file.bundle).map((update) =>
+      ownReceiptOf(new CarriedUpdate(update, restored.space), (id) => restored.space.receipt(id)));
+    expect(receipts.map((receipt) => receipt?.args)).toEqual(['red', 'green', 'blue'].map(item));
+  });
+
+  test('does not hide an update of the file behind a neighbour that has got this id', () => {
+    const file = fileOfBurst('me');
+    const restored = new OneSpace(shelfApp, 'me');
+    restored.mutate('put', item('hall'));
+    restored.space.adopt(updatesIn(file.bundle).slice(0, 1));
+
+    takeUnsynced(file, restored.space);
+
+    expect(restored.space.tentative.map(({ args }) => args)).toEqual(['hall', 'red', 'green', 'blue'].map(item));
+  });
+
+  test('is not sent again because of a commit that only had this id first', () => {
+    const exported = foreign(['laptop', 1, 1], ['put', item('once')]);
+    const server = new Primary(shelfApp, 'h');
+    server.receive([exported]);
+    server.commit(0);
+    const reader = new OneSpace(shelfApp);
+    reader.space.receiveBase(server.base());
+    const ofCopy = { ...foreign(['renamed', 1, 2], ['put', item('other')], 1), formerly: exported.id };
+    reader.commit(committed(2, ofCopy));
+
+    takeSigned({ taken: [], toAdopt: [encodeUpdate(exported)] }, reader.space);
+
+    expect(reader.space.tentative).toEqual([]);
+    expect(new CarriedUpdate(exported, reader.space).outcome).toEqual({ kind: 'unknown' });
+  });
+
+  test('is left to the server to judge, if the reader knows nothing of its replica', () => {
+    const reader = new OneSpace(shelfApp);
+
+    takeSigned({ taken: [], toAdopt: [encodeUpdate(foreign(['laptop', 1, 1], ['put', item('1')]))] }, reader.space);
+
+    expect(reader.space.tentative.map(({ context }) => context.isUnsure)).toEqual([true]);
   });
 });

@@ -7,7 +7,7 @@ import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {
-  decodeUpdate, OxbowError, profileOf, realHistory,
+  decodeUpdate, OxbowError, profileOf, realHistory, updateKey,
   type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { dated } from '../../replica/identity/reissue.js';
@@ -77,15 +77,15 @@ export function takeUnsynced<A extends AppDefinition>(
 }
 
 /**
- * The receipt of this update if it is one of ours: we wrote it, or it is sent as ours. Another own
- * update may have the same id if our disk went back in time, so the name and the time must match,
- * too.
+ * The receipt of this update if it is one of ours: we wrote it, or it is sent as ours. If our disk
+ * went back in time, its id may lead to another own update, which has given that id up.
  */
-export function ownReceiptOf<R extends Pick<Update, 'name' | 'at'>>(
-  { id, name, at }: Update, receiptBy: (id: UpdateId) => R | undefined,
+export function ownReceiptOf<A extends AppDefinition, R extends { readonly id: UpdateId }>(
+  { presentId }: CarriedUpdate<A>, receiptBy: (id: UpdateId) => R | undefined,
 ): R | undefined {
-  const own = receiptBy(id);
-  return own?.name === name && own.at === at ? own : undefined;
+  if (presentId === undefined) return undefined;
+  const own = receiptBy(presentId);
+  return own && updateKey(own.id) === updateKey(presentId) ? own : undefined;
 }
 
 /**

@@ -435,7 +435,7 @@ export const keystrokeWeight = 1 / 8;
 export const keystrokesKeptMs = 2 * 86_400_000;
 /** In how many other open spaces an own commit notes what it follows. */
 export const seenSpacesMax = 64;
-/** How many other replicas an update names in `Context.awaited`, and in `Context.lost`. */
+/** How many other replicas an update names in each of `Context.awaited`, `seen` and `lost`. */
 export const awaitedMax = 100;
 /** For how many recoveries an own commit remembers the place that they gave it. */
 export const laterPlacesMax = 4;

@@ -52,6 +52,12 @@ export interface Context {
    */
   readonly awaited?: VersionVector | undefined;
   /**
+   * Says which pending updates of other devices the author had seen, because `vector` and `awaited`
+   * have only their numbers, which a copy may use too. It also has those from a file. A signed
+   * update is named only in the first update that follows it. Commits leave it out.
+   */
+  readonly seen?: readonly SeenUpdate[] | undefined;
+  /**
    * The commits of other devices that the author had seen, and that a server has lost without a
    * recovery. Few of them come again, so nobody waits for them. Commits leave it out.
    */
@@ -70,6 +76,12 @@ export interface Context {
   readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
   readonly was?: FormerPlace | undefined;
+}
+
+/** The last of a replica's pending updates that somebody has seen, by its first id. */
+export interface SeenUpdate extends UpdateId {
+  /** Its `Update.at`. */
+  readonly at: number;
 }
 
 /** Names a lost commit by its update, for the cases in which its number is not enough. */

@@ -14,7 +14,7 @@ import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
 import type {
   CommitEntry, Context, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate,
-  Predecessor, Row, Update, UpdateBody,
+  Predecessor, Row, SeenUpdate, Update, UpdateBody,
 } from '../data/update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
 import { exactJson } from '../data/exact-json.js';
@@ -346,12 +346,20 @@ function readContext(value: unknown, at: number): Context {
   if (fields.spaces !== undefined) context.spaces = vector(fields.spaces, 'spaces', spaceId);
   if (fields.dates !== undefined) context.dates = vector(fields.dates, 'dates', spaceId);
   if (fields.awaited !== undefined) context.awaited = vector(fields.awaited, 'awaited');
+  if (fields.seen !== undefined) {
+    context.seen = list(fields.seen, 'seen', limits.awaitedMax, readSeen);
+  }
   if (fields.lost !== undefined) context.lost = vector(fields.lost, 'lost');
   if (fields.isUnsure === true) context.isUnsure = true;
   if (fields.sawFailedRow === true) context.sawFailedRow = true;
   if (fields.isExpendable === true) context.isExpendable = true;
   if (fields.was !== undefined) context.was = inField(fields.was, 'was', readFormerPlace);
   return context;
+}
+
+function readSeen(value: unknown): SeenUpdate {
+  const fields = fieldsOf(value, '');
+  return { ...idIn(fields), at: integer(fields.at, 'at', 0, limits.atMax) };
 }
 
 const readNumbers = (

@@ -4,7 +4,7 @@
  */
 import { updateKey, type Context, type Update } from '../../protocol/index.js';
 import type { Ledger } from '../log/ledger.js';
-import { LogEntry } from '../log/log.js';
+import { isSameWish, LogEntry } from '../log/log.js';
 import type { FinalOutcome, UpdateReceipt } from '../log/receipt.js';
 
 interface Progress {
@@ -37,7 +37,8 @@ export class PartedReceipts {
     const receipt = this.#byFirstId.get(key);
     if (receipt === undefined) return;
     this.#byFirstId.delete(key);
-    this.follow(receipt, entry);
+    // If another update has got the id, nothing will ever tell about that of the receipt.
+    this.follow(receipt, isSameWish(receipt, entry.update) ? entry : this.#unknown(receipt));
   }
 
   /** From now on the app's receipt shows that entry. */
@@ -60,11 +61,16 @@ export class PartedReceipts {
 
   /** Receipts whose updates the ledger shows as committed get the outcome `unknown`. */
   endCommitted(): void {
-    const { context, ledger } = this.#state;
-    for (const { id, name, args, at } of [...this.#byFirstId.values()]) {
-      if (id.seq > ledger.seqOf(id.replica)) continue;
-      this.settle({ id, lamport: 0, context, name, version: 1, args, at }, { kind: 'unknown' });
+    for (const receipt of [...this.#byFirstId.values()]) {
+      const { replica, seq } = receipt.id;
+      if (seq <= this.#state.ledger.seqOf(replica)) this.rejoin(this.#unknown(receipt));
     }
+  }
+
+  #unknown({ id, name, args, at }: UpdateReceipt): LogEntry {
+    const { context } = this.#state;
+    const update = { id, lamport: 0, context, name, version: 1, args, at };
+    return settledEntry(update, { kind: 'unknown' });
   }
 }
 

@@ -103,7 +103,7 @@ function pendingAgain(commit: CommitEntry, state: Issuer): LogEntry[] {
   const { needs, ...call } = body;
   // Its place says what it follows, here and in other spaces.
   const was = { ...body.context.was, outcome };
-  const context = { ...body.context, was, vector: {}, awaited: undefined };
+  const context = { ...body.context, was, vector: {}, awaited: undefined, seen: undefined };
   let update: Update = { ...call, id, lamport, context, order: { follows: [] } };
   for (const space of [state.space, ...Object.keys(parts ?? {})]) {
     update = dated(update, { space, at });
@@ -126,7 +126,9 @@ export function adopt(space: Space, updates: readonly Update[]): void {
   space.settler.change((batch) => {
     const earlier = layers.log.entries.filter(({ own, update }) => own && update.formerly);
     const newIds = new Map(earlier.map(({ firstId, update }) => [updateKey(firstId), update.id]));
-    const entries = updates.map((update) => new LogEntry(update, true, user));
+    // This replica may have missed the commit of such an update, however many others it has.
+    const entries = updates.map((update) =>
+      new LogEntry({ ...update, context: { ...update.context, isUnsure: true } }, true, user));
     batch.insert(reissued(space, entries, newIds));
   });
 }
@@ -206,14 +208,14 @@ const NEXT_MAX = 16;
 function contextAfter(
   old: Update, { context, space }: Issuer, rest: Rest | undefined, awaited: VersionVector = {},
 ): Context {
-  const { csn, aheadMs, spaces, dates, lost, was, sawFailedRow } = old.context;
+  const { csn, aheadMs, spaces, dates, seen, lost, was, sawFailedRow, isUnsure } = old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
-    ...context, awaited, ...(aheadMs !== undefined && { aheadMs }),
+    ...context, awaited, seen, ...(aheadMs !== undefined && { aheadMs }),
     ...(sawFailedRow && { sawFailedRow }),
     ...(known && { spaces: known }), ...(dates && { dates }), ...(lost && { lost }),
     // Nobody has watched for a commit under the first id since the last reissue.
-    ...(old.formerly && { isUnsure: true }),
+    ...((old.formerly ?? isUnsure) && { isUnsure: true }),
     ...(was && { was: { ...was, isLost: undefined, ...rest } }),
   };
 }

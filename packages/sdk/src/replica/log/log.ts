@@ -24,7 +24,8 @@ import { awaitedMax } from '../../protocol/data/limits.js';
 import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, updateKey } from '../../protocol/index.js';
 import type {
-  Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
+  Context, Effect, KeyText, Outcome, ReplicaId, SeenUpdate, SpaceId, Update, UpdateId,
+  VersionVector,
 } from '../../protocol/index.js';
 import { EntryList, isLeft } from './entry-list.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
@@ -184,8 +185,8 @@ class Held {
   signed = 0;
   /** The contexts of our updates have named updates up to this number. */
   named = 0;
-  /** The highest first id among these updates, for each replica id under which some were made. */
-  readonly firstIds = new Map<ReplicaId, number>();
+  /** The last of these updates by its first id, for each replica id under which some were made. */
+  readonly firstIds = new Map<ReplicaId, SeenUpdate>();
   /** The last results of `through`. */
   readonly #through = { saved: 0, shared: 0 };
 
@@ -221,7 +222,8 @@ class Held {
     const { seq } = entry.update.id;
     invariant(seq > this.last, explain('updates of a replica come in sequence'));
     this.entries.set(seq, entry);
-    if (!entry.own) this.firstIds.set(entry.firstId.replica, entry.firstId.seq);
+    const { firstId, update: { at } } = entry;
+    if (!entry.own) this.firstIds.set(firstId.replica, { ...firstId, at });
     this.last = seq;
   }
 
@@ -232,6 +234,7 @@ class Held {
     while (this.entries.size > 0 && !this.entries.has(this.last)) this.last -= 1;
     this.released = Math.min(this.released, this.last);
     this.signed = Math.min(this.signed, this.last);
+    this.named = Math.min(this.named, this.last);
     this.#through.saved = Math.min(this.#through.saved, this.last);
     this.#through.shared = Math.min(this.#through.shared, this.last);
   }
@@ -441,15 +444,20 @@ export class TentativeLog {
     return vector;
   }
 
-  /** See `Context.awaited`. Returns undefined if `seen` says the same. */
-  awaited(): VersionVector | undefined {
+  /** What a context says of other devices, without `awaited` if its vector says the same. */
+  ofOthers(): Pick<Context, 'awaited' | 'seen'> | undefined {
     if (this.size === this.#ownCount) return undefined;
     const unnamed = [...this.#held].filter(([, held]) =>
-      held.get(held.last)?.isAwaited === false && held.named < held.last);
-    const areInVector = unnamed.every(([replica, { signed, last, firstIds }]) =>
+      held.get(held.last)?.own === false && held.named < held.last);
+    if (unnamed.length === 0) return undefined;
+    const lastOf = (all: typeof unnamed): SeenUpdate[] =>
+      all.flatMap(([, { firstIds }]) => [...firstIds.values()]).slice(0, awaitedMax);
+    const seen = lastOf(unnamed);
+    const notBrought = unnamed.filter(([, held]) => held.get(held.last)?.isAwaited === false);
+    const areInVector = notBrought.every(([replica, { signed, last, firstIds }]) =>
       signed === last && firstIds.size === 1 && firstIds.has(replica));
-    if (areInVector) return undefined;
-    return highest(unnamed.flatMap(([, { firstIds }]) => [...firstIds]).slice(0, awaitedMax));
+    if (areInVector) return { seen };
+    return { awaited: highest(lastOf(notBrought).map(({ replica, seq }) => [replica, seq])), seen };
   }
 
   /** How many own updates only this replica has, and how many of those are not even on its disk. */

@@ -235,8 +235,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const isSame = last?.of.csn === csn && last.replica === replica
       && last.revision === revision && last.saves === saves;
     if (isSame) return last.of;
-    const [vector, awaited] = [log.seen(replica), log.awaited()];
-    const of = awaited === undefined ? { csn, vector } : { csn, vector, awaited };
+    const of = { csn, vector: log.seen(replica), ...log.ofOthers() };
     this.#context = { of, replica, revision, saves };
     return of;
   }

@@ -79,6 +79,11 @@ export class Reissued {
     return this.#settled.of(updateKey(first)).some((one) => at === undefined || one.at === at);
   }
 
+  /** Like `has`, for an update that is committed under its first id. */
+  hasOriginal(id: UpdateId, at: number): boolean {
+    return this.#originalsOf(id).some((one) => one.at === at);
+  }
+
   /** Returns true if another user has committed the update with this first id. */
   isAnothers(first: UpdateId, user: string | null): boolean {
     return this.#settled.of(updateKey(first)).some((one) => one.user !== user);

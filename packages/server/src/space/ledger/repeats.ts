@@ -5,7 +5,9 @@
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
 import { wasCommitted } from '@oxbow/sdk/internal';
-import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Outcome, ReplicaId, SeenUpdate, Update, UpdateId,
+} from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { FirstIds } from './first-ids.js';
 import type { Ledger } from './ledger.js';
@@ -59,6 +61,15 @@ export class Repeats {
   /** True if the update that had this id first is committed. `at` is its time, if that is known. */
   has(first: UpdateId, at?: number): boolean {
     return this.#isUsed(first) || this.#reissued.has(first, at);
+  }
+
+  /** True only if this very update is known to be committed, and not just one with its id. */
+  proves(seen: SeenUpdate): boolean {
+    const { replica, seq, at } = seen;
+    const last = this.#parts.ledger.newestOf(replica);
+    return (last?.seq === seq && last.madeAt === at)
+      || [seen, standInFor(seen)].some((first) => this.#reissued.has(first, at))
+      || this.#reissued.hasOriginal(seen, at);
   }
 
   /** True if the update with this first id is committed, or a later one of its replica. */

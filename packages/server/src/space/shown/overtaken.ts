@@ -10,7 +10,7 @@
  */
 import { isShownTable } from '@oxbow/sdk/internal';
 import { ALL, PRIMARY, type Reader, type ReadSet } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { limits, type Effect } from '@oxbow/sdk/protocol';
 import { remembered, remembering } from '@oxbow/sdk/several-spaces';
 import { shortHash } from '../ledger/call-keys.js';
 
@@ -34,6 +34,9 @@ type Skipped = {
 
 /** For each source, how far the updates that have read or written a row had seen it. */
 type Used = Partial<Record<'read' | 'written', Readonly<Record<string, number>>>>;
+
+/** The updates that a replica's commit `csn` has run without. */
+type Behind = { readonly csn: number; readonly missing: Readonly<Record<string, number>> };
 
 export class Overtaken {
   readonly #rows: Reader;
@@ -62,6 +65,22 @@ export class Overtaken {
       const { at = Math.trunc(now) } = this.skipped([source, 0]) ?? {};
       return { table: OVERTAKEN_TABLE, key: source, row: { through, csn, at } };
     });
+  }
+
+  /**
+   * A replica names a peer's update only once, so its later updates run without that one too. That
+   * ends when it knows the commit that has named it, and with it the fate of the peer's update.
+   */
+  inherited(replica: string, knownCsn: number): Position[] {
+    // reason: only `bequeathing` writes this row.
+    const row = remembered(this.#rows, behindId(replica)) as Behind | undefined;
+    return row === undefined || row.csn <= knownCsn ? [] : Object.entries(row.missing);
+  }
+
+  /** The rows for `inherited`, if the commit `csn` of `replica` lacks these updates. */
+  bequeathing(replica: string, missing: readonly Position[], csn: number, now: number): Effect[] {
+    const row: Behind = { csn, missing: Object.fromEntries(missing.slice(-limits.awaitedMax)) };
+    return [...remembering(this.#rows, behindId(replica), now, row)];
   }
 
   /** The rows that say what an update has used whose author had `seen` skipped sources that far. */
@@ -109,6 +128,8 @@ const covers = (seen: Used['read'], [source, number]: Position): boolean =>
 
 /** Names a row, a table or the whole space. It is a hash, because it outlasts an erasure. */
 const idOf = (...path: readonly string[]): string => `.used.${shortHash(JSON.stringify(path))}`;
+
+const behindId = (replica: string): string => `.used.behind.${replica}`;
 
 function usesOf(effects: readonly Effect[], reads: ReadSet | undefined): Map<string, keyof Used> {
   const written = effects.filter(isShownTable);

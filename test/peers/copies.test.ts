@@ -1,0 +1,136 @@
+/** A copy of a device reaches the server first, with the numbers of updates that others saw. */
+import { assert, describe, expect, it } from 'vitest';
+import { takeUnsynced, unsyncedIn } from '../../packages/sdk/src/features/export/rescued-space.js';
+import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
+import { World, type Member } from './world.js';
+
+function scene() {
+  const world = new World();
+  const join = (user: string, keysOf = user): Member => {
+    const member = world.member(user, undefined, 0, undefined, keysOf);
+    member.open('other');
+    member.online();
+    world.pass(1);
+    member.offline();
+    world.pass(3);
+    return member;
+  };
+  const write = (member: Member, name: string, args: unknown, home = 'team') => {
+    const receipt = member.open(home).mutate(name, args, world.server.now);
+    world.pass(1);
+    return receipt;
+  };
+  const comeBack = (...members: Member[]): void => {
+    for (const member of world.members) member.leavePeers();
+    for (const member of members) {
+      member.online();
+      world.pass(70);
+    }
+  };
+  const book = (member: Member, id: string, room: string) => write(member, 'book', { id, room, hour: 9 });
+  return { world, join, write, book, comeBack, ann: join('ann'), copy: join('ann') };
+}
+
+const conflictsOf = (member: Member) => member.open('team').conflicts()
+  .map(({ name, outcome, changed }) => `${name} ${outcome.kind === 'rejected' ? outcome.code : changed}`);
+
+const roomOf = (member: Member, id: string) =>
+  member.open('team').query((tx) => tx.booking.get(id)?.room, { view: 'committed' });
+
+const rowsIn = (world: World, table: string) => (world.server.store.stored(spaceOf('team'))?.entries ?? [])
+  .flatMap(({ effects }) => effects.filter((effect) => effect.table === table));
+
+describe('an update that a peer has seen, and whose number a copy has used', () => {
+  it.each([
+    { annsEarlier: 0, bobsEarlier: 0 },
+    { annsEarlier: 2, bobsEarlier: 0 },
+    { annsEarlier: 0, bobsEarlier: 2 },
+  ])('does not overwrite the edit of the peer, with other updates before them: %j', ({ annsEarlier, bobsEarlier }) => {
+    const { world, join, write, book, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    for (let i = 0; i < annsEarlier; i++) write(ann, 'add', { id: 'ann', by: 1 });
+    book(ann, 'party', 'red');
+    for (let i = 0; i < bobsEarlier; i++) book(bob, `bob ${i}`, `bob's ${i}`);
+    book(bob, 'party', 'blue');
+    book(copy, 'lunch', 'green');
+
+    comeBack(copy, bob, ann);
+
+    expect(roomOf(ann, 'party')).toBe('blue');
+    expect(conflictsOf(ann)).toEqual(['book too-late']);
+    expect(conflictsOf(bob)).toEqual([]);
+  });
+
+  it('is a conflict if it changes a row that the peer has read', () => {
+    const { world, join, write, book, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'add', { id: 'c', by: 1 });
+    write(bob, 'add', { id: 'c', by: 10 });
+    book(copy, 'lunch', 'green');
+
+    comeBack(copy, bob, ann);
+
+    expect(ann.total('committed')).toBe(11);
+    expect(conflictsOf(ann)).toEqual(['add order']);
+  });
+
+  it('is no conflict if the two share no row', () => {
+    const { world, join, write, book, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'add', { id: 'c', by: 1 });
+    write(bob, 'add', { id: 'another', by: 10 });
+    book(copy, 'lunch', 'green');
+
+    comeBack(copy, bob, ann);
+
+    expect(ann.total('committed')).toBe(1);
+    expect([ann, bob, copy].flatMap(conflictsOf)).toEqual([]);
+  });
+
+  it('gives the peer a conflict if that has used its row from another home', () => {
+    const { world, join, write, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'setMoney', { other: 1 }, 'other');
+    write(bob, 'setMoney', { other: 2 });
+    write(copy, 'add', { id: 'c', by: 1 }, 'other');
+
+    comeBack(copy, bob, ann);
+
+    expect(conflictsOf(bob)).toEqual(['setMoney order']);
+  });
+});
+
+it('an imported update whose number a copy has used does not overwrite what was made on top of it', () => {
+  const { join, book, comeBack, ann, copy } = scene();
+  const desktop = join('ann', 'desktop');
+  book(ann, 'party', 'red');
+  const file = unsyncedIn(spaceOf('team'), ann.open('team'));
+  assert(file);
+  takeUnsynced(file, desktop.open('team'));
+  book(desktop, 'party', 'blue');
+  book(copy, 'lunch', 'green');
+
+  comeBack(copy, desktop);
+
+  expect(roomOf(desktop, 'party')).toBe('blue');
+  expect(conflictsOf(desktop)).toEqual(['book too-late']);
+});
+
+it('without a copy, the server records nothing about the updates that peers have seen', () => {
+  const { world, join, write, comeBack, ann } = scene();
+  const bob = join('bob');
+  world.connect(ann, bob);
+  write(ann, 'add', { id: 'c', by: 1 });
+  bob.leavePeers();
+  write(bob, 'add', { id: 'c', by: 10 });
+  write(ann, 'add', { id: 'c', by: 100 });
+
+  comeBack(ann, bob);
+
+  expect(bob.total('committed')).toBe(111);
+  expect(rowsIn(world, '.overtaken')).toEqual([]);
+});
