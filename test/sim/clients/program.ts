@@ -4,7 +4,7 @@
  */
 import { Guard } from '@oxbow/sdk/guard';
 import { TRANSACT } from '@oxbow/sdk/model';
-import { limits, OxbowError, updateKey, type SpaceId, type UpdateId } from '@oxbow/sdk/protocol';
+import { limits, OxbowError, updateKey, type SpaceId, type UpdateId, type Update } from '@oxbow/sdk/protocol';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -715,6 +715,11 @@ export class SimProgram implements Viewer, Customer {
         replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
       const { sharing, restore } = this.#parts.setting.swarm;
       if ((sharing ?? restore) !== undefined && isRenamed && this.saved.delete(key)) continue;
+      // An import on another device or a lost store renames it in any world. A copy may use the
+      // same number for another update, so the call must match too.
+      const isIt = (call: Pick<Update, 'formerly' | 'name' | 'at'> | undefined): boolean =>
+        call?.formerly !== undefined && updateKey(call.formerly) === first && call.name === receipt?.name && call.at === receipt.at;
+      if ((replica.tentative.some(isIt) || truth.entries.some(({ body }) => isIt(body))) && this.saved.delete(key)) continue;
       // `checkRolledBack` checks updates that a restored server has forgotten.
       if (truth.everHeld(key)) continue;
       throw new Violation('no saved update is lost', `${key} is gone from ${this.name} after its restart`);
