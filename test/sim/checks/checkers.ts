@@ -478,7 +478,7 @@ export function checkJoined(
  */
 export function checkReceipt(truth: Truth, receipt: {
   readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
-  readonly outcome: { readonly kind: string };
+  readonly outcome: { readonly kind: string; readonly was?: { readonly kind: string } };
 }, { isFromBundle = false, hasPeers = false } = {}): void {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
@@ -489,6 +489,13 @@ export function checkReceipt(truth: Truth, receipt: {
   const entry = (truth.hasBranches ? entries.find(isOwn) : undefined) ?? entries[0];
   must(entry !== undefined, 'a receipt tells the truth', () => `${key} is in no log`);
   if (receipt.outcome.kind === 'unknown') return;
+  // A tab that was away may first hear of a commit after a restore has taken it back.
+  const { id, name, args, at, outcome: { was } } = receipt;
+  if (was !== undefined) {
+    const isLost = truth.histories.some((each) => each.get(key) === undefined);
+    must(isLost, 'a receipt tells the truth', () => `${key} is rolled back, but in every log`);
+    return checkReceipt(truth, { id, name, args, at, outcome: was }, { isFromBundle, hasPeers });
+  }
   if (entry !== undefined && isForDeleted(entry)) {
     // A peer may bring the commit first, and peers never get a private detail (private-details.ts).
     const isBare = OVER_SPACES.has(receipt.name) && !('detail' in receipt.outcome);
