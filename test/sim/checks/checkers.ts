@@ -526,10 +526,12 @@ export function checkReceipt(truth: Truth, receipt: {
  * There is an exception: two updates can have the same id. A replica cannot distinguish them if it
  * has received all rows instead of single commits.
  */
-export function checkCarried(truth: Truth | undefined, { client, updates, receipt, hasReadBundle }: {
+export function checkCarried(truth: Truth | undefined, { client, updates, receipt, hasReadBundle, hasPeers }: {
   readonly client: string;
   /** Another user's bundle has the commits without the details of rejections. */
   readonly hasReadBundle?: boolean;
+  /** So has a peer, if the update has used other spaces. */
+  readonly hasPeers?: boolean;
   readonly updates: readonly Update[];
   /** The receipt of the last update. */
   readonly receipt: { readonly stage: string; readonly outcome: { readonly kind: string } };
@@ -547,8 +549,9 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
+  const mayBeBare = hasReadBundle || (hasPeers && OVER_SPACES.has(last.name));
   const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []]
-    .flatMap(({ outcome }) => (hasReadBundle ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
+    .flatMap(({ outcome }) => (mayBeBare ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>
     `${updateKey(last.id)} at ${client}: ${outcomes.join()} / ${told}`);
 }

@@ -124,6 +124,7 @@ export class Drawer {
       for (const { space, updates, receipt } of all) {
         checkCarried(truths.get(space), {
           client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
+          hasPeers: this.#parts.nearby !== undefined,
         });
       }
     }
