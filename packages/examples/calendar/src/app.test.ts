@@ -182,6 +182,19 @@ describe('changing bookings', () => {
     expect(team.bookings()[0]).toMatchObject({ ...at(harbour, 10.5, 11.5), title: 'a' });
   });
 
+  it('stored bookings that overlap can be edited, moved apart and cancelled, but not overlap anew', () => {
+    const [row] = team.tables.rows('booking');
+    const [key, a] = row ?? ['', {}];
+    team.tables.apply(['c', 'd'].map((id) => ({ table: 'booking', key: key.replace('a', id), row: { ...a, id } })));
+    expect(team.bookings().map(({ id }) => id).sort()).toEqual(['a', 'b', 'c', 'd']);
+
+    expect(team.run('edit', { id: 'c', title: 'Review' })).toEqual({ kind: 'applied' });
+    expect(team.run('move', { id: 'c', ...at(harbour, 10.5, 11.5) })).toMatchObject({ code: 'room-taken' });
+    expect(team.run('move', { id: 'c', room: kiln })).toEqual({ kind: 'applied' });
+    expect(team.run('cancel', { id: 'd' })).toEqual({ kind: 'applied' });
+    expect(team.bookings().map(({ id }) => id).sort()).toEqual(['a', 'b', 'c']);
+  });
+
   it('a move can have alternatives, too', () => {
     const move = { id: 'a', ...at(harbour, 12, 13), orElse: [{ room: kiln }] };
     expect(team.run('move', move)).toEqual({ kind: 'alternative', index: 0 });

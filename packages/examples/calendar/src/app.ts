@@ -1,9 +1,9 @@
 /**
  * The app definition of the calendar, with all its mutations, which every browser and the server
  * load. It follows the meeting room example of Terry et al., SOSP'95 §2. Its promise: in the
- * committed view no room is ever booked twice. With a booking the user may name alternatives in
- * order, such as other times or rooms. If none of them fits, the booking is refused, and the answer
- * names the booking that stood in the way.
+ * committed view no room is ever booked twice, which a constraint enforces whichever mutation
+ * writes. With a booking the user may name alternatives in order, such as other times or rooms. If
+ * none of them fits, the booking is refused, and the answer names the booking that was in the way.
  *
  * The rooms and bookings of a team are in one space. Each person also has a personal calendar,
  * which is a space of its own (calendar-of.ts). A booking with invited people is a meeting, and is
@@ -17,7 +17,7 @@
  * Nothing here may touch a clock, the DOM or the network, because every replica must compute the
  * same result from the same data.
  */
-import { defineApp, mutation, reject, type CheckTx, type Tx } from '@oxbow/sdk';
+import { defineApp, mutation, reject, type CheckTx, type ReadTx, type Tx } from '@oxbow/sdk';
 import { deleteText, textMutation, textOf } from '@oxbow/sdk/text';
 import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
 import {
@@ -71,7 +71,9 @@ type Lookup = CheckTx<typeof tables>;
  * that moves and does not block itself. No booking is longer than LENGTH_MAX_MS, so we need not
  * look further back than that.
  */
-function firstOverlap(tx: Lookup, slot: Slot, self?: string): Readonly<Booking> | undefined {
+function firstOverlap(
+  tx: ReadTx<typeof tables>, slot: Slot, self?: string,
+): Readonly<Booking> | undefined {
   const { room, start, end } = slot;
   const near = tx.booking.index('byRoomStart').between([room, start - LENGTH_MAX_MS], [room, end]);
   for (const other of near) {
@@ -185,21 +187,22 @@ function comingIn(tx: Lookup, room: string, now: number): number {
   return near.all().filter(({ end }) => end > now).length;
 }
 
+function roomTaken({ id, title, room, start, end, by }: Booking) {
+  const detail: BlockedBy = { id, title, room, start, end, by };
+  return reject('room-taken', detail);
+}
+
 /**
  * Explains why neither the first choice nor any alternative fits. The reason is about the first
  * choice, because the user cares most about that one.
  */
 function refuse(tx: Lookup, slot: Slot & Meeting, self?: string) {
   if (!tx.room.has(slot.room)) return reject('room-unknown', { room: slot.room });
-  const by = firstOverlap(tx, slot, self);
-  if (by === undefined) {
-    const detail: Busy = { people: busyIn(tx, slot) };
-    if (detail.people.length > 0) return reject('people-busy', detail);
-    return reject('slot-refused', { room: slot.room });
-  }
-  const { id, title, room, start, end } = by;
-  const detail: BlockedBy = { id, title, room, start, end, by: by.by };
-  return reject('room-taken', detail);
+  const other = firstOverlap(tx, slot, self);
+  if (other !== undefined) return roomTaken(other);
+  const detail: Busy = { people: busyIn(tx, slot) };
+  if (detail.people.length > 0) return reject('people-busy', detail);
+  return reject('slot-refused', { room: slot.room });
 }
 
 const isAsLeft = <R extends object>(row: R | undefined, expected: Partial<R> = {}): boolean =>
@@ -266,7 +269,7 @@ const rejectWithReason = (tx: Lookup, booking: Slot & Meeting) =>
   refuseId(tx, booking.id) ?? refuse(tx, booking);
 
 function put(tx: Tx<typeof tables>, booking: Omit<Booking, 'createdAt'>): void {
-  tx.booking.put({ ...booking, createdAt: tx.now });
+  tx.booking.insert({ ...booking, createdAt: tx.now });
   engage(tx, booking);
   if (tx.cancelled.has(booking.id)) tx.cancelled.delete(booking.id);
   if (tx.formerAgenda.has(booking.id)) tx.formerAgenda.delete(booking.id);
@@ -346,6 +349,15 @@ export const calendar = defineApp({
   tables,
   access,
   presence: Looking,
+  constraints: {
+    // Bookings of one room don't overlap. Only a new place is judged, so bookings that an operator
+    // has imported on top of each other can still be edited, moved apart and cancelled.
+    booking: (tx, { before, after }) => {
+      if (after === undefined || (before !== undefined && isSameSlot(before, after))) return true;
+      const other = firstOverlap(tx, after, after.id);
+      return other === undefined || roomTaken(other);
+    },
+  },
   mutations: {
     /**
      * Adding a room that exists changes nothing. So if two browsers both add the starter rooms,
@@ -477,8 +489,7 @@ export const calendar = defineApp({
         if (was === undefined || !isWhereLeft(tx, a.id, a.expected)) return false;
         if (refuseUnseen(tx, was, a)) return false;
         const to = movedTo(was, a);
-        if (!namesAll(was, a) || !arePeopleFree(tx, to)) return false;
-        return isRoomFree(tx, to, a.id) || givingWay(tx, was, to, a.moveId) !== undefined;
+        return tx.room.has(to.room) && namesAll(was, a) && arePeopleFree(tx, to);
       },
       apply: (tx, { id, orElse: _, expected: __, people: ___, seen: ____, moveId, ...to }) => {
         const was = tx.booking.get(id);
