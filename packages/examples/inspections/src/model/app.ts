@@ -120,8 +120,8 @@ export const inspections = defineApp({
       }),
       check: (_tx, { site, due }, { space }) =>
         space === monthSpace(site, monthOf(due)) || reject('wrong-month'),
-      apply: (tx, { id = tx.id(), ...planned }) => (tx.inspection.has(id)
-        ? reject('exists') : tx.inspection.put({ ...planned, id, state: 'open', approval: null })),
+      apply: (tx, { id = tx.id(), ...planned }) =>
+        tx.inspection.insert({ ...planned, id, state: 'open', approval: null }),
     }),
     answer: mutation({
       version: 2,
@@ -146,8 +146,7 @@ export const inspections = defineApp({
         id: id.optional(), inspection: id, file: z.string().max(100), type: photoType,
       }),
       check: (tx, { inspection }) => tx.inspection.has(inspection) || reject('no-such-inspection'),
-      apply: (tx, { id = tx.id(), ...photo }) =>
-        (tx.photo.has(id) ? reject('exists') : tx.photo.put({ ...photo, id })),
+      apply: (tx, { id = tx.id(), ...photo }) => tx.photo.insert({ ...photo, id }),
     }),
     removePhoto: mutation({
       args: z.object({ id }),

@@ -11,8 +11,7 @@ export default defineApp({
   mutations: {
     add: mutation({
       args: z.object({ id: z.uuid(), title: z.string().max(200) }),
-      check: (tx, { id }) => !tx.todo.has(id),
-      apply: (tx, todo) => tx.todo.put({ ...todo, done: false, at: tx.now }),
+      apply: (tx, todo) => tx.todo.insert({ ...todo, done: false, at: tx.now }),
     }),
     tick: mutation({
       args: z.object({ id: z.string(), done: z.boolean() }),
