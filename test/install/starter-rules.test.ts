@@ -1,6 +1,8 @@
 /** The starter's mutations that its own tests leave out, to keep those short. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { memory, openReplica } from '@oxbow/sdk';
 import { openText, textOf } from '@oxbow/sdk/text';
+import app from '../../packages/create-oxbow/template/src/app.js';
 import { PEOPLE, startTeam } from '../../packages/create-oxbow/template/src/test-team.js';
 
 test('removing a job and undoing that offline keeps what a teammate did meanwhile', async () => {
@@ -44,6 +46,7 @@ test('no mutation changes a job that is done, and neither does an undo', async (
   const id = 'hall';
   const edited = bob.team.mutate.edit({ id, from: { title: id }, to: { title: 'Hall' } });
   bob.team.mutate.take({ id });
+  bob.team.mutate.attach({ id, attachment: { file: 'plan', name: 'Plan' } });
   await settle();
 
   bob.replica.goOffline();
@@ -51,10 +54,11 @@ test('no mutation changes a job that is done, and neither does an undo', async (
   text.splice(0, 0, 'For 40 people');
   const { mutate } = bob.team;
   const late = [
-    text.flush(), edited.undo(), mutate.giveBack({ id }), mutate.take({ id }), mutate.attach({ id }),
-    mutate.move({ id, before: 'cake' }), mutate.remove({ id }),
+    text.flush(), edited.undo(), mutate.giveBack({ id }), mutate.take({ id: 'cake' }), mutate.attach({ id }),
+    mutate.move({ id, before: 'cake' }), mutate.remove({ id }), mutate.restore({ id }),
   ];
   text.close();
+  ann.team.mutate.setDone({ id: 'cake', isDone: true });
   await ann.team.mutate.setDone({ id, isDone: true }).until('committed');
   const locked = ann.team.query((tx) => tx.job.get(id));
   bob.replica.goOnline();
@@ -62,6 +66,40 @@ test('no mutation changes a job that is done, and neither does an undo', async (
 
   expect(late.map((receipt) => receipt?.outcome)).toMatchObject(late.map(() => ({ code: 'locked' })));
   expect(bob.team.query((tx) => tx.job.get(id))).toEqual(locked);
+});
+
+test('a job can be moved even when that gives new ranks to jobs that are done', async () => {
+  const replica = await openReplica({ app, user: 'ann', storage: memory() });
+  onTestFinished(() => replica.close());
+  const team = await replica.open('team');
+  team.mutate.add({ id: 'last', title: 'Last' });
+
+  // Each job goes into the same gap, until its ranks are too long.
+  const firstRanks = [];
+  for (let count = 0; count < 250; count++) {
+    const id = `job-${count}`;
+    team.mutate.add({ id, title: id });
+    expect(team.mutate.move({ id, before: 'last' }).outcome).toEqual({ kind: 'applied' });
+    team.mutate.setDone({ id, isDone: true });
+    firstRanks.push({ id, rank: team.query((tx) => tx.job.get(id)?.rank) });
+  }
+
+  const renumbered = firstRanks.filter(({ id, rank }) => team.query((tx) => tx.job.get(id)?.rank) !== rank);
+  expect(renumbered).not.toEqual([]);
+});
+
+test('two people can mark the same job as done, and it can be reopened', async () => {
+  const { ann, bob, settle } = await startTeam();
+  ann.team.mutate.add({ id: 'hall', title: 'Book the hall' });
+  await settle();
+  for (const { team } of [ann, bob]) team.mutate.setDone({ id: 'hall', isDone: true });
+  await settle();
+  bob.team.mutate.setDone({ id: 'hall', isDone: false });
+  bob.team.mutate.take({ id: 'hall' });
+  await settle();
+
+  expect([...ann.team.conflicts, ...bob.team.conflicts]).toEqual([]);
+  expect(ann.team.query((tx) => tx.job.get('hall'))).toMatchObject({ isDone: false, owner: 'bob' });
 });
 
 test('editing a job and undoing that offline keeps the same edit by a teammate', async () => {

@@ -5,7 +5,7 @@
  */
 import { defineApp, mutation, reject, table, type ReadTx } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
-import { clashingFields } from '@oxbow/sdk/forms';
+import { clashingFields, editOf } from '@oxbow/sdk/forms';
 import { place } from '@oxbow/sdk/order';
 import { textMutation, textTable } from '@oxbow/sdk/text';
 import { z } from 'zod';
@@ -37,6 +37,7 @@ const tables = {
   description: textTable(),
 };
 
+type Job = z.infer<typeof Job>;
 type Tx = ReadTx<typeof tables>;
 
 function listedJob(tx: Tx, id: string) {
@@ -45,19 +46,28 @@ function listedJob(tx: Tx, id: string) {
   throw reject('removed', 'The job was removed.');
 }
 
-/** A rule: a job that is done is locked. Each mutation that changes a job asks this first. */
-function unlockedJob(tx: Tx, id: string) {
-  const job = listedJob(tx, id);
-  if (!job.isDone) return job;
-  throw reject('locked', `“${job.title}” is done, so reopen it first.`);
+const mustBeListed = (tx: Tx, id: string) => Boolean(listedJob(tx, id));
+
+function mustBeUnlocked(job: Job) {
+  return !job.isDone || reject('locked', `“${job.title}” is done, so reopen it first.`);
 }
 
-const mustBeUnlocked = (tx: Tx, id: string) => Boolean(unlockedJob(tx, id));
+function changedFields(before: Job, after: Partial<Job> = {}) {
+  return Object.keys({ ...editOf(before, after).to, ...editOf(after, before).to });
+}
 
 export default defineApp({
   ...base,
   version: 1,
   tables,
+  constraints: {
+    // A rule: a job that is done is locked, whichever mutation writes it. It can still be reopened,
+    // and get a new rank when `place` makes room for another job.
+    job: (_tx, { before, after }) =>
+      !before ||
+      changedFields(before, after).every((field) => field === 'isDone' || field === 'rank') ||
+      mustBeUnlocked(before),
+  },
   mutations: {
     ...base.mutations,
 
@@ -65,17 +75,16 @@ export default defineApp({
       // A mutation with a description can also be called over HTTP, as README.md shows.
       description: 'Adds a job to the end of the list. The caller chooses a new ID for it.',
       args: z.object({ id, title }),
-      check: (tx, { id }) => !tx.job.has(id),
       apply: (tx, job) => {
         const rank = place(tx.job, 'byRank', [], job);
-        tx.job.put({ ...job, owner: null, rank });
+        tx.job.insert({ ...job, owner: null, rank });
       },
     }),
 
     edit: mutation({
       args: z.object({ id, from: Fields.partial(), to: Fields.partial() }),
       check: (tx, edit) => {
-        const job = unlockedJob(tx, edit.id);
+        const job = listedJob(tx, edit.id);
         if (clashingFields(job, edit).length === 0) return true;
         return reject('changed', `“${job.title}” has changed in the meantime.`);
       },
@@ -88,7 +97,7 @@ export default defineApp({
 
     setDone: mutation({
       args: z.object({ id, isDone: z.boolean() }),
-      check: (tx, { id }) => Boolean(listedJob(tx, id)),
+      check: (tx, { id }) => mustBeListed(tx, id),
       apply: (tx, { id, isDone }) => tx.job.update(id, { isDone }),
     }),
 
@@ -96,7 +105,7 @@ export default defineApp({
       args: z.object({ id }),
       // A rule: a job has one owner. If two people take it offline, the first to sync keeps it.
       check: (tx, { id }) => {
-        const job = unlockedJob(tx, id);
+        const job = listedJob(tx, id);
         if (job.owner !== null) return reject('taken', `Somebody else took “${job.title}” first.`);
         return true;
       },
@@ -112,7 +121,7 @@ export default defineApp({
     giveBack: mutation({
       args: z.object({ id }),
       check: (tx, { id }) => {
-        const isMine = unlockedJob(tx, id).owner === tx.user;
+        const isMine = listedJob(tx, id).owner === tx.user;
         return isMine || reject('not-yours', 'The job is not yours.');
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: null }),
@@ -122,13 +131,11 @@ export default defineApp({
     // back the job as that device last saw it, and erase what teammates have changed since.
     remove: mutation({
       args: z.object({ id }),
-      check: (tx, { id }) => mustBeUnlocked(tx, id),
+      check: (tx, { id }) => mustBeListed(tx, id),
       apply: (tx, { id }) => tx.job.update(id, { isRemoved: true }),
       inverse: ({ id }) => ({ name: 'restore', args: { id } }),
     }),
 
-    // A removed job can't be done. If your lock can cover a removed row, check
-    // it here too.
     restore: mutation({
       args: z.object({ id }),
       check: (tx, { id }) => tx.job.has(id),
@@ -138,19 +145,20 @@ export default defineApp({
     // A move names a neighbour rather than a position, so it still works after others move jobs.
     move: mutation({
       args: z.object({ id, before: id }),
-      check: (tx, { id }) => mustBeUnlocked(tx, id),
+      check: (tx, { id }) => mustBeUnlocked(listedJob(tx, id)),
       apply: (tx, move) => tx.job.update(move.id, { rank: place(tx.job, 'byRank', [], move) }),
     }),
 
     // Details.tsx uses the last two mutations.
     describe: textMutation<typeof tables>()({
       table: 'description',
-      allow: mustBeUnlocked,
+      // The text is in a table of its own, which the constraint doesn't see.
+      allow: (tx, id) => mustBeUnlocked(listedJob(tx, id)),
     }),
 
     attach: mutation({
       args: z.object({ id, attachment }),
-      check: (tx, { id }) => mustBeUnlocked(tx, id),
+      check: (tx, { id }) => mustBeListed(tx, id),
       apply: (tx, { id, attachment }) => tx.job.update(id, { attachment }),
     }),
   },
