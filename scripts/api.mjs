@@ -39,7 +39,7 @@ function snapshot(folder) {
     for (const symbol of symbols.keys()) if (!homes.has(symbol)) homes.set(symbol, paths[i]);
   });
   const texts = new Map(entries.map(([path], i) => [
-    `${{ '.': 'index', './text/react': 'text-react', './queries/react': 'queries-react' }[path] ?? basename(path)}.txt`,
+    `${{ '.': 'index', './text/react': 'text-react', './queries/react': 'queries-react', './forms/react': 'forms-react' }[path] ?? basename(path)}.txt`,
     apiOf({ checker, path: paths[i], exported: exported[i], homes, folder }),
   ]));
   return compared(join(folder, 'api'), texts);

@@ -42,6 +42,7 @@ const CASES = [
   ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page')],
   ['watch', from('*', '/watch')],
   ['ranked search', from('*', '/search')],
+  ['forms, with their hooks for React', from('{ defineForm }', '/forms') + from('*', '/forms/react')],
   ['order', from('*', '/order')],
   ['spaces for offline use, with what openReplica loads anyway', from('*', '/offline')],
   ['named queries, with what openReplica loads anyway', from('*', '/queries')],

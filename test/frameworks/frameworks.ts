@@ -6,6 +6,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Across, Client, ConflictOf, ReadTx, Receipt, Replica, Space, SpaceHealth, UnfinishedSpace, ViewOptions } from '@oxbow/sdk';
 import type { Files } from '@oxbow/sdk/files';
+import type { Draft, Form, RefusalOptions, Refusals } from '@oxbow/sdk/forms';
+import { useDraft, useRefusals } from '@oxbow/sdk/forms/react';
+import type { AppDefinition } from '@oxbow/sdk/model';
 import type { QueryState } from '@oxbow/sdk/queries';
 import { useQuery } from '@oxbow/sdk/queries/react';
 import * as forReact from '@oxbow/sdk/react';
@@ -38,6 +41,8 @@ export interface Hooks {
   useUndo(stack: Maybe<UndoStack>): Get<forReact.UndoState>;
   useRight(space: Maybe<Space<Todos>>): Maybe<string>;
   useUnfinished(replica: Maybe<Replica<Todos>>): Get<readonly UnfinishedSpace[]>;
+  useDraft<A extends AppDefinition, Row, Values>(space: Maybe<Space<A>>, form: Form<A, Row, Values>, id: Get<string>): Maybe<Draft<Row, Values>>;
+  useRefusals<A extends AppDefinition>(replica: Maybe<Replica<A>>, space: Maybe<Space<A>>, options: RefusalOptions): Get<Refusals>;
 }
 
 export type Mount = <P>(
@@ -60,6 +65,8 @@ const reactHooks: Hooks = {
   useUndo: (stack) => fixed(forReact.useUndo(stack())),
   useRight: (space) => fixed(forReact.useRight(space())),
   useUnfinished: (replica) => fixed(forReact.useUnfinished(replica())),
+  useDraft: (space, form, id) => fixed(useDraft(space(), form, id())),
+  useRefusals: (replica, space, options) => fixed(useRefusals(replica(), space(), options)),
 };
 
 const inReact: Mount = (target, setUp, first, failed) => {

@@ -9,6 +9,8 @@
 import type { Withdrawal } from '../host/withdrawal.js';
 import { sameValue } from '../model/index.js';
 
+export { unlessClosed } from '../api/unless-closed.js';
+
 export interface Store<T> {
   readonly get: () => T;
   readonly subscribe: (fn: () => void) => () => void;
@@ -40,21 +42,6 @@ export function untilWithdrawn<T>(
       return () => stops.forEach((stop) => stop());
     },
   };
-}
-
-const CLOSED = /^(space-not-open|(live|replica)-closed)$/;
-
-/**
- * A space may be closed a moment before the components that use it are removed. An error in one of
- * their renders would remove the whole page. So `use` is replaced by `instead` then.
- */
-export function unlessClosed<T>(use: () => T, instead: () => T, codes = CLOSED): T {
-  try {
-    return use();
-  } catch (error) {
-    if (!codes.test(Object(error).code)) throw error;
-    return instead();
-  }
 }
 
 export const NEVER = (): (() => void) => () => undefined;

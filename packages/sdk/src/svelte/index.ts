@@ -5,6 +5,7 @@ import type { ReplicaHealth } from '../api/health.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Replica } from '../api/replica.js';
 import type { PendingUpdate, Space } from '../api/space.js';
+import { draftSignal, refusalsSignal } from '../bindings/form-signals.js';
 import type { HealthState, Watched } from '../bindings/health-store.js';
 import { unfinishedStore } from '../bindings/list-store.js';
 import type { Queried } from '../bindings/live-store.js';
@@ -18,6 +19,9 @@ import {
   receiptStore, undoStore, type PresenceState, type ReceiptState, type ShownFile, type UndoState,
 } from '../bindings/state-stores.js';
 import type { Client } from '../client.js';
+import type { Form } from '../features/forms/define-form.js';
+import type { Draft } from '../features/forms/draft.js';
+import type { RefusalOptions, Refusals } from '../features/forms/refusals.js';
 import type { QueryState } from '../features/queries/machine/live-query.js';
 import type { WithQueryArgs } from '../features/queries/query-call.js';
 import type { UndoStack } from '../features/undo/undo-stack.js';
@@ -294,6 +298,39 @@ export function useUnfinished<A extends AppDefinition>(
   replica: MaybeReactive<Replica<A> | undefined>,
 ): Reactive<readonly UnfinishedSpace[]> {
   return reactive(storeSignal(signals(), getter(replica), unfinishedStore<A>));
+}
+
+/**
+ * Returns the state of a form for the row with this ID, which is undefined without a
+ * space. The typing lasts until the space or the ID changes. `initial` has the values to show while
+ * there is no row. Change a field with `set`, because writing to `values` saves nothing.
+ *
+ * @example
+ * ```ts
+ * const draft = useDraft(team, jobForm, () => id);
+ * ```
+ */
+export function useDraft<A extends AppDefinition, Row, Values>(
+  space: MaybeReactive<Space<A> | undefined>, form: Form<A, Row, Values>,
+  id: MaybeReactive<string>, initial?: NoInfer<Partial<Values>>,
+): Reactive<Draft<Row, Values> | undefined> {
+  return reactive(draftSignal(signals(), getter(space), getter(id), { form, initial }));
+}
+
+/**
+ * Returns the user's changes in a space that did not turn out as they asked, with the
+ * functions that handle them.
+ *
+ * @example
+ * ```ts
+ * const refusals = useRefusals(replica, team, { forms: [jobForm] });
+ * ```
+ */
+export function useRefusals<A extends AppDefinition>(
+  replica: MaybeReactive<Replica<A> | undefined>, space: MaybeReactive<Space<A> | undefined>,
+  options: RefusalOptions = {},
+): Reactive<Refusals> {
+  return reactive(refusalsSignal(signals(), getter(replica), getter(space), options));
 }
 
 export type { FileNaming, PresenceState, ReceiptState, ShownFile, UndoState };

@@ -6,6 +6,7 @@ import type { ReplicaHealth } from '../api/health.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Replica } from '../api/replica.js';
 import type { PendingUpdate, Space } from '../api/space.js';
+import { draftSignal, refusalsSignal } from '../bindings/form-signals.js';
 import type { HealthState, Watched } from '../bindings/health-store.js';
 import { unfinishedStore } from '../bindings/list-store.js';
 import type { Queried } from '../bindings/live-store.js';
@@ -19,6 +20,9 @@ import {
   receiptStore, undoStore, type PresenceState, type ReceiptState, type ShownFile, type UndoState,
 } from '../bindings/state-stores.js';
 import type { Client } from '../client.js';
+import type { Form } from '../features/forms/define-form.js';
+import type { Draft } from '../features/forms/draft.js';
+import type { RefusalOptions, Refusals } from '../features/forms/refusals.js';
 import type { QueryState } from '../features/queries/machine/live-query.js';
 import type { WithQueryArgs } from '../features/queries/query-call.js';
 import type { UndoStack } from '../features/undo/undo-stack.js';
@@ -271,6 +275,39 @@ export function useUnfinished<A extends AppDefinition>(
   replica: MaybeRefOrGetter<Replica<A> | undefined>,
 ): ComputedRef<readonly UnfinishedSpace[]> {
   return computed(storeSignal(reactivity, getter(replica), unfinishedStore<A>));
+}
+
+/**
+ * Returns a ref to the state of a form for the row with this ID, which is undefined without a
+ * space. The typing lasts until the space or the ID changes. `initial` has the values to show while
+ * there is no row. Change a field with `set`, because writing to `values` saves nothing.
+ *
+ * @example
+ * ```ts
+ * const draft = useDraft(team, jobForm, () => props.id);
+ * ```
+ */
+export function useDraft<A extends AppDefinition, Row, Values>(
+  space: MaybeRefOrGetter<Space<A> | undefined>, form: Form<A, Row, Values>,
+  id: MaybeRefOrGetter<string>, initial?: NoInfer<Partial<Values>>,
+): ComputedRef<Draft<Row, Values> | undefined> {
+  return computed(draftSignal(reactivity, getter(space), getter(id), { form, initial }));
+}
+
+/**
+ * Returns a ref to the user's changes in a space that did not turn out as they asked, with the
+ * functions that handle them.
+ *
+ * @example
+ * ```ts
+ * const refusals = useRefusals(replica, team, { forms: [jobForm] });
+ * ```
+ */
+export function useRefusals<A extends AppDefinition>(
+  replica: MaybeRefOrGetter<Replica<A> | undefined>, space: MaybeRefOrGetter<Space<A> | undefined>,
+  options: RefusalOptions = {},
+): ComputedRef<Refusals> {
+  return computed(refusalsSignal(reactivity, getter(replica), getter(space), options));
 }
 
 export type { FileNaming, PresenceState, ReceiptState, ShownFile, UndoState };

@@ -30,7 +30,7 @@ export interface UnsavedEdit<Values, C> extends Edit<Values> {
 }
 
 /** A field may have the name of an inherited property, such as `constructor`. */
-const valueIn = (fields: object, name: string): unknown =>
+export const valueIn = (fields: object, name: string): unknown =>
   (Object.hasOwn(fields, name) ? Reflect.get(fields, name) : undefined) ?? null;
 
 const differ = (one: object, other: object, name: string): boolean =>
@@ -108,17 +108,17 @@ export function unsavedEdits<C extends Attempt>(
   return [...byRow.values()];
 }
 
-interface EditOfRow {
+export interface EditOfRow {
   id: string;
   from: Record<string, unknown>;
   to: Record<string, unknown>;
 }
 
-function isEditOfRow(args: unknown): args is EditOfRow {
+export function isEditOfRow(args: unknown): args is EditOfRow {
   if (!isObject(args)) return false;
   const hasFields = isObject(valueIn(args, 'from')) && isObject(valueIn(args, 'to'));
   return hasFields && typeof valueIn(args, 'id') === 'string';
 }
 
-const isObject = (value: unknown): value is object =>
+export const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && isRecord(value);

@@ -1,0 +1,202 @@
+/**
+ * The state of an open form. Its functions read the present row and typing rather than those of the
+ * last render, so that `set` followed by `save` saves the new value.
+ */
+import type { Conflict } from '../../api/conflict.js';
+import type { Space } from '../../api/space.js';
+import { sameResult, type AppDefinition } from '../../model/index.js';
+import { invariant } from '../../protocol/index.js';
+import type { Form } from './define-form.js';
+import { isRepeatable } from './machine/refusal-kinds.js';
+import {
+  followedBy, pick, shownBy, typingIn, UNTOUCHED, type Fields, type Layers, type Shown, type Typing,
+} from './machine/typing.js';
+import { tryMutate, type TryResult } from './try-mutate.js';
+import { NONE, onChangeOf, whileOpen, type Watchable } from './while-open.js';
+
+/** The fields of a form. Any of them can be empty while the user types, and is then null. */
+export type DraftValues<Values> = {
+  readonly [Field in keyof Values]-?: Exclude<Values[Field], undefined> | null;
+};
+
+/** Why the mutation's schema refuses what is in a form. */
+export interface FieldProblem {
+  /** Undefined if the problem isn't in a single field. */
+  readonly field: string | undefined;
+  /** The schema's message. */
+  readonly message: string;
+}
+
+/** The result of `draft.save()`. Only after `accepted` or `unchanged` should the form close. */
+export type SaveResult =
+  | TryResult
+  | { readonly kind: 'unchanged' }
+  | { readonly kind: 'clashing'; readonly fields: readonly string[] }
+  | { readonly kind: 'invalid'; readonly problems: readonly FieldProblem[] };
+
+/** What an open form shows, and what its inputs and buttons call. */
+export interface Draft<Row, Values> {
+  /** The row as it is now. It is undefined if the row is gone, or doesn't exist yet. */
+  readonly row: Row | undefined;
+  /** The values for the inputs. Fields that the user hasn't touched follow the row. */
+  readonly values: DraftValues<Values>;
+  /** The touched fields that have changed in the row too. The user must choose in each. */
+  readonly clashes: readonly (keyof Values & string)[];
+  /** What the mutation's schema says against the values. */
+  readonly problems: readonly FieldProblem[];
+  /** The typing that would be lost if the form closed now, or undefined if there is none. */
+  readonly unsaved: Partial<DraftValues<Values>> | undefined;
+  /** Changes a field. */
+  readonly set: <Field extends keyof Values & string>(
+    field: Field, value: DraftValues<Values>[Field],
+  ) => void;
+  /** Settles a clash in favour of what the user has typed. */
+  readonly keepTyped: (field: keyof Values & string) => void;
+  /** Settles a clash in favour of the row. */
+  readonly takeCurrent: (field: keyof Values & string) => void;
+  /**
+   * Calls the form's `edit` with the changed fields, or its `create` if there is no row. It works
+   * offline, and then dismisses the conflicts whose typing the form has shown. If the device's rows
+   * reject the change, nothing is sent or dismissed. Errors: those of `space.mutate`.
+   */
+  readonly save: () => SaveResult;
+}
+
+type AnyForm = Form<AppDefinition, object, Fields>;
+
+/**
+ * Opens a form for the row with this ID, without a framework. If the server has rejected changes to
+ * that row which were made with this form, the draft starts with their typing. `initial` has the
+ * values to show while there is no row. A draft needs no closing.
+ *
+ * @example
+ * ```ts
+ * const draft = openDraft(team, jobForm, id);
+ * const stop = draft.subscribe(() => render(draft.get().values));
+ * draft.get().set('title', 'Cake');
+ * ```
+ */
+export function openDraft<A extends AppDefinition, Row, Values>(
+  space: Space<A>, form: Form<A, Row, Values>, id: string, initial?: NoInfer<Partial<Values>>,
+): Watchable<Draft<Row, Values>>;
+export function openDraft(
+  space: Space<AppDefinition>, form: AnyForm, id: string, initial: object = {},
+): Watchable<Draft<object, Fields>> {
+  const listeners = new Set<() => void>();
+  let own = UNTOUCHED;
+  let last: { from: readonly unknown[]; draft: Draft<object, Fields> } | undefined;
+
+  const readRow = () => whileOpen(space, () => space.query((tx) => form.row(tx, id)), undefined);
+  const readConflicts = () => whileOpen<AppDefinition, readonly Conflict[]>(
+    space, () => space.conflicts, NONE);
+
+  function look(row = readRow()) {
+    const { taken, refused } = refusedTyping(form, id, readConflicts());
+    const layers: Layers = { row, initial, refused, own };
+    const shown = shownBy(form, layers);
+    return { ...shown, taken, call: callFor(form, id, row, shown) };
+  }
+
+  function setOwn(typing: Typing): void {
+    own = typing;
+    for (const listener of listeners) listener();
+  }
+
+  function change(field: string, from: unknown, to: unknown): void {
+    setOwn({ from: { ...own.from, [field]: from }, to: { ...own.to, [field]: to ?? null } });
+  }
+
+  function save(): SaveResult {
+    const { clashes, call, taken } = look();
+    if (clashes.length > 0) return { kind: 'clashing', fields: clashes };
+    const problems = problemsOf(form, call);
+    if (problems.length > 0) return { kind: 'invalid', problems };
+    // reason: `defineForm` has matched the names of the mutations with their arguments.
+    const send = tryMutate as (of: typeof space, name: string, args: Fields) => TryResult;
+    const result: SaveResult = call ? send(space, call.name, call.args) : { kind: 'unchanged' };
+    if (result.kind === 'rejected') return result;
+    for (const conflict of taken) conflict.dismiss();
+    setOwn(UNTOUCHED);
+    return result;
+  }
+
+  const actions = {
+    save,
+    set: (field: string, value: unknown) => change(field, look().seen[field], value),
+    keepTyped(field: string) {
+      const { current, values } = look();
+      change(field, current[field], values[field]);
+    },
+    takeCurrent(field: string) {
+      const { current } = look();
+      change(field, current[field], current[field]);
+    },
+  };
+
+  function get(): Draft<object, Fields> {
+    const row = readRow();
+    const from = [own, readConflicts()];
+    const isSame = last?.from.every((part, at) => part === from[at]);
+    if (last && isSame && sameResult(last.draft.row, row)) return last.draft;
+    const { values, clashes, changed, call } = look(row);
+    const hasTyping = changed.some((field) => Object.hasOwn(own.to, field));
+    const unsaved = hasTyping ? pick(values, changed) : undefined;
+    const draft = { row, values, clashes, unsaved, problems: problemsOf(form, call), ...actions };
+    last = { from, draft };
+    return draft;
+  }
+
+  function subscribe(fn: () => void): () => void {
+    const listener = (): void => fn();
+    const stops = [...onChangeOf(space, listener), () => listeners.delete(listener)];
+    listeners.add(listener);
+    return () => stops.forEach((stop) => stop());
+  }
+
+  return { get, subscribe };
+}
+
+function refusedTyping(form: AnyForm, id: string, conflicts: readonly Conflict[]) {
+  const taken: Conflict[] = [];
+  let refused = UNTOUCHED;
+  for (const conflict of conflicts) {
+    if (conflict.outcome.kind !== 'rejected' || !isRepeatable(conflict)) continue;
+    const typing = typingIn(form, conflict);
+    if (typing?.id !== id) continue;
+    taken.push(conflict);
+    refused = followedBy(refused, typing);
+  }
+  return { taken, refused };
+}
+
+interface Call {
+  readonly name: string;
+  readonly args: Fields;
+}
+
+/** Returns undefined if there is nothing to save. */
+function callFor(form: AnyForm, id: string, row: unknown, shown: Shown): Call | undefined {
+  const { seen, values, changed } = shown;
+  const { create, edit } = form;
+  if (create !== undefined && row === undefined) return { name: create, args: { id, ...values } };
+  if (changed.length === 0) return undefined;
+  if (edit !== undefined) {
+    return { name: edit, args: { id, from: pick(seen, changed), to: pick(values, changed) } };
+  }
+  invariant(create !== undefined, 'A form has a mutation.');
+  // The app decides what it means to create a row that exists.
+  return { name: create, args: { id, ...values } };
+}
+
+/** The user can't correct `id` or `from`, so `mutate` is left to throw about those. */
+function problemsOf(form: AnyForm, call: Call | undefined): readonly FieldProblem[] {
+  if (call === undefined) return NONE;
+  const result = form.app.definitions.get(call.name)?.args?.['~standard'].validate(call.args);
+  if (result === undefined || 'then' in result) return NONE;
+  return (result.issues ?? []).flatMap(({ path = [], message }) => {
+    const keys = path.map((part) => String(typeof part === 'object' ? part.key : part));
+    const isEdit = call.name === form.edit;
+    if (keys[0] === 'id' || (isEdit && keys[0] === 'from')) return [];
+    return [{ field: keys[isEdit ? 1 : 0], message }];
+  });
+}

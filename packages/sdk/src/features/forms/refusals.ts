@@ -1,0 +1,184 @@
+/**
+ * Lists the user's changes that did not turn out as they asked. The conflicts alone would not do,
+ * because a change that the device refuses stays pending until it has synced, which takes days
+ * offline and never ends for a guest.
+ */
+import type { Conflict } from '../../api/conflict.js';
+import type { Replica } from '../../api/replica.js';
+import type { PendingUpdate, Space } from '../../api/space.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError, updateKey } from '../../protocol/index.js';
+import { hiddenIn, onHidden, setHiddenIn } from './drivers/hidden-keys.js';
+import { isEditOfRow } from './machine/edits.js';
+import {
+  isRepeatable, kindOfConflict, kindOfPending, type RefusalKind, type SpaceStanding,
+} from './machine/refusal-kinds.js';
+import { typingIn, type FormShape } from './machine/typing.js';
+import { NONE, onChangeOf, whileOpen, type Watchable } from './while-open.js';
+
+/** One change that did not turn out as the user asked, or can't be saved as things stand. */
+export interface Refusal {
+  /** Identifies the change, for example as the `key` of a list item. */
+  readonly key: string;
+  /** What has become of the change. */
+  readonly kind: RefusalKind;
+  /** The name of the mutation. */
+  readonly name: string;
+  /** What the user entered: the `to` of an edit, and the arguments of any other change. */
+  readonly entered: unknown;
+  /** The rule's objection, if a rule has rejected the change on the server or on this device. */
+  readonly rejection: { readonly code: string; readonly detail?: unknown } | undefined;
+  /** The form that would show this change's typing again, and the ID to open it with. */
+  readonly editable: { readonly form: FormShape; readonly id: string } | undefined;
+  /** True if `retry` takes it. */
+  readonly canRetry: boolean;
+  /** True for a conflict, which `dismiss` takes. A pending update can only be hidden. */
+  readonly canDismiss: boolean;
+}
+
+/** The refusals in one space, and what the user can do about one or several of them. */
+export interface Refusals {
+  /** The conflicts and then the pending updates, each oldest first. */
+  readonly list: readonly Refusal[];
+  /**
+   * Sends changes again in their old order. The other refused edits of the same row and form go
+   * with them, because they build on each other. Errors: `bad-argument` unless all have `canRetry`,
+   * and those of `space.mutate`.
+   */
+  readonly retry: (chosen: readonly Refusal[]) => void;
+  /** Discards conflicts for good. Errors: `bad-argument` unless all have `canDismiss`. */
+  readonly dismiss: (chosen: readonly Refusal[]) => void;
+  /**
+   * Takes `pending` changes off the list, in all tabs. They are still sent, and return as conflicts
+   * if the server rejects them too. Errors: `bad-argument` for another kind.
+   */
+  readonly hide: (chosen: readonly Refusal[]) => void;
+}
+
+/** The options of {@link watchRefusals} and `useRefusals`. */
+export interface RefusalOptions {
+  /** The app's forms. A change is `editable` in the first one that has all of its fields. */
+  readonly forms?: readonly FormShape[] | undefined;
+  /** The codes of your own rejections after which a change must not be sent again. */
+  readonly finalCodes?: readonly string[] | undefined;
+}
+
+const RECOVERY_STALLS: readonly unknown[] = ['history-ahead', 'recovery-waits'];
+
+/**
+ * Follows the refusals in a space, without a framework.
+ *
+ * @example
+ * ```ts
+ * const refusals = watchRefusals(replica, team, { forms: [jobForm] });
+ * const stop = refusals.subscribe(() => render(refusals.get().list));
+ * ```
+ */
+export function watchRefusals<A extends AppDefinition>(
+  replica: Replica<A>, space: Space<A>, options?: RefusalOptions,
+): Watchable<Refusals>;
+export function watchRefusals(
+  replica: Replica<AppDefinition>, space: Space<AppDefinition>, options: RefusalOptions = {},
+): Watchable<Refusals> {
+  let last: { from: readonly unknown[]; refusals: Refusals } | undefined;
+
+  const readConflicts = () => whileOpen<AppDefinition, readonly Conflict[]>(
+    space, () => space.conflicts, NONE);
+  const readPending = () => whileOpen(space, () => space.pending(), NONE);
+
+  function retry(chosen: readonly Refusal[]): void {
+    mustAll(chosen, ({ canRetry }) => canRetry, 'Retry only the refusals that have `canRetry`.');
+    const all = readConflicts().map((conflict) => ({ conflict, ...ofConflict(conflict, options) }));
+    const wanted = new Set([...chosen.map(({ key }) => key), ...chosen.flatMap(tiesOf)]);
+    for (const one of all) {
+      if (wanted.has(one.key) || tiesOf(one).some((tie) => wanted.has(tie))) one.conflict.retry();
+    }
+  }
+
+  function dismiss(chosen: readonly Refusal[]): void {
+    const cure = 'A pending update is sent whatever you do, so dismiss only what has `canDismiss`.';
+    mustAll(chosen, ({ canDismiss }) => canDismiss, cure);
+    const keys = new Set(chosen.map(({ key }) => key));
+    const conflicts = readConflicts().filter(({ id }) => keys.has(updateKey(id)));
+    for (const conflict of conflicts) conflict.dismiss();
+  }
+
+  function hide(chosen: readonly Refusal[]): void {
+    mustAll(chosen, ({ kind }) => kind === 'pending', "Hide only refusals of the kind 'pending'.");
+    const hidden = new Set([...hiddenIn(space.id).split('\n'), ...chosen.map(({ key }) => key)]);
+    const stillPending = readPending().map(({ id }) => updateKey(id));
+    setHiddenIn(space.id, stillPending.filter((key) => hidden.has(key)));
+  }
+
+  function get(): Refusals {
+    const conflicts = readConflicts();
+    const pending = readPending();
+    const standing = whileOpen(space, () => standingOf(replica, space), undefined);
+    const hidden = hiddenIn(space.id);
+    const from = [conflicts, pending, standing?.isLost, standing?.isRecovering, hidden];
+    if (last?.from.every((part, at) => part === from[at])) return last.refusals;
+
+    const hiddenKeys = new Set(hidden.split('\n'));
+    const list = [
+      ...conflicts.map((conflict) => ofConflict(conflict, options)),
+      ...pending.flatMap((update) => (standing && ofPending(update, standing)) ?? [])
+        .filter(({ kind, key }) => kind !== 'pending' || !hiddenKeys.has(key)),
+    ];
+    // Most changes to a space concern no refusal, and shouldn't cause a render.
+    const isStillEmpty = list.length === 0 && last?.refusals.list.length === 0;
+    const refusals = last && isStillEmpty ? last.refusals : { list, retry, dismiss, hide };
+    last = { from, refusals };
+    return refusals;
+  }
+
+  function subscribe(fn: () => void): () => void {
+    const ofHealth = () => [space.health.subscribe(fn), replica.health.subscribe(fn)];
+    const stops = [...onChangeOf(space, fn), ...whileOpen(space, ofHealth, []), onHidden(fn)];
+    return () => stops.forEach((stop) => stop());
+  }
+
+  return { get, subscribe };
+}
+
+function standingOf(replica: Replica<AppDefinition>, space: Space<AppDefinition>): SpaceStanding {
+  const { recovery, stalled } = space.health;
+  return {
+    isLost: replica.unfinished?.some((one) => one.space === space.id && one.lost) ?? false,
+    isRecovering: recovery !== undefined || RECOVERY_STALLS.includes(stalled?.code),
+  };
+}
+
+function described({ id, name, args, outcome }: Conflict | PendingUpdate) {
+  const rejection = outcome.kind === 'rejected' ? outcome : undefined;
+  return { key: updateKey(id), name, entered: isEditOfRow(args) ? args.to : args, rejection };
+}
+
+function ofConflict(conflict: Conflict, { forms = [], finalCodes }: RefusalOptions): Refusal {
+  const kind = kindOfConflict(conflict);
+  const canRetry = isRepeatable(conflict, finalCodes);
+  const [editable] = (kind === 'rejected' && canRetry ? forms : []).flatMap((form) => {
+    const typing = typingIn(form, conflict);
+    return typing ? [{ form, id: typing.id }] : [];
+  });
+  return { ...described(conflict), kind, editable, canRetry, canDismiss: true };
+}
+
+function ofPending(update: PendingUpdate, standing: SpaceStanding): Refusal | undefined {
+  const kind = update.own ? kindOfPending(update.outcome, standing) : undefined;
+  if (kind === undefined) return undefined;
+  return { ...described(update), kind, editable: undefined, canRetry: false, canDismiss: false };
+}
+
+/**
+ * Edits that are tied together must stay in order. If an older one were refused again on its own,
+ * it would become the newest, and its typing would replace the newer typing in the form.
+ */
+function tiesOf({ editable }: Refusal): string[] {
+  return editable ? [JSON.stringify([editable.form.name, editable.id])] : [];
+}
+
+function mustAll(chosen: readonly Refusal[], fits: (one: Refusal) => boolean, cure: string): void {
+  const unfit = chosen.find((one) => !fits(one));
+  if (unfit === undefined) return;
+  throw new OxbowError('bad-argument', `The call of '${unfit.name}' is '${unfit.kind}'. ${cure}`);
+}
