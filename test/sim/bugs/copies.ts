@@ -21,12 +21,12 @@ const WITH_FILES: Scene = {
 
 export const COPY_BUGS: readonly PlantedBug[] = inScene(WITH_FILES, [
   {
-    name: 'seen-number-is-proof',
-    what: 'the server takes any update with a seen number for the one that was seen',
+    name: 'seen-update-needs-no-proof',
+    what: 'the server assumes that the updates which an author has seen have run',
     breaks: FOLLOWS,
     file: `${server}/space/ledger/repeats.ts`,
     find: 'return (last?.seq === seq && last.madeAt === at)',
-    put: 'return this.hasReached(seen)',
+    put: 'return seq > 0',
   },
   {
     name: 'imported-update-is-unseen',
