@@ -242,6 +242,21 @@ describe('an id that a set-back device has used twice', () => {
     expect(new CarriedUpdate(exported, reader.space).outcome).toEqual({ kind: 'unknown' });
   });
 
+  test('does not count as applied because the last update of the file has kept its id and time', () => {
+    const [original, copy] = [new OneSpace(shelfApp), new OneSpace(shelfApp)];
+    original.space.mutate('put', item('first'), 5_000);
+    original.space.mutate('put', item('last'), 6_000);
+    const receipt = copy.space.mutate('put', item('never sent'), 1_000);
+    copy.space.adopt(original.space.tentative.slice(1));
+    const server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+    server.receive(original.space.tentative);
+    while (server.commit(0));
+
+    copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
+
+    expect(receipt.outcome).toEqual({ kind: 'unknown' });
+  });
+
   test('is left to the server to judge, if the reader knows nothing of its replica', () => {
     const reader = new OneSpace(shelfApp);
 

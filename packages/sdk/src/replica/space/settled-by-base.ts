@@ -59,6 +59,8 @@ export class SettledByBase {
       const newest = facts.log.get({ replica, seq });
       if (newest?.own !== true || lamport === undefined || madeAt === undefined) continue;
       if (isRival(newest.update, { seq, lamport, madeAt })) continue;
+      // An update from a copy's file keeps its time, so it can look like the copy's own last one.
+      if (newest.update.formerly?.replica === replica) continue;
       const fork = facts.log.of(replica).findLast(({ update }) => this.isSkipped(update.id));
       this.#knownAfter.set(replica, fork?.update.id.seq ?? 0);
     }
