@@ -53,7 +53,7 @@ describe('an update that a peer has seen, and whose number a copy has used', () 
     book(ann, 'party', 'red');
     for (let i = 0; i < bobsEarlier; i++) book(bob, `bob ${i}`, `bob's ${i}`);
     book(bob, 'party', 'blue');
-    book(copy, 'lunch', 'green');
+    for (let i = 0; i <= 2 * annsEarlier; i++) write(copy, 'add', { id: 'copy', by: 1 });
 
     comeBack(copy, bob, ann);
 
