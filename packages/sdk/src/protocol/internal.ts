@@ -26,3 +26,4 @@ export * from './wire/latest-time.js';
 export * from './wire/returning.js';
 export * from './wire/poll.js';
 export * from './wire/own-answer.js';
+export type { SeenUpdate } from './data/seen-update.js';

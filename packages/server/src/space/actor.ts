@@ -4,7 +4,9 @@
  * majority of the servers has it on disk ("chosen"). (Terry et al., SOSP'95 §4.1 describes such a
  * primary server. Here a commit must also be on disk first.)
  */
-import { failedRowsOf, isMirrored, mayReturn, wasCommitted, type FailedRow } from '@oxbow/sdk/internal';
+import {
+  failedRowsOf, isMirrored, mayReturn, wasCommitted, type FailedRow, type SeenUpdate,
+} from '@oxbow/sdk/internal';
 import { Refusals, formIn } from '@oxbow/sdk/model';
 import type { Reader, Standing, Tables } from '@oxbow/sdk/model';
 import { hasRun, partnerEffect, remembering, workIdOf } from '@oxbow/sdk/several-spaces';
@@ -13,8 +15,8 @@ import {
 } from '@oxbow/sdk/protocol';
 import { calledAt, isRecoveringHistory } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SeenUpdate, SpaceId,
-  Update, UpdateId, VersionVector,
+  CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update, UpdateId,
+  VersionVector,
 } from '@oxbow/sdk/protocol';
 import type { Made, Rejection, Visit } from '../transactions/message.js';
 import {

@@ -52,11 +52,11 @@ export interface Context {
    */
   readonly awaited?: VersionVector | undefined;
   /**
-   * Says which pending updates of other devices the author had seen, because `vector` and `awaited`
-   * have only their numbers, which a copy may use too. It also has those from a file. A signed
-   * update is named only in the first update that follows it. Commits leave it out.
+   * For each other device, the first id and the time of the last pending update that the author had
+   * seen, from a peer or a file. A number alone is not enough, because a copy may use it too. Only
+   * the first update that follows a signed one names it. Commits leave it out.
    */
-  readonly seen?: readonly SeenUpdate[] | undefined;
+  readonly seen?: readonly (UpdateId & { readonly at: number })[] | undefined;
   /**
    * The commits of other devices that the author had seen, and that a server has lost without a
    * recovery. Few of them come again, so nobody waits for them. Commits leave it out.
@@ -76,12 +76,6 @@ export interface Context {
   readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
   readonly was?: FormerPlace | undefined;
-}
-
-/** The last of a replica's pending updates that somebody has seen, by its first id. */
-export interface SeenUpdate extends UpdateId {
-  /** Its `Update.at`. */
-  readonly at: number;
 }
 
 /** Names a lost commit by its update, for the cases in which its number is not enough. */

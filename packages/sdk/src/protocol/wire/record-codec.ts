@@ -14,8 +14,9 @@ import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
 import type {
   CommitEntry, Context, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate,
-  Predecessor, Row, SeenUpdate, Update, UpdateBody,
+  Predecessor, Row, Update, UpdateBody,
 } from '../data/update.js';
+import type { SeenUpdate } from '../data/seen-update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
 import { exactJson } from '../data/exact-json.js';
 import { explain } from '../data/explain.js';

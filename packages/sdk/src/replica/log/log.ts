@@ -21,11 +21,11 @@
 import { sameValue } from '../../model/index.js';
 import type { Execution, ParsedArgs } from '../../model/index.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
+import type { SeenUpdate } from '../../protocol/data/seen-update.js';
 import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, updateKey } from '../../protocol/index.js';
 import type {
-  Context, Effect, KeyText, Outcome, ReplicaId, SeenUpdate, SpaceId, Update, UpdateId,
-  VersionVector,
+  Context, Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
 import { EntryList, isLeft } from './entry-list.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';

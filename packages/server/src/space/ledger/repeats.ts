@@ -4,10 +4,8 @@
  * from rows once those are gone (first-ids.ts), or under a stand-in (unproved-ids.ts). Nothing else
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
-import { wasCommitted } from '@oxbow/sdk/internal';
-import type {
-  CommitEntry, Outcome, ReplicaId, SeenUpdate, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
+import { wasCommitted, type SeenUpdate } from '@oxbow/sdk/internal';
+import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { FirstIds } from './first-ids.js';
 import type { Ledger } from './ledger.js';
