@@ -525,12 +525,15 @@ const CONSTRAINT_SCENES: readonly Scene[] = [
   { postgres: 1, programs: 2, browsers: 0, peers: 0 },
 ];
 
-/** It draws until the app is upgraded in the run, because version 2 adds a constraint. */
+/**
+ * It draws until the run has an upgrade, because version 2 adds a constraint, and gifts, without
+ * which the devices lack the code for several spaces.
+ */
 function drawWithConstraints(random: Random, scene: Scene): Swarm {
   const around = scene.servers === undefined ? random.fork('around constraints').pick(CONSTRAINT_SCENES) : {};
   for (let attempt = 0; ; attempt++) {
     const all = drawSwarm(random.fork(`attempt ${attempt}`), { ...around, outage: 'none', ...scene, constraints: 0 });
-    if (all.app.upgradeAtMs < Infinity && all.spaces.length > 1) return { ...all, constraints: true };
+    if (all.app.upgradeAtMs < Infinity && all.money.gifts > 0) return { ...all, constraints: true };
   }
 }
 
