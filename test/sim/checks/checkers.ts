@@ -378,6 +378,9 @@ type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at'>;
 const wishOf = ({ id, formerly = id, name, args, at }: Call): string =>
   canonical(OVER_SPACES.has(name) || args === null ? [name, updateKey(formerly), at] : [name, args]);
 
+/** Peers get no detail of a mutation with other spaces, or with `server` rules as `arrange` has. */
+const hasPrivateDetail = (name: string): boolean => OVER_SPACES.has(name) || name === 'arrange';
+
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === SPACE_DELETED;
@@ -498,7 +501,7 @@ export function checkReceipt(truth: Truth, receipt: {
   }
   if (entry !== undefined && isForDeleted(entry)) {
     // A peer may bring the commit first, and peers never get a private detail (private-details.ts).
-    const isBare = OVER_SPACES.has(receipt.name) && !('detail' in receipt.outcome);
+    const isBare = hasPrivateDetail(receipt.name) && !('detail' in receipt.outcome);
     const expected = isBare ? { kind: 'rejected', code: SPACE_DELETED } : entry.outcome;
     must(canonical(expected) === canonical(receipt.outcome), 'a receipt tells the truth', () =>
       `${key}: ${canonical(entry.outcome)} / ${canonical(receipt.outcome)}`);
@@ -510,8 +513,8 @@ export function checkReceipt(truth: Truth, receipt: {
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
   // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
-  // has the writer of a bundle, nor a peer if the update has used other spaces.
-  const mayBeFromPeer = hasPeers && OVER_SPACES.has(receipt.name);
+  // has the writer of a bundle, nor a peer if the detail is private.
+  const mayBeFromPeer = hasPeers && hasPrivateDetail(receipt.name);
   const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   const committed = canonical([callOf(entry?.body), entry && isBare ? withoutDetail(entry.outcome) : entry?.outcome]);
   const told = canonical([callOf(receipt), receipt.outcome]);
