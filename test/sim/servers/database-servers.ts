@@ -36,6 +36,8 @@ export class DatabaseServers implements Part {
   readonly #nodes: readonly DatabaseNode[];
   /** The history that a failover has ended. */
   #lostHistory: string | undefined;
+  /** The last batch of each term when the faults ended. */
+  #healedBatches = new Map<string, number>();
   #areAllOpen = false;
 
   /** `clients` returns the names of all clients. */
@@ -104,6 +106,8 @@ export class DatabaseServers implements Part {
     const { world, swarm: { app, servers } } = this.#setting;
     this.#turmoil.end();
     this.#database.faults = NO_FAULTS;
+    const { members } = this.#database.tables.look();
+    this.#healedBatches = new Map(members.map(({ term, batch }) => [term, batch]));
     this.#database.lockedSpaces.clear();
     this.#database.isFull = false;
     this.#links.faults = QUIET_NODE_NETWORK;
@@ -126,6 +130,8 @@ export class DatabaseServers implements Part {
   get isSettled(): boolean {
     const truths = this.#setting.swarm.spaces.map((space) => truthOf(this.#setting, space));
     if (this.isUpgraded && this.#areAllOpen && !truths.every((truth) => truth.isOf(2))) return false;
+    // An outage works out who prevails from the terms and shares that it finds when it begins.
+    if (this.#setting.swarm.outage !== undefined && !this.#areAllWriting) return false;
     const { tables, isAway } = this.#database;
     const wanted = this.#nodes.filter(({ isWanted }) => isWanted);
     const shares = wanted.map((node) => this.#shareOf(node));
@@ -134,6 +140,15 @@ export class DatabaseServers implements Part {
       wanted.every(({ isRunning, readiness }) => isRunning && readiness?.ready === true) &&
       shares.reduce((sum, share) => sum + share, 0) === this.#swarm.partitions &&
       Math.max(...shares) - Math.min(...shares) <= 1;
+  }
+
+  /**
+   * False while a node may still wait for a statement that failed silently, and so lose its term.
+   * One batch proves nothing, because it may be a late one that the node has not heard of.
+   */
+  get #areAllWriting(): boolean {
+    return this.#database.tables.look().members
+      .every(({ term, batch }) => batch >= (this.#healedBatches.get(term) ?? 0) + 2);
   }
 
   lastActs(): void {
