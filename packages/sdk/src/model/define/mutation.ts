@@ -31,11 +31,9 @@ export function mutation<T>(): DefineMutation<T>;
  * const mutations = {
  *   book: mutation({
  *     args: BookArgs,
- *     check: (tx, { room, hour }) =>
- *       tx.booking.index('bySlot').get(room, hour).none(),
- *     apply: (tx, { id, room, hour }) => tx.booking.put({ id, room, hour }),
+ *     check: (tx, { room }) => tx.room.get(room)?.isOpen || reject('closed'),
+ *     apply: (tx, { id, room, hour }) => tx.booking.insert({ id, room, hour }),
  *     alternatives: (args) => args.orElse.map((room) => ({ ...args, room })),
- *     merge: (tx, { room }) => reject('room-taken', { room }),
  *   }),
  * };
  * ```

@@ -29,8 +29,8 @@ export const ear = globalThis as { [MARK]?: ((code: string) => void) | undefined
  *
  * @example
  * ```ts
- * if (!tx.room.has(args.room)) {
- *   return reject('no-such-room', { room: args.room });
+ * if (job.owner !== null) {
+ *   return reject('taken', { by: job.owner });
  * }
  * ```
  */
