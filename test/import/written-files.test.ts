@@ -3,16 +3,18 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  defineApp, each, memory, mutation, openReplica, server as serverAt, table, unchecked,
+  defineApp, each, memory, mutation, openReplica, server as serverAt, table, unchecked, type Replica,
 } from '@oxbow/sdk/node';
-import { limits } from '@oxbow/sdk/protocol';
+import { limits, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   acceptInvitation, createInvitation, defineWorkspaces, homeSpace, workspaceRights, workspaceSpace,
 } from '@oxbow/sdk/workspaces';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { giveThrough, importFile } from '../../packages/server/src/cli/import/import-file.js';
+import {
+  giveThrough, importFile, type Give, type Imported, type ImportFlags,
+} from '../../packages/server/src/cli/import/import-file.js';
 import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
 import { createServer } from '../../packages/server/src/host/create-server.js';
 import { runs } from '../chance.js';
@@ -27,8 +29,9 @@ const Task = z.object({
   due: z.coerce.date().optional(),
   price: z.number().transform((euros) => euros * 100).optional(),
   steps: z.array(z.object({ text: z.string(), isOpen: z.boolean().default(true) })).optional(),
-  rank: z.unknown().optional(),
-  tags: z.array(z.unknown()).optional(),
+  // These take any value, so that only their indexes can refuse one.
+  rank: z.custom<string>().optional(),
+  tags: z.array(z.custom<string>()).optional(),
 });
 const workspaces = defineWorkspaces({ roles: { admin: 'manage', member: 'rw' } });
 const app = defineApp({
@@ -38,19 +41,19 @@ const app = defineApp({
   tables: {
     ...workspaces.tables,
     task: table({ schema: Task, key: 'id', indexes: { byRank: ['rank'], byTag: [each('tags')] } }),
-    room: table()({ key: 'id' }),
-    booking: table()({
+    room: table<{ id: string }>()({ key: 'id' }),
+    booking: table<{ id: string; room: string; hour: number }>()({
       key: 'id',
       indexes: { bySlot: ['room', 'hour'] },
       unique: ['bySlot'],
       references: { room: 'room' },
-      migrate: { 2: ({ place, ...booking }) => ({ ...booking, room: place }) },
+      migrate: { 2: ({ place, ...booking }: { id: string; place: string; hour: number }) => ({ ...booking, room: place }) },
     }),
     page: table({ schema: z.object({ id: z.number(), text: z.string().default('x'.repeat(20_000)) }), key: 'id' }),
   },
   mutations: {
     ...workspaces.mutations,
-    put: mutation({ args: unchecked(), apply: (tx, task) => tx.task.put(task) }),
+    put: mutation({ args: unchecked<z.input<typeof Task>>(), apply: (tx, task) => tx.task.put(task) }),
   },
 });
 
@@ -61,23 +64,26 @@ const server = createServer({
   auth: { authorize: (user = '') => ({ user, spaces: user === 'reader' ? { '*': 'rw' } : workspaceRights(user) }) },
 });
 let url = '';
-let reader;
+let reader: Replica<typeof app>;
 
-const deviceOf = (user) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
-const give = (space, order) => giveThrough({ url, adminTokenFile })(space, order);
-const rowsIn = (space, name = 'task') => reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
-const task = (row, space?) => ({ space, table: 'task', row });
+const deviceOf = (user: string) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
+const give: Give = (space, order) => giveThrough({ url, adminTokenFile })(space, order);
+const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' = 'task') =>
+  reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
+const task = (row: Record<string, unknown>, space?: unknown) => ({ space, table: 'task', row });
 
-async function operate(path) {
+async function operate(path: string) {
   const address = url.replace('ws:', 'http:').replace('/sync', `/cluster/${path}`);
   return (await fetch(address, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
 }
 
-async function load(lines, flags = {}, through = give) {
+async function load(
+  lines: readonly unknown[], flags: Omit<ImportFlags, 'space'> & { space?: string } = {}, through = give,
+) {
   const file = join(folder, 'file');
   writeFileSync(file, lines.map((line) => `${typeof line === 'string' ? line : JSON.stringify(line)}\n`).join(''));
-  const imported = [];
-  await importFile(file, flags, through, (one) => imported.push(one));
+  const imported: Imported[] = [];
+  await importFile(file, { ...flags, space: flags.space as SpaceId | undefined }, through, (one) => imported.push(one));
   return imported;
 }
 
@@ -93,7 +99,8 @@ afterAll(async () => {
 });
 
 it('a row is either stored exactly as `put` stores it, or refused because `put` refuses it or drops a field', async () => {
-  const rarely = (usual, odd) => fc.oneof({ arbitrary: usual, weight: 8 }, { arbitrary: odd, weight: 1 });
+  const rarely = (usual: fc.Arbitrary<unknown>, odd: fc.Arbitrary<unknown>) =>
+    fc.oneof({ arbitrary: usual, weight: 8 }, { arbitrary: odd, weight: 1 });
   const secret = rarely(fc.constant(undefined), fc.constantFrom('hash', null));
   const scalar = fc.oneof(fc.integer(), fc.string(), fc.boolean(), fc.constant(null));
   const rows = fc.record({
@@ -109,12 +116,12 @@ it('a row is either stored exactly as `put` stores it, or refused because `put` 
   }, { requiredKeys: ['id'] }).map((row) => JSON.parse(JSON.stringify(row)));
   const local = await openReplica({ app, storage: memory(), onReport: () => undefined });
   onTestFinished(() => local.close());
-  async function storedByPut(space, row) {
+  async function storedByPut(space: string, row: z.input<typeof Task>) {
     const open = await local.open(space);
     try {
       open.mutate.put(row);
     } catch (error) {
-      expect(error.code).toBe('value-too-large');
+      expect(error).toMatchObject({ code: 'value-too-large' });
     }
     return open.query((tx) => tx.task.all());
   }
@@ -153,11 +160,12 @@ it('an export stays as it is, and so do rows with --unchecked, but an older app 
 
 it('all mistakes of a file are reported by kind, with their first lines, and nothing is written', async () => {
   const lines = Array.from({ length: 1_200 }, (_, at) => task({ id: `t${at}` }, at % 3 === 0 ? 'bad/b' : 'bad/a'));
-  for (const line of [1_100, 7, 900, 8]) lines[line - 1].row.passwordHash = 'x';
-  lines[19].row.steps = [{ text: 'fine' }, { text: 'not', colour: 'red' }];
-  lines[29].row.done = 'yes';
-  lines[39].row.rank = [];
-  lines[1_198].row.id = 'T1';
+  const change = (line: number, fields: object) => Object.assign(lines[line - 1]?.row ?? {}, fields);
+  for (const line of [1_100, 7, 900, 8]) change(line, { passwordHash: 'x' });
+  change(20, { steps: [{ text: 'fine' }, { text: 'not', colour: 'red' }] });
+  change(30, { done: 'yes' });
+  change(40, { rank: [] });
+  change(1_199, { id: 'T1' });
   lines[1_199] = task({ id: 't1' }, 'bad/c');
   const error = await load([...lines, '{"table":', task({ id: 'a' }), task({ id: 'a' }, 5)]).catch((thrown) => thrown);
   expect(error.code).toBe('import-invalid');
@@ -177,7 +185,8 @@ it('all mistakes of a file are reported by kind, with their first lines, and not
 
 it('rows that break `unique` or `references` within their space are refused, unless --unchecked is given', async () => {
   const long = 'x'.repeat(300);
-  const book = (id, room, hour, space = 'rules/a') => ({ space, table: 'booking', row: { id, room, hour } });
+  const book = (id: string, room: string | null, hour?: number | null, space = 'rules/a') =>
+    ({ space, table: 'booking', row: { id, room, hour } });
   const sound = [
     ...Array.from({ length: 600 }, (_, hour) => book(`b${hour}`, 'blue', hour)),
     book('no-hour', 'blue'), book('no-hour-either', 'blue', null), book('no-room', null, 1), book('long', long, 1),
@@ -199,11 +208,12 @@ it('rows that break `unique` or `references` within their space are refused, unl
 });
 
 it('constraints judge older rows as their migration will leave them, and count rows that an earlier run has written', async () => {
-  const lines = Array.from({ length: 501 }, (_, id) => ({ table: 'booking', row: { id, place: 'blue', hour: id } }));
+  const lines: object[] = Array.from({ length: 501 }, (_, id) => ({ table: 'booking', row: { id, place: 'blue', hour: id } }));
   const flags = { space: 'migrated', appVersion: 1 };
   await expect(load(lines, flags)).rejects.toThrow('501 lines have this kind of mistake');
   lines.unshift({ table: 'room', row: { id: 'blue' } });
-  const stopping = (space, order) => (order.step === 'put' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
+  const stopping: Give = (space, order) =>
+    (order.step === 'put' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
   await expect(load(lines, flags, stopping)).rejects.toThrow('killed');
   await load(lines, flags);
   expect(await rowsIn('migrated', 'booking')).toHaveLength(501);
@@ -229,7 +239,7 @@ it.each(['begin', 'put', 'end'])('an import of many spaces that is stopped at `%
   const spaces = Array.from({ length: 50 }, (_, at) => `${step}/${at}`);
   const lines = ['a', 'b'].flatMap((id) => spaces.map((space) => task({ id, rank: space }, space)));
   let given = 0;
-  const stopping = async (space, order) => {
+  const stopping: Give = async (space, order) => {
     if (order.step === step && ++given > 20) throw new Error('killed');
     return give(space, order);
   };
@@ -247,7 +257,7 @@ it('rows whose defaults make them too large for one commit are spread over sever
 });
 
 it('a leader that cannot check a whole file gets no rows', async () => {
-  const older = (space, order) => give(space, { ...order, wantsFindings: undefined });
+  const older: Give = (space, order) => give(space, { ...order, wantsFindings: undefined });
   await expect(load([task({ id: 'a' }, 'older')], {}, older)).rejects.toMatchObject({ code: 'nodes-outdated' });
 });
 
@@ -259,15 +269,15 @@ it('a team keeps its ID as a workspace, and can invite with it', async () => {
     { space, table: 'member', row: { user: 'ann', name: 'Ann', role: 'admin' } },
     { space: homeSpace('ann'), table: 'workspace', row: workspace },
   ]);
-  const devices = await Promise.all(['ann', 'ben'].map(deviceOf));
-  onTestFinished(() => Promise.all(devices.map((device) => device.close())));
-  const [ann, ben] = devices;
+  const [ann, ben] = await Promise.all([deviceOf('ann'), deviceOf('ben')]);
+  onTestFinished(() => ann.close());
+  onTestFinished(() => ben.close());
   const members = await ann.open(space);
   await members.read(() => undefined, WAIT);
   const { code, receipt } = createInvitation(members, 'member');
   await receipt.until('committed');
   const home = await ben.open(homeSpace('ben'));
-  const accept = (given) => acceptInvitation(home, { code: given, memberName: 'Ben' }).receipt.until('committed');
+  const accept = (given: string) => acceptInvitation(home, { code: given, memberName: 'Ben' }).receipt.until('committed');
   expect(await accept(`${code}x`)).toMatchObject({ code: 'forbidden' });
   expect(await accept(code)).toEqual({ kind: 'applied' });
   expect(await rowsIn(space, 'member')).toMatchObject([{ user: 'ann' }, { user: 'ben' }]);

@@ -39,8 +39,9 @@ describe.each(buildsWith('group.gz'))('the group that build %s stored:', (build)
   test('the export is imported into a server, and the store of a member goes on there', async () => {
     const scene = new Scene(build).soonAfter();
     const { urls, give } = await scene.running(startForImport(scene.folder, ACCOUNTS_SERVER));
-    const imported = await importFile(scene.stored('group.jsonl'), {}, give);
-    expect(imported.map(({ space }) => space).sort()).toEqual(ACCOUNTS.toSorted());
+    const imported: string[] = [];
+    await importFile(scene.stored('group.jsonl'), {}, give, ({ space }) => imported.push(space));
+    expect(imported.sort()).toEqual(ACCOUNTS.toSorted());
 
     const device = join(scene.unpack('group.gz'), 'bob');
     const bob = await scene.client(urls, { user: 'bob', store: join(device, 'store'), keys: join(device, 'keys') });

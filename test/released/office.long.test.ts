@@ -35,8 +35,9 @@ describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
     const scene = new Scene(build);
     const { urls, give } = await scene.running(startForImport(scene.folder, OFFICE_SERVER));
     const file = join(scene.unpack('office-backup.gz'), 'notes.jsonl');
+    const imported: object[] = [];
     // reason: the name is valid.
-    const imported = await importFile(file, { space: NOTES as SpaceId }, give);
+    await importFile(file, { space: NOTES as SpaceId }, give, (space) => imported.push(space));
     expect(imported).toMatchObject([{ rows: 2, namesFiles: true }]);
     const notes = await (await scene.running(signIn(urls, 'backend'))).open(NOTES);
     expect(await notes.read((tx) => tx.note.all(), { timeoutMs: WAIT.timeout })).toEqual([
