@@ -18,7 +18,7 @@ export type { DefineMutation } from './model/define/mutation.js';
 export type { MutationOf, WordSearch } from './model/define/inference.js';
 export type { ArgsIn, ArgsOut, CheckTxOf, TxOf } from './model/define/inference.js';
 export type { Constraints, ConstraintsOf } from './model/define/inference.js';
-export type { ConstraintContext, RowWrite } from './model/define/constraints.js';
+export type { ConstraintContext, RowWrite } from './model/define/definition.js';
 export { OxbowError } from './protocol/index.js';
 export type {
   BundleHeader, CommitEntry, Effect, Outcome, ReplicaId, Row, SpaceId, Summary, UpdateId, Value,

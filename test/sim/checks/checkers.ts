@@ -552,7 +552,7 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  const mayBeBare = hasReadBundle || (hasPeers && OVER_SPACES.has(last.name));
+  const mayBeBare = hasReadBundle || (hasPeers && hasPrivateDetail(last.name));
   const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []]
     .flatMap(({ outcome }) => (mayBeBare ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>

@@ -5,7 +5,7 @@
 export * from '../protocol/internal.js';
 export { validate, type AnySchema } from './values/schema.js';
 export { validateStored } from './values/unknown-values.js';
-export type { Reference, TableConstraints } from './define/constraints.js';
+export type { Reference, TableConstraints } from './define/definition.js';
 export { lacksServerRules } from './define/server-rules.js';
 export { hasValue } from './run/constraints.js';
 export { fieldsDroppedBy, putAlone } from './rows/put-alone.js';

@@ -6,8 +6,10 @@
 import { isReserved } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import { must, mustBeRecord } from './bad-app.js';
-import { constraintsOf, NEEDS_CONSTRAINTS, type Constraint } from './constraints.js';
-import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
+import { constraintsOf, NEEDS_CONSTRAINTS } from './constraints.js';
+import type {
+  AccessRule, Constraint, MutationDefinition, RefusalPolicy, ServerRules,
+} from './definition.js';
 import type {
   App, ConstraintsOf, MutationOf, QueryOf, ReadTx, ReportOf, TableAmong,
 } from './inference.js';

@@ -3,52 +3,13 @@
  * run/constraints.ts enforces, and which the server's commands read to check stored rows.
  */
 import { explain } from '../../protocol/data/explain.js';
-import type { Row } from '../../protocol/index.js';
 import { PRIMARY } from '../rows/reader.js';
-import type { IndexShape, TableShape } from '../rows/table-shape.js';
-import type { TxCore } from '../rows/tx.js';
+import type { TableShape } from '../rows/table-shape.js';
 import * as modelLimits from '../values/limits.js';
 import { must, mustBeRecord } from './bad-app.js';
-import type { MutationContext, MutationDefinition, Verdict } from './definition.js';
+import type { Constraint, MutationDefinition, TableConstraints } from './definition.js';
 import { isBuiltIn } from './form.js';
 import type { TableDefinition } from './table.js';
-
-/** A row that an update has written or deleted. At least one of the two versions exists. */
-export interface RowWrite<R = Row> {
-  /** The row before the update, or undefined if the update has added it. */
-  readonly before: R | undefined;
-  /** The row as the update leaves it, or undefined if the update has deleted it. */
-  readonly after: R | undefined;
-}
-
-/** The last parameter of a function in `constraints`. */
-export interface ConstraintContext extends MutationContext {
-  /** The name of the space that the row is in. */
-  readonly space: string;
-  /** The name of the mutation that has written the row, or `.transact` for `replica.transact`. */
-  readonly mutation: string;
-}
-
-export type Constraint = (tx: TxCore, write: RowWrite, context: ConstraintContext) => Verdict;
-
-/** The `field` of each row of `table` holds a key of `target`. */
-export interface Reference {
-  readonly table: string;
-  readonly field: string;
-  readonly target: string;
-  /** An index of `table` that begins with the field, or `PRIMARY` if the field is its key. */
-  readonly index: string;
-}
-
-export interface TableConstraints {
-  readonly shape: TableShape;
-  readonly unique: IndexShape[];
-  readonly references: Reference[];
-  /** The references that have this table as their target. */
-  readonly referencedBy: Reference[];
-  /** The table's function in `constraints`. */
-  rule?: Constraint;
-}
 
 /** Returns undefined if the app has no constraints. Errors: `bad-app`. */
 export function constraintsOf(

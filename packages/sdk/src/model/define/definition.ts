@@ -2,11 +2,10 @@
  * The types of an app's tables and mutations, as the client and the server need them to work with
  * any app. The types that the author of an app sees are in inference.ts.
  */
-import type { FileOptions, Needs, Outcome, Value } from '../../protocol/index.js';
-import type { TableConstraints } from './constraints.js';
+import type { FileOptions, Needs, Outcome, Row, Value } from '../../protocol/index.js';
 import type { Rejection } from './rejection.js';
 import type { AnySchema } from '../values/schema.js';
-import type { Shapes } from '../rows/table-shape.js';
+import type { IndexShape, Shapes, TableShape } from '../rows/table-shape.js';
 import type { TxClass, TxCore } from '../rows/tx.js';
 
 export type Verdict = boolean | Rejection;
@@ -157,6 +156,43 @@ export interface AccessRule<Tx = TxCore> {
    * Default: 0.
    */
   readonly keepOwnUpdatesDays?: number | undefined;
+}
+
+/** A row that an update has written or deleted. At least one of the two versions exists. */
+export interface RowWrite<R = Row> {
+  /** The row before the update, or undefined if the update has added it. */
+  readonly before: R | undefined;
+  /** The row as the update leaves it, or undefined if the update has deleted it. */
+  readonly after: R | undefined;
+}
+
+/** The last parameter of a function in `constraints`. */
+export interface ConstraintContext extends MutationContext {
+  /** The name of the space that the row is in. */
+  readonly space: string;
+  /** The name of the mutation that has written the row, or `.transact` for `replica.transact`. */
+  readonly mutation: string;
+}
+
+export type Constraint = (tx: TxCore, write: RowWrite, context: ConstraintContext) => Verdict;
+
+/** The `field` of each row of `table` holds a key of `target`. */
+export interface Reference {
+  readonly table: string;
+  readonly field: string;
+  readonly target: string;
+  /** An index of `table` that begins with the field, or `PRIMARY` if the field is its key. */
+  readonly index: string;
+}
+
+export interface TableConstraints {
+  readonly shape: TableShape;
+  readonly unique: IndexShape[];
+  readonly references: Reference[];
+  /** The references that have this table as their target. */
+  readonly referencedBy: Reference[];
+  /** The table's function in `constraints`. */
+  rule?: Constraint;
 }
 
 export interface AppDefinition extends Shapes {

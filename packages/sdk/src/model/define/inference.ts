@@ -4,9 +4,9 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type {
-  AppDefinition, Deed, Inverse, MergeContext, MutationContext, RefusalPolicy, ServerContext,
+  AppDefinition, ConstraintContext, Deed, Inverse, MergeContext, MutationContext, RefusalPolicy,
+  RowWrite, ServerContext,
 } from './definition.js';
-import type { ConstraintContext, RowWrite } from './constraints.js';
 import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
 import type { Steps } from './step-types.js';

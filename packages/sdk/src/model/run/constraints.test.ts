@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { ReplicaId, Row, SpaceId } from '../../protocol/index.js';
-import type { RowWrite } from '../define/constraints.js';
+import type { RowWrite } from '../define/definition.js';
 import type { Constraints } from '../define/inference.js';
 import { defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
 import type { AppDefinition, Execution, MutationOptions, Reader, Tx } from '../index.js';

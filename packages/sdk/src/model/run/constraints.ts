@@ -7,8 +7,7 @@
  */
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, Row } from '../../protocol/index.js';
-import type { ConstraintContext, TableConstraints } from '../define/constraints.js';
-import type { AppDefinition } from '../define/definition.js';
+import type { AppDefinition, ConstraintContext, TableConstraints } from '../define/definition.js';
 import { Rejection } from '../define/rejection.js';
 import type { TableAccess } from '../rows/table-access.js';
 import { TablePart } from '../rows/table-part.js';
