@@ -5,7 +5,7 @@ import { type Application, Comment, Logger, LogLevel, type ProjectReflection } f
 /** Types that appear in signatures, but deliberately have no page. */
 const WITHOUT_PAGE: readonly string[] = [
   // Constraints that TypeScript checks an app, a conflict, a space or a `tx` against.
-  'AppDefinition', 'Attempt', 'MembersTx', 'SpaceWith', 'Tables', 'TxCore',
+  'AppDefinition', 'Attempt', 'MembersTx', 'SpaceWith', 'TableAmong', 'Tables', 'TxCore',
   // Records of the protocol and of the storage, which apps at most pass on or print.
   'Context', 'FlowTotals', 'LedgerLine', 'PlaceOfUpdate', 'Remains', 'Revocations', 'Statement',
   // The sources of unions of strings, whose values the comment of each union lists.
